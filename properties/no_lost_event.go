@@ -17,7 +17,7 @@ func noLostEvent() Rule {
 			"event is a loss only when every fault was healed and either nothing was pending or ten times the promised " +
 			"drain was spent in good health. An event that the broker acknowledged and no longer holds is the broker's " +
 			"loss, and the verdict is unknown; one that it took for a repeat of another event, because both came " +
-			"with one id, is the target's.",
+			"with one id or sequence number, is the target's.",
 		judge: judgeLost,
 	}
 }
@@ -125,44 +125,18 @@ func (ix *index) notFound(order string) string {
 }
 
 // brokerLost reports whether the broker confirmed an event of the order. A
-// confirmation that names a position where the log holds another order's
-// earlier event is none: the broker took the event for a repeat of that one,
+// confirmation that names the place of another
+// message is none: the broker took the event for a repeat of that one,
 // because the publisher named it so. Nor did it lose what it had no queue for: that it
 // confirms too, and gives it back to publishers that ask for that.
 func (ix *index) brokerLost(order string) bool {
 	confirmed := 0
 	for _, x := range ix.exchanges {
-		if x.publishes() && x.isOf(order) && x.acknowledged() && !ix.holds(x, order) && ix.repeatOf(x, order) == "" {
+		if x.publishes() && x.isOf(order) && x.acknowledged() && !ix.holds(x, order) && ix.takenForRepeat(x, order) == "" {
 			confirmed++
 		}
 	}
 	return confirmed > ix.unroutable[order]
-}
-
-// repeatOf returns the order whose event the broker took this publish, which is
-// of another order, for a repeat of; empty when it did not, or when a server
-// fault could have moved the positions.
-func (ix *index) repeatOf(x *exchange, order string) string {
-	if x.position == 0 || !x.acknowledged() {
-		return ""
-	}
-	for _, f := range ix.faults {
-		if f.do == "crash" || f.do == "failover" {
-			return ""
-		}
-	}
-	for _, earlier := range ix.exchanges {
-		if !earlier.publishes() || !earlier.acknowledged() || earlier.position != x.position ||
-			earlier.isOf(order) || earlier.done().Seq > x.done().Seq {
-			continue
-		}
-		for _, other := range earlier.orders() {
-			if slices.ContainsFunc(ix.byOrder[other], func(l logged) bool { return l.Position == x.position }) {
-				return other
-			}
-		}
-	}
-	return ""
 }
 
 func (ix *index) lostFacts(order string) []string {
@@ -177,8 +151,8 @@ func (ix *index) lostFacts(order string) []string {
 			continue
 		}
 		published = true
-		if other := ix.repeatOf(x, order); other != "" {
-			facts = append(facts, fmt.Sprintf("the broker acknowledged %s with the position of the event of %s: it was taken for a repeat", name(x), other))
+		if fact := ix.takenForRepeat(x, order); fact != "" {
+			facts = append(facts, fact)
 		}
 		if x.aborted {
 			facts = append(facts, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", name(x), x.transaction))

@@ -1,9 +1,11 @@
 package properties
 
-// The labels of Kafka's two ends of a transaction.
+// The labels of Kafka's ends of a transaction. A producer that starts aborts what is open under
+// its transactional id, whoever began it.
 const (
 	txnCommit = "txn commit"
 	txnAbort  = "txn abort"
+	txnInit   = "api init producer id"
 )
 
 // abort finds what was published within transactions of the broker that did not
@@ -19,16 +21,20 @@ func (ix *index) abort() {
 
 // mayCommit reports whether the end of a publish's transaction may have been a commit.
 func mayCommit(publish *exchange, later []*exchange) bool {
+	var restarted *Event // the answer to the next producer of that id
 	for _, x := range later {
-		if x.transaction != publish.transaction || x.conn.link != publish.conn.link || x.request == nil {
+		if x.transaction != publish.transaction || x.request == nil {
 			continue
 		}
 		refused := x.done() != nil && x.done().Wire.Error != ""
 		switch {
+		case x.label == txnInit && !refused && restarted == nil:
+			restarted = x.done()
+		case x.conn.link != publish.conn.link:
 		case x.label == txnAbort:
 			return false
 		case x.label == txnCommit && !refused:
-			return true
+			return restarted == nil || x.request.Seq < restarted.Seq
 		}
 	}
 	return false

@@ -222,6 +222,9 @@ type Message struct {
 	// Partition is the part of the log within which the broker keeps the order; empty
 	// where it keeps that of the whole log.
 	Partition string `json:"partition,omitempty"`
+	// Stored is what the broker calls the message, where it has no positions of its own:
+	// Kafka's partition and offset, as orders-0@41, or the message id of SQS.
+	Stored string `json:"stored,omitempty"`
 	// Sequence is the event's number among those of its order or key, as it is
 	// written in it.
 	Sequence string `json:"sequence,omitempty"`

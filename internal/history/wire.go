@@ -42,6 +42,8 @@ type Wire struct {
 	// Tag numbers a delivery on its connection, and is on what the consumer says of it,
 	// where the broker tells no position.
 	Tag uint64 `json:"tag,omitempty"`
+	// Stored is the [Message.Stored] with which the broker acknowledged a publish.
+	Stored string `json:"stored,omitempty"`
 	// Transaction is that of a broker's client, as it calls it, to which a publish belongs
 	// or which ends. The broker shows nothing of it before its commit.
 	Transaction string `json:"transaction,omitempty"`

@@ -84,7 +84,7 @@ func (o *orders) of(named string, ids rowIDs) (string, error) {
 // logged is an event of the log. One of which not everything could be read that
 // the manifest has a rule for is unread.
 func (l *ledgers) logged(from broker.Message, part int, e manifest.EventReading) properties.Message {
-	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition}
+	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.Stored}
 	if e.Err == nil {
 		_, err := l.orders.find(e.Order)
 		e.Err = unclear(err)

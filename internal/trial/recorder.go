@@ -151,7 +151,7 @@ func (r *recorder) history() (events []properties.Event, whole bool) {
 func (r *recorder) observe(o wire.Observation) {
 	w := &properties.Wire{
 		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,
-		Ended: o.Event.Ended, Write: o.Event.Write, Error: o.Event.Error, Transaction: o.Event.Transaction,
+		Ended: o.Event.Ended, Write: o.Event.Write, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.Stored,
 	}
 	if o.Event.Rows > 0 {
 		w.Rows = o.Event.Rows

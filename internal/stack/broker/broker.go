@@ -123,8 +123,10 @@ type Message struct {
 	// Partition is the part of the stream within which the broker keeps the order;
 	// empty where it keeps that of the whole stream.
 	Partition string
-	Header    map[string][]string
-	Data      []byte
+	// Stored is the name by which the broker acknowledged it, where that is not the sequence.
+	Stored string
+	Header map[string][]string
+	Data   []byte
 	// Time is when the broker stored it; zero where it does not tell.
 	Time time.Time
 }

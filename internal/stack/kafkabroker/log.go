@@ -214,6 +214,7 @@ func (s *Stream) since(from uint64, parts []*part) broker.Log {
 
 func messageOf(sequence uint64, r *kgo.Record) broker.Message {
 	m := broker.Message{Sequence: sequence, Topic: r.Topic, Partition: fmt.Sprintf("%s-%d", r.Topic, r.Partition), Key: string(r.Key), Data: r.Value, Time: r.Timestamp, Header: map[string][]string{}}
+	m.Stored = fmt.Sprintf("%s@%d", m.Partition, r.Offset)
 	for _, h := range r.Headers {
 		m.Header[h.Key] = append(m.Header[h.Key], string(h.Value))
 	}

@@ -42,6 +42,8 @@ func TestKafka(t *testing.T) {
 	})
 	t.Run("log", func(t *testing.T) { testLog(t, k) })
 	t.Run("transactions", func(t *testing.T) { testTransactions(t, k) })
+	t.Run("sequences", func(t *testing.T) { testSequences(t, k) })
+	t.Run("successor", func(t *testing.T) { testSuccessor(t, k) })
 	t.Run("topics", func(t *testing.T) { testTopics(t, k) })
 	t.Run("groups", func(t *testing.T) { testGroups(t, k) })
 	t.Run("proxy", func(t *testing.T) { testProxy(t, k) })

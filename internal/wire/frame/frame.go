@@ -82,6 +82,9 @@ type Event struct {
 	// Transaction on a publish, and on the end of a transaction of the broker: the one
 	// that it belongs to or ends, as the client calls it.
 	Transaction string
+	// Stored on the Reply to a publish: what the broker calls the message that it keeps for
+	// it, where it tells no position. A repeat is answered with the first one's name.
+	Stored string
 	// Write on a Reply: rows were changed.
 	Write bool
 	// Rows on a Reply: rows returned or changed; -1 when not told.

@@ -102,9 +102,7 @@ func (c *Conversation) asked(f []byte, size int) error {
 	case *kmsg.OffsetCommitRequest:
 		c.ack(r, &p)
 	default:
-		if end, ok := body.(*kmsg.EndTxnRequest); ok {
-			p.transaction = end.TransactionalID
-		}
+		p.transaction = endedBy(body)
 		c.link.member(body)
 		if p.label == "" {
 			p.exchange = 0

@@ -38,6 +38,7 @@ func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 		for _, partition := range t.Partitions {
 			// Of a batch the client gets all, and leaves out what is ahead of its position.
 			all.from = c.positions[place{t.Topic, t.TopicID, partition.Partition}]
+			all.aborted = partition.AbortedTransactions
 			all.add(topic, partition.Partition, partition.RecordBatches)
 		}
 	}

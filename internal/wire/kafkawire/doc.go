@@ -13,7 +13,8 @@
 //     until its "txn commit", which may be on another connection.
 //   - pull: a fetch. It waits at the broker for records, and nothing but a delivery
 //     answers it: an empty response is a part.
-//   - deliver: a record that a fetch brings.
+//   - deliver: a record that a fetch brings, unless the client reads what is committed and
+//     the record's transaction was aborted.
 //   - ack: an offset commit. It is idle when it repeats the one before it, as clients
 //     send them by the clock.
 //   - txn ack, txn commit, txn abort.
@@ -56,6 +57,11 @@
 //     a response.
 //   - A fetch since v13 and a produce since v13 name a topic by its id, which Metadata
 //     tells (KIP-516), mostly on another connection.
+//   - A batch with the sequence numbers of one of its producer's last five is not stored. It is
+//     answered with the offset of that one, whatever its records say (KIP-98).
+//   - A producer that asks for its id with a transactional id ends what was open under that
+//     name. The records of an aborted transaction stay in the log, and a fetch brings them
+//     with a list by which a client that reads what is committed drops them (KIP-98).
 //   - A heartbeat of the newer groups also joins (epoch 0) and leaves (below 0) them
 //     (KIP-848, KIP-932, KIP-1071).
 //   - A client speaks the newest version that it and the broker know, by the broker's

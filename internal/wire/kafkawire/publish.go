@@ -1,6 +1,8 @@
 package kafkawire
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -54,31 +56,35 @@ func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 
 // published ends the exchanges of a produce, each with what became of its partition.
 func (c *Conversation) published(r *kmsg.ProduceResponse, p *pending) {
-	codes := map[place]int16{}
+	answers := map[place]kmsg.ProduceResponseTopicPartition{}
 	if r != nil {
 		for _, t := range r.Topics {
 			for _, partition := range t.Partitions {
-				codes[place{t.Topic, t.TopicID, partition.Partition}] = partition.ErrorCode
+				answers[place{t.Topic, t.TopicID, partition.Partition}] = partition
 			}
 		}
 	}
-	end := func(text string) {
+	end := func(text, stored string) {
 		e := p.reply(text)
-		e.Write = text == ""
+		e.Write, e.Stored = text == "", stored
 		c.tell(e)
 		p.exchange++
 	}
 	for _, s := range p.shares {
-		code, told := codes[s.place]
-		text := failure(code)
+		answer, told := answers[s.place]
+		text := failure(answer.ErrorCode)
 		if !told {
 			text = "the broker does not tell what became of it"
 		}
-		for range s.exchanges {
-			end(text)
+		for i := range int64(s.exchanges) {
+			stored := ""
+			if text == "" && answer.BaseOffset >= 0 {
+				stored = fmt.Sprintf("%s-%d@%d", c.link.topic(s.topic, s.id), s.partition, answer.BaseOffset+i)
+			}
+			end(text, stored)
 		}
 	}
 	if len(p.shares) == 0 {
-		end(errorOf(r))
+		end(errorOf(r), "")
 	}
 }

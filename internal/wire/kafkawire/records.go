@@ -30,13 +30,15 @@ const (
 	format      = 2
 	minBatch    = 61
 
-	compression = 0x07
-	control     = 0x20
+	compression   = 0x07
+	transactional = 0x10
+	control       = 0x20
 )
 
 // carried are the records that a frame carries.
 type carried struct {
-	from     int64 // those with an offset below are left out
+	from     int64   // those with an offset below are left out
+	aborted  aborted // and so are those of these transactions
 	messages []*frame.Message
 	unread   bool // there are others
 }
@@ -59,8 +61,8 @@ func (c *carried) add(topic string, partition int32, batches []byte) {
 			c.unread = true
 			return
 		}
-		if batch.Attributes&control != 0 {
-			continue // the end of a transaction
+		if c.aborted.hides(&batch) {
+			continue
 		}
 		c.unread = !c.read(topic, partition, &batch) || c.unread
 	}

@@ -195,7 +195,7 @@ func (c *Conversation) answered(h head, body []byte, whole bool) {
 	case p.label != pullLabel:
 		for i, id := range p.ids {
 			text := a.outcome(id)
-			c.tell(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text})
+			c.tell(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.stored[id]})
 		}
 	case a.unread && a.failure == "":
 		c.begin(frame.Push, deliverLabel, nil)

@@ -16,7 +16,8 @@
 // A message has the queue's name as its subject and as its consumer, the message group as
 // its key, and the message attributes as its header: of a binary one the bytes. Its tag is
 // made of the receipt handle, which a delivery and its deletion share. It has no sequence:
-// SQS tells one in FIFO queues alone, and it has more bits than fit.
+// SQS tells one in FIFO queues alone, and it has more bits than fit. The reply to a publish
+// tells the message's id, which for a repeat in a FIFO queue is that of the first.
 //
 // What is not told: messages of a request or response beyond [frame.MaxRead] bytes. It is
 // one exchange without a message then.

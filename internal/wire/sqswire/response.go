@@ -19,7 +19,10 @@ type response struct {
 	// unread: more than that could not be read.
 	unread bool
 	// entries are those of a batch by their ids, each with its failure.
-	entries  map[string]string
+	entries map[string]string
+	// stored are the ids that the server gives the messages which were sent, by the ids of their
+	// entries; a message that was sent alone has the empty one.
+	stored   map[string]string
 	messages []message
 }
 
@@ -32,9 +35,10 @@ type message struct {
 
 // result is what became of an entry of a batch.
 type result struct {
-	ID      string `json:"Id" xml:"Id"`
-	Code    string
-	Message string
+	ID        string `json:"Id" xml:"Id"`
+	MessageID string `json:"MessageId" xml:"MessageId"`
+	Code      string
+	Message   string
 }
 
 // outcome is the failure of one entry of a batch, or of a request that is none.
@@ -55,6 +59,7 @@ func (r *response) add(succeeded, failed []result) {
 	}
 	for _, e := range succeeded {
 		r.entries[e.ID] = ""
+		r.stored[e.ID] = e.MessageID
 	}
 	for _, e := range failed {
 		r.entries[e.ID] = failure(e.Code, e.Message)
@@ -63,7 +68,7 @@ func (r *response) add(succeeded, failed []result) {
 
 // responseOf reads a response of which body may be the beginning.
 func responseOf(status int, body []byte, whole bool) response {
-	var r response
+	r := response{stored: map[string]string{}}
 	var code, text string
 	if body = bytes.TrimSpace(body); whole && len(body) > 0 {
 		if body[0] == '{' {
@@ -87,6 +92,7 @@ func (r *response) readJSON(body []byte) (code, text string) {
 	var told struct {
 		Type       string `json:"__type"`
 		Message    string `json:"message"`
+		MessageID  string `json:"MessageId"`
 		Successful []result
 		Failed     []result
 		Messages   []message
@@ -95,6 +101,7 @@ func (r *response) readJSON(body []byte) (code, text string) {
 		r.unread = true
 		return "", ""
 	}
+	r.stored[""] = told.MessageID
 	r.add(told.Successful, told.Failed)
 	r.messages = told.Messages
 	return told.Type[strings.LastIndexByte(told.Type, '#')+1:], told.Message
@@ -104,6 +111,7 @@ func (r *response) readXML(body []byte) (code, text string) {
 	type field struct{ Name, Value string }
 	var told struct {
 		Error    result
+		Alone    result   `xml:"SendMessageResult"`
 		Sent     []result `xml:"SendMessageBatchResult>SendMessageBatchResultEntry"`
 		Unsent   []result `xml:"SendMessageBatchResult>BatchResultErrorEntry"`
 		Deleted  []result `xml:"DeleteMessageBatchResult>DeleteMessageBatchResultEntry"`
@@ -126,6 +134,7 @@ func (r *response) readXML(body []byte) (code, text string) {
 		r.unread = true
 		return "", ""
 	}
+	r.stored[""] = told.Alone.MessageID
 	r.add(told.Sent, told.Unsent)
 	r.add(told.Deleted, told.Left)
 	r.add(told.Changed, told.Same)
