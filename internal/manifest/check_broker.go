@@ -42,7 +42,23 @@ func BrokerKinds() []string { return []string{brokerNATS, brokerRabbitMQ, broker
 // be bound to for everything. To a direct exchange it is bound for one key at a time.
 func ExchangeTypes() []string { return []string{"topic", "fanout", "headers"} }
 
+// deduplicationScopes are the values of a FIFO queue's attribute DeduplicationScope.
+func deduplicationScopes() []string { return []string{"queue", "messageGroup"} }
+
+func checkScope(b Broker, f *findings) {
+	const key = "broker.deduplication-scope"
+	made := func(topic string) bool { return strings.HasSuffix(topic, ".fifo") && !strings.Contains(topic, "*") }
+	switch scope := b.DeduplicationScope; {
+	case scope == "":
+	case !slices.Contains(deduplicationScopes(), scope):
+		f.add(key, "there is no scope %q; %s", scope, meant(scope, deduplicationScopes()))
+	case b.Kind != brokerSQS || !slices.ContainsFunc(b.Topics, made):
+		f.add(key, "only a FIFO queue of SQS has one; name it in topics, as orders.fifo, or leave this out")
+	}
+}
+
 func checkBroker(b Broker, f *findings) {
+	checkScope(b, f)
 	if b.ExchangeType != "" && !slices.Contains(ExchangeTypes(), b.ExchangeType) {
 		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, meant(b.ExchangeType, ExchangeTypes()))
 	}

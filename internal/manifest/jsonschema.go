@@ -179,6 +179,8 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 		among(BrokerKinds()...)
 	case "Broker.exchange-type":
 		among(ExchangeTypes()...)
+	case "Broker.deduplication-scope":
+		among(deduplicationScopes()...)
 	case "Queue.type":
 		among(QueueTypes()...)
 	case "Queue.delivery-limit":

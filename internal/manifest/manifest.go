@@ -47,6 +47,9 @@ type Broker struct {
 	// ExchangeType is that of the exchanges of RabbitMQ among the topics, one of
 	// [ExchangeTypes]; empty is topic.
 	ExchangeType string `yaml:"exchange-type,omitempty"`
+	// DeduplicationScope is where the FIFO queues of SQS among the topics look for repeats:
+	// queue, also if empty, or messageGroup.
+	DeduplicationScope string `yaml:"deduplication-scope,omitempty"`
 	// Queues are the queues of RabbitMQ that are there before anything starts, and
 	// take whatever is published to the topics.
 	Queues []string `yaml:"queues,omitempty"`

@@ -19,6 +19,7 @@ import (
 // the manifest names, and a queue for the harness's own consumer.
 func (j *Job) layout() broker.Layout {
 	l := broker.Layout{Topics: j.target.Broker.Topics, Stream: j.target.Broker.Stream, ExchangeType: j.target.Broker.ExchangeType, Queues: slices.Clone(j.target.Broker.Queues)}
+	l.DeduplicationScope = j.target.Broker.DeduplicationScope
 	if j.target.Consumer == nil {
 		l.Queues = append(l.Queues, roles.ConsumerName)
 	}

@@ -61,6 +61,8 @@ type Layout struct {
 	Stream string
 	// ExchangeType is that of the exchanges of RabbitMQ; empty is topic.
 	ExchangeType string
+	// DeduplicationScope is that of the FIFO queues of SQS, as SQS calls it; empty is queue.
+	DeduplicationScope string
 	// Queues are the queues of RabbitMQ that take whatever is published to the
 	// topics. Other brokers have no use for them.
 	Queues []string
@@ -103,6 +105,14 @@ type Watched interface {
 	// a transaction. What it returns is called when the connection shows whether a queue took it, and
 	// may never be where a transaction does not commit.
 	Sent(m Message, inTransaction bool) (became func(taken bool))
+}
+
+// Parking is a [Stream] whose consumers put off a message by publishing it to a topic of their own, which
+// need not be part of the log. The clients' connections show which topics these are.
+type Parking interface {
+	// Parked is told the topics that consumers have published to, and of each whether a client has
+	// fetched from it. What waits there for a reader counts as pending from then on.
+	Parked(fetched map[string]bool)
 }
 
 // Address is what a client is told of a broker.

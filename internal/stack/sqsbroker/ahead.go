@@ -1,7 +1,6 @@
 package sqsbroker
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -30,18 +29,12 @@ func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 	if queue == nil {
 		return body
 	}
-	asked := map[string]string{}
-	for name, value := range c.Attributes {
-		asked[name] = value
-	}
-	for _, a := range c.Attribute {
-		asked[a.Name] = a.Value
-	}
+	asked := c.attributes()
 	if queue.asked == nil {
 		queue.asked = asked
 		for name, value := range asked {
 			// One by one: some cannot be changed, or are not known to the emulator.
-			_ = s.client.ask(ctx, "SetQueueAttributes", map[string]any{"QueueUrl": queue.address, "Attributes": map[string]string{name: value}}, nil)
+			_ = s.client.ask(ctx, configure, map[string]any{"QueueUrl": queue.address, "Attributes": map[string]string{name: value}}, nil)
 		}
 	}
 	for name, value := range asked {
@@ -54,7 +47,7 @@ func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 
 // withAttributes is a request for a queue, with other attributes.
 func withAttributes(body []byte, attributes map[string]string) []byte {
-	if bytes.HasPrefix(body, []byte("{")) {
+	if isJSON(body) {
 		var told map[string]any
 		if json.Unmarshal(body, &told) != nil {
 			return body

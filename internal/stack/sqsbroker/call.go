@@ -1,8 +1,10 @@
 package sqsbroker
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"path"
@@ -13,12 +15,13 @@ import (
 
 // The actions that the ledger needs to know, batches of them without their last word.
 const (
-	send    = "SendMessage"
-	receive = "ReceiveMessage"
-	remove  = "DeleteMessage"
-	change  = "ChangeMessageVisibility"
-	create  = "CreateQueue"
-	locate  = "GetQueueUrl"
+	send      = "SendMessage"
+	receive   = "ReceiveMessage"
+	remove    = "DeleteMessage"
+	change    = "ChangeMessageVisibility"
+	create    = "CreateQueue"
+	configure = "SetQueueAttributes"
+	locate    = "GetQueueUrl"
 )
 
 // call is a request, as far as the ledger needs it.
@@ -34,7 +37,7 @@ type call struct {
 	Deletes []item `json:"DeleteMessageBatchRequestEntry"`
 	Changes []item `json:"ChangeMessageVisibilityBatchRequestEntry"`
 
-	// Of a queue that is to be made or found.
+	// Of a queue that is to be made, changed or found.
 	QueueName  string
 	Attributes map[string]string
 	Attribute  []struct{ Name, Value string } // in the query protocol
@@ -82,6 +85,21 @@ func (i *item) header() map[string][]string {
 	return h
 }
 
+// attributes are those that the call gives a queue, in a map of their own.
+func (c *call) attributes() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, c.Attributes)
+	for _, a := range c.Attribute {
+		all[a.Name] = a.Value
+	}
+	return all
+}
+
+func isFIFO(queue string) bool { return strings.HasSuffix(queue, ".fifo") }
+
+// isJSON tells the protocol of a request or an answer.
+func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) }
+
 func (c *call) sends() bool { return c.action == send }
 
 // alone reports whether one such call passes at a time.
@@ -119,8 +137,8 @@ func (c *call) items() []item {
 // callOf reads a request of either protocol. With an error it still tells the action.
 func callOf(r *http.Request, body []byte) (*call, error) {
 	c := new(call)
-	_, action, isJSON := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
-	if !isJSON {
+	_, action, named := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
+	if !named {
 		form, err := url.ParseQuery(string(body))
 		if err != nil {
 			return c, fmt.Errorf("read a form: %w", err)
@@ -137,7 +155,7 @@ func callOf(r *http.Request, body []byte) (*call, error) {
 	}
 	c.action, c.batch = strings.CutSuffix(action, "Batch")
 	switch c.action {
-	case send, receive, remove, change, create, locate:
+	case send, receive, remove, change, create, configure, locate:
 		if err := json.Unmarshal(body, c); err != nil {
 			return c, fmt.Errorf("read a request %s: %w", action, err)
 		}

@@ -131,7 +131,7 @@ func (c *client) create(ctx context.Context, name string) (address string, err e
 // FIFO queue, as with SQS. It takes messages with a deduplication id and, by their
 // content, without.
 func attributesOf(name string) map[string]string {
-	if !strings.HasSuffix(name, ".fifo") {
+	if !isFIFO(name) {
 		return map[string]string{}
 	}
 	return map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"}

@@ -54,6 +54,8 @@ type door struct {
 	closed bool
 
 	troubles troubles
+	receipts receipts
+	scopes   scopes
 	// changes counts the calls that have passed and may have put something into a queue.
 	changes atomic.Int64
 
@@ -222,16 +224,7 @@ func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 		return nil, errShut
 	default:
 	}
-	if c.action == create {
-		body = d.prepare(ctx, c, body)
-	}
-	var said *reply
-	var err error
-	if d.troubles.refuses(r.Context(), c) {
-		said, err = d.askForLess(ctx, c, r, body)
-	} else {
-		said, err = d.ask(ctx, r, body)
-	}
+	said, err := d.serve(ctx, c, r, body)
 	if !c.takes() {
 		d.changes.Add(1)
 	}
@@ -245,6 +238,7 @@ func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 		return said, nil
 	}
 	a, err := answerOf(c, said.body)
+	d.receipts.note(c.queue(), a.Messages)
 	d.observe(c, a, errors.Join(unread, err))
 	select {
 	case <-l.ended:

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 )
 
@@ -101,23 +100,16 @@ func (t *troubles) refuses(ctx context.Context, c *call) bool {
 
 // askForLess has the emulator answer a batch without one entry, which is refused.
 func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
-	rest, id, left := withoutOne(body, strings.HasSuffix(c.queue(), ".fifo"))
+	rest, id, left := withoutOne(body, isFIFO(c.queue()))
 	if id == "" {
 		return d.ask(ctx, r, body)
 	}
-	said := &reply{status: http.StatusOK, header: http.Header{}}
+	said := success(send+"Batch", isJSON(body))
 	if left > 0 {
 		var err error
 		if said, err = d.ask(ctx, r, rest); err != nil || said.status != http.StatusOK {
 			return said, err
 		}
-	} else if rest[0] == '{' {
-		said.header.Set("Content-Type", "application/x-amz-json-1.0")
-		said.body = []byte(`{}`)
-	} else {
-		said.header.Set("Content-Type", "text/xml")
-		said.body = []byte(`<SendMessageBatchResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><SendMessageBatchResult></SendMessageBatchResult>` +
-			`<ResponseMetadata><RequestId>00000000-0000-0000-0000-000000000000</RequestId></ResponseMetadata></SendMessageBatchResponse>`)
 	}
 	var err error
 	said.body, err = withRefused(said.body, id)
@@ -127,7 +119,7 @@ func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []
 // withoutOne is a batch without its first entry, or its last, the id of that one, and how many
 // are left. The id is empty when there is none.
 func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
-	if bytes.HasPrefix(body, []byte("{")) {
+	if isJSON(body) {
 		var told map[string]any
 		if json.Unmarshal(body, &told) != nil {
 			return body, "", 0
@@ -181,7 +173,7 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 
 // withRefused is the answer to a batch that also tells of an entry that was refused.
 func withRefused(body []byte, id string) ([]byte, error) {
-	if bytes.HasPrefix(body, []byte("{")) {
+	if isJSON(body) {
 		var told map[string]any
 		if err := json.Unmarshal(body, &told); err != nil {
 			return nil, fmt.Errorf("read the answer to a batch: %w", err)

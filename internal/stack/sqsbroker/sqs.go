@@ -28,8 +28,10 @@
 // The files: install.go (the emulator's archives, fetched once a user), train.go (what
 // makes it start sooner), child.go (its process), door.go, call.go and answer.go (what
 // passes it), client.go (our own questions), stream.go and ledger.go (the queues of a trial
-// and what was sent to them), ahead.go (queues that clients make, too), refuse.go (batches
-// of which a part fails), consumers.go (what the queues still hold), drop.go.
+// and what was sent to them), service.go (where the door answers as SQS does and the emulator
+// does not) with ahead.go (queues that clients make, too), refuse.go (batches of which a part
+// fails), receipts.go (deleting twice) and scope.go (repeats within a message group),
+// consumers.go (what the queues still hold), drop.go.
 package sqsbroker
 
 import (
@@ -127,7 +129,10 @@ func (s *SQS) enlist(stream *Stream, made map[string]*ahead) {
 	defer s.mu.Unlock()
 	maps.Copy(s.ahead, made)
 	s.streams = append(s.streams, stream)
-	s.door.troubles.over(stream.fits) // with queues of these names that were there before
+	s.door.forget(stream.fits) // queues of these names that were there before
+	for name := range made {
+		s.door.scopes.set(name, stream.scope)
+	}
 }
 
 func (s *SQS) enlisted(stream *Stream) bool {
@@ -140,6 +145,7 @@ func (s *SQS) dismiss(stream *Stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
+	s.door.forget(stream.takes)
 	maps.DeleteFunc(s.ahead, func(name string, _ *ahead) bool { return stream.fits(name) })
 }
 

@@ -24,7 +24,8 @@ import (
 type Stream struct {
 	s       *SQS
 	topics  []string
-	named   bool // by the layout
+	named   bool   // by the layout
+	scope   string // of deduplication, in the FIFO queues that we make
 	before  map[string]bool
 	release func()
 	ledger  ledger
@@ -35,7 +36,7 @@ type Stream struct {
 // emulator a queue that is there already is dropped first: a client of the trial before
 // may have made it again.
 func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	stream := &Stream{s: s, topics: l.Topics, named: len(l.Topics) > 0, before: map[string]bool{}, release: func() {}}
+	stream := &Stream{s: s, topics: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
 	if !stream.named {
 		stream.topics = []string{server.Prefix + s.runID + "_" + strconv.FormatInt(s.serial.Add(1), 10)}
 		if s.child == nil {
