@@ -48,6 +48,7 @@ func TestKafka(t *testing.T) {
 		{"polling-transactions", `0/broker "txn commit"`, ""},
 		{"mark-before-transaction", `0/broker "txn commit"`, properties.NoLostEvent},
 	})
+	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
 		result, err := s.Run(t.Context(), find(t, "flush-cut-short").Target, Options{Out: t.TempDir(), Orders: 1, StopAtFirst: true})
 		if err != nil || !slices.Contains(report.CaughtBy(result), properties.NoLostEvent) {
@@ -59,7 +60,9 @@ func TestKafka(t *testing.T) {
 // The same on SQS, where each consumer has a queue that forgets what was taken. A batch may
 // be refused in part though its request succeeds: that comes with a broken connection.
 func TestSQS(t *testing.T) {
-	strike(t, on(t, "sqs"), []struckAt{
+	s := on(t, "sqs")
+	t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
+	strike(t, s, []struckAt{
 		{"polling-batches", `0/broker "publish"`, ""},
 		// What one of the two queues has refused is in the log all the same, by the other.
 		{"refused-as-sent", `0/broker "publish"`, properties.NoLostEvent + " " + properties.AppliedOnce},

@@ -237,6 +237,7 @@ func (l *ledgers) readPending(ctx context.Context) (*int64, error) {
 }
 
 func (l *ledgers) readBacklog(ctx context.Context) error {
+	l.t.rec.tellParked(l.t.stream)
 	consumers, err := l.t.stream.Consumers(ctx)
 	if err != nil {
 		return fmt.Errorf("read what the broker still holds: %w", err)

@@ -41,6 +41,7 @@ type recorder struct {
 	debts      debts
 	rereads    rereads
 	deliveries deliveries
+	parking    parking
 	given      giving
 	fates      fates
 	// effects counts what may have changed a ledger.
@@ -163,6 +164,7 @@ func (r *recorder) observe(o wire.Observation) {
 	defer r.mu.Unlock()
 	r.count(o, w)
 	r.deliveries.observe(o)
+	r.parking.observe(o)
 	r.fates.observe(o)
 	if o.Link.Role == targets.RoleConsumer && o.What == properties.WirePush {
 		r.given = giving{r.clock(), r.given.times + 1}

@@ -22,13 +22,14 @@ const (
 
 // group is a group of consumers as the broker describes it.
 type group struct {
-	name    string
-	newer   bool     // of the type consumer
-	members []string // their ids
-	topics  []string // that they ask for or are given
+	name      string
+	newer     bool     // of the type consumer
+	members   []string // their ids
+	topics    []string // that they ask for or are given
+	committed kadm.OffsetResponses
 }
 
-// Consumers lists the groups that read the stream's topics. Pending are the records of
+// Consumers lists the groups that read the stream's topics, or retry topics. Pending are the records of
 // those topics that a group has not committed to have taken; how long the broker waits
 // for a member that is silent, its session timeout, it tells nobody.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
@@ -49,7 +50,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		return nil, err
 	}
 	groups, err := groupsOf(ctx, admin)
-	if err != nil || len(groups) == 0 {
+	if err != nil || len(groups)+len(s.fetched) == 0 {
 		return nil, err
 	}
 	// What is there to be taken.
@@ -61,26 +62,27 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		return nil, err
 	}
 	var list []broker.Consumer
-	for _, g := range groups {
-		committed, err := admin.FetchOffsets(ctx, g.name)
+	for i := range groups {
+		g := &groups[i]
+		g.committed, err = admin.FetchOffsets(ctx, g.name)
 		if err != nil {
 			return nil, fmt.Errorf("fetch the offsets of the group %s: %w", g.name, err)
 		}
-		for topic := range committed {
+		for topic := range g.committed {
 			g.topics = append(g.topics, topic)
 		}
-		if pending, unmarked, reads := s.pending(g, committed, topics); reads {
+		if pending, unmarked, reads := s.pending(*g, topics); reads {
 			list = append(list, broker.Consumer{Name: g.name, Pending: pending, Unmarked: unmarked, Durable: true, Attended: len(g.members) > 0})
 		}
 	}
-	return list, nil
+	return s.withParked(ctx, admin, list, groups, topics)
 }
 
 // pending counts the records that a group has still to take, lists those of partitions
 // of which it has committed no offset, and reports whether it reads any of the topics.
 // A group that is only forming does not say yet which, and counts as one that reads all
 // of an own broker's.
-func (s *Stream) pending(g group, committed kadm.OffsetResponses, topics []kadm.TopicDetail) (count int, unmarked []broker.Place, reads bool) {
+func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarked []broker.Place, reads bool) {
 	forming := len(g.topics) == 0 && len(g.members) > 0 && s.k.own != nil
 	taken := map[partition]int64{}
 	fresh := map[partition]string{} // the topics' names, of those without an offset
@@ -90,7 +92,7 @@ func (s *Stream) pending(g group, committed kadm.OffsetResponses, topics []kadm.
 		}
 		reads = true
 		for number := range t.Partitions {
-			o, known := committed.Lookup(t.Topic, number)
+			o, known := g.committed.Lookup(t.Topic, number)
 			taken[partition{t.ID, number}] = o.At
 			if !known || o.At < 0 {
 				fresh[partition{t.ID, number}] = t.Topic

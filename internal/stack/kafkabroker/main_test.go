@@ -46,6 +46,7 @@ func TestKafka(t *testing.T) {
 	t.Run("successor", func(t *testing.T) { testSuccessor(t, k) })
 	t.Run("topics", func(t *testing.T) { testTopics(t, k) })
 	t.Run("groups", func(t *testing.T) { testGroups(t, k) })
+	t.Run("parked", func(t *testing.T) { testParked(t, k) })
 	t.Run("proxy", func(t *testing.T) { testProxy(t, k) })
 	t.Run("given", func(t *testing.T) { testGiven(t, k) })
 	t.Run("crash", func(t *testing.T) { testCrash(t, k) })

@@ -31,6 +31,9 @@ type Stream struct {
 
 	mu sync.Mutex
 	ledger
+	// parked are the topics that consumers publish to, and fetched says of each whether a client reads it.
+	parked  *Stream
+	fetched map[string]bool
 }
 
 // Stream makes the topics of a layout, or one with a name of its own. On an own broker
