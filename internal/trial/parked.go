@@ -1,6 +1,9 @@
 package trial
 
 import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
@@ -8,14 +11,21 @@ import (
 
 // parking are the topics that consumers publish to, and those that any role fetches from: a topic
 // that is both holds retries. The zero value is ready.
-type parking struct{ published, fetched map[string]bool }
+type parking struct {
+	published, fetched map[string]bool
+	// missed are those that a client will fetch from as soon as it finds them.
+	missed map[faults.Link][]string
+}
 
 func (p *parking) observe(o wire.Observation) {
 	if p.published == nil {
-		p.published, p.fetched = map[string]bool{}, map[string]bool{}
+		p.published, p.fetched, p.missed = map[string]bool{}, map[string]bool{}, map[faults.Link][]string{}
 	}
 	if m := o.Event.Message; m != nil && o.Label == "publish" && o.Link.Role == targets.RoleConsumer {
 		p.published[m.Subject] = true
+	}
+	if o.Label == "pull" {
+		p.missed[o.Link] = o.Event.Missed
 	}
 	if f := o.Event.Fetch; f != nil {
 		for _, at := range f.From {
@@ -24,17 +34,26 @@ func (p *parking) observe(o wire.Observation) {
 	}
 }
 
+// topics says of each topic that consumers have published to whether it has a reader.
+func (p *parking) topics() map[string]bool {
+	read := map[string]bool{}
+	for topic := range p.published {
+		read[topic] = p.fetched[topic]
+		for _, missed := range p.missed {
+			read[topic] = read[topic] || slices.Contains(missed, topic)
+		}
+	}
+	return read
+}
+
 // tellParked tells a stream that asks for it where consumers have published so far.
 func (r *recorder) tellParked(stream broker.Stream) {
 	to, asks := stream.(broker.Parking)
 	if !asks {
 		return
 	}
-	topics := map[string]bool{}
 	r.mu.Lock()
-	for topic := range r.parking.published {
-		topics[topic] = r.parking.fetched[topic]
-	}
+	topics := r.parking.topics()
 	r.mu.Unlock()
 	to.Parked(topics)
 }

@@ -111,7 +111,7 @@ type Watched interface {
 // need not be part of the log. The clients' connections show which topics these are.
 type Parking interface {
 	// Parked is told the topics that consumers have published to, and of each whether a client has
-	// fetched from it. What waits there for a reader counts as pending from then on.
+	// fetched from it or looks for it. What waits there for a reader counts as pending from then on.
 	Parked(fetched map[string]bool)
 }
 

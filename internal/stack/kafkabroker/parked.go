@@ -64,7 +64,8 @@ func (s *Stream) withParked(ctx context.Context, admin *kadm.Client, list []brok
 }
 
 // readers are the groups that read a topic. A client that assigns the partitions to itself is in none
-// until it commits an offset: it stands here under the topic's name, with everything still to take.
+// until it commits an offset, and one that has yet to find the topic does not name it. Such a reader
+// stands here under the topic's name, with everything still to take.
 func (s *Stream) readers(topic string, groups []group) (list []group) {
 	for _, g := range groups {
 		if slices.Contains(g.topics, topic) && (len(g.members) > 0 || s.fetched[topic]) {

@@ -97,6 +97,8 @@ type Event struct {
 	Member *Member
 	// Fetch on a client's fetch that begins to take from somewhere.
 	Fetch *Fetch
+	// Missed on every fetch: the topics that the client wanted to read before they were there.
+	Missed []string
 	// Replication on what belongs to a stream of replication: the reply with which
 	// it begins, WAL data, a status.
 	Replication *Replication

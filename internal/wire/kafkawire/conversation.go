@@ -102,7 +102,8 @@ func (c *Conversation) asked(f []byte, size int) error {
 	case *kmsg.OffsetCommitRequest:
 		c.ack(r, &p)
 	default:
-		p.transaction = endedBy(body)
+		p.transaction, p.looks = endedBy(body), onlyLooks(body)
+		c.link.made(body)
 		c.link.member(body)
 		if p.label == "" {
 			p.exchange = 0
@@ -140,6 +141,9 @@ func (c *Conversation) answered(f []byte, size int) error {
 	}
 	if told, ok := r.(*kmsg.MetadataResponse); ok {
 		c.link.learn(told)
+		if p.looks {
+			c.link.miss(told)
+		}
 	}
 	switch p.api {
 	case kmsg.Produce:

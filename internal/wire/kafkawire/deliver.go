@@ -20,6 +20,7 @@ func (c *Conversation) pull(r *kmsg.FetchRequest) {
 		}
 	}
 	c.begin(frame.OneWay, pullLabel, nil)
+	c.events[len(c.events)-1].Missed = c.link.misses()
 	if len(begins) > 0 {
 		c.events[len(c.events)-1].Fetch = &frame.Fetch{Consumer: c.link.consumer(), From: begins}
 	}

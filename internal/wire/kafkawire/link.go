@@ -20,6 +20,7 @@ const maxTopics = 1 << 14
 type Link struct {
 	mu     sync.Mutex
 	topics map[[16]byte]string
+	missed []string
 	group  string
 	groups bool // it is in several
 }

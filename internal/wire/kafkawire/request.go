@@ -82,6 +82,8 @@ type pending struct {
 	label    string
 	// Of a produce, and of what ends a transaction: the name of the transaction.
 	transaction string
+	// Of a request for metadata: it has no topics made.
+	looks bool
 	// Of a produce: where its records go.
 	shares []share
 	// Of an offset commit: what it tells that is new.

@@ -125,6 +125,7 @@ func show(e frame.Event) string {
 	}
 	add(e.Exchange != 0, "#%d", e.Exchange)
 	add(e.Label != "", "%s", e.Label)
+	add(len(e.Missed) > 0, "misses %v", e.Missed)
 	add(e.Idle, "idle")
 	add(e.Write, "write")
 	add(e.Transaction != "", "in %s", e.Transaction)
