@@ -166,7 +166,7 @@ func idlePoll(w *properties.Wire, role string) (label string, is bool) {
 	}
 	label, is = strings.CutSuffix(w.Label, " idle")
 	verb, _, _ := strings.Cut(label, " ")
-	return label, is && verb != "commit" && verb != "rollback" && verb != "begin"
+	return label, is && verb != "commit" && verb != "rollback" && verb != "begin" && verb != "sync"
 }
 
 // eventsOf are the times from the answers to orders to the confirmations of their

@@ -122,7 +122,7 @@ type numbering struct {
 func (c *numbering) request(e frame.Event) *exchange {
 	x := &exchange{id: e.Exchange, label: e.Label}
 	switch {
-	case e.Begin:
+	case e.Begin && !e.End: // COMMIT AND CHAIN counts by the transaction that it ends
 		c.abandon()
 		x.fixed = true
 		x.n = c.take(x.label)

@@ -84,7 +84,7 @@ func (b *Board) why(f *armed) string {
 		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %d times", p.Label, p.Link, c.used())
 	case c.used()-f.from < p.N:
 		text = fmt.Sprintf("%q was seen %d times on %s, and #%d never came", p.Label, c.used()-f.from, p.Link, p.N)
-	case idle && p.Moment == faults.Before && plain != "commit" && plain != "rollback":
+	case idle && p.Moment == faults.Before && plain != "commit" && plain != "rollback" && plain != "sync":
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", plain)
 	default:
 		text = fmt.Sprintf("%q #%d came on %s, and its moment %s did not", p.Label, p.N, p.Link, p.Moment)

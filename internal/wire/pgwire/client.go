@@ -79,6 +79,9 @@ func (c *Conversation) client(tag byte, body []byte) []frame.Event {
 	case 'F':
 		return c.request(querying, &Statement{Label: "function call", Changes: true, parts: []trait{changes}}, 0, "")
 	case 'S':
+		if c.unsynced && !c.skipping && c.queue.len() == 0 {
+			return c.syncAlone()
+		}
 		return c.part(frame.FromClient, c.sync())
 	case 'd':
 		if !c.streaming {
@@ -201,6 +204,14 @@ func (c *Conversation) sync() uint64 {
 	}
 	c.queue.push(entry{kind: syncing})
 	return exchange
+}
+
+// syncAlone starts the exchange of a Sync whose statements have all been answered, as a driver with
+// a fetch size sends it. It commits them, and ReadyForQuery answers it as it does a simple query.
+func (c *Conversation) syncAlone() []frame.Event {
+	events := c.request(querying, nil, 0, "sync")
+	events[0].End, events[0].Idle = true, !c.worked
+	return events
 }
 
 func (c *Conversation) copyExchange() uint64 {

@@ -31,6 +31,9 @@ type Conversation struct {
 	block bool
 	// wrote: the implicit transaction has changed rows.
 	wrote bool
+	// unsynced: an Execute of the implicit transaction was answered ahead of its Sync; worked: one
+	// that was not idle.
+	unsynced, worked bool
 	// skipping: the server discards messages until a Sync, because of skipError.
 	skipping  bool
 	skipError string

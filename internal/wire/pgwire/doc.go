@@ -20,7 +20,8 @@
 //   - Extended queries outside a transaction block run in an implicit transaction
 //     that commits at Sync. So the last Execute ahead of a Sync is answered only by
 //     ReadyForQuery; an earlier one by its own CommandComplete, EmptyQueryResponse,
-//     PortalSuspended or ErrorResponse.
+//     PortalSuspended or ErrorResponse. Where a Flush has brought all of those
+//     before the client sends the Sync, the Sync is an exchange of its own.
 //   - After an error in an extended query the server discards everything, simple
 //     queries included, until a Sync. An error in a simple query discards only the
 //     rest of that query.

@@ -195,7 +195,22 @@ func TestFlush(t *testing.T) {
 	k.want("request #2 insert a", "reply #2 insert a, rows=1 write open")
 	k.client(sync)
 	k.server(idle)
-	k.want("part ended=commit")
+	k.want("request #3 sync, end", "reply #3 sync, ended=commit")
+
+	k.client(append(execute("select * from a"), flush)...)
+	k.server(parsed, bound, done("SELECT 0"))
+	k.client(sync)
+	k.server(idle)
+	k.want("request #4 select a", "reply #4 select a, idle rows=0 open", "request #5 sync, end idle", "reply #5 sync")
+
+	// Inside a block a Sync ends nothing.
+	k.step("begin", inTx, "BEGIN")
+	k.client(append(execute("insert into a values (1)"), flush)...)
+	k.server(parsed, bound, done("INSERT 0 1"))
+	k.lines = nil
+	k.client(sync)
+	k.server(inTx)
+	k.want("part open")
 }
 
 func TestSuspendedPortal(t *testing.T) {

@@ -76,6 +76,7 @@ func (c *Conversation) completed(tag string) []frame.Event {
 	// Outside a block the implicit transaction stays open until a Sync, unless
 	// this statement ended it.
 	event.InTransaction = c.block || first.ended == ""
+	c.unsynced, c.worked = event.InTransaction && !c.block, c.worked || !event.Idle
 	c.queue.drop(1)
 	return c.one(frame.FromServer, event)
 }
@@ -224,6 +225,7 @@ func (c *Conversation) ready(status byte) []frame.Event {
 	n := c.answered()
 	wasBlock, wrote := c.block, c.wrote
 	c.block, c.wrote = status != 'I', false
+	c.unsynced, c.worked = false, false
 	events := c.scratch[frame.FromServer][:0]
 	for i := range n {
 		e := c.queue.at(i)
@@ -242,12 +244,7 @@ func (c *Conversation) ready(status byte) []frame.Event {
 		c.open = c.block
 	}
 	if len(events) == 0 {
-		// A Sync on its own can commit what its pipeline did before.
-		event := frame.Event{Kind: frame.Part, InTransaction: c.block}
-		if wrote && !c.block {
-			event.Ended = "commit"
-		}
-		return c.one(frame.FromServer, event)
+		return c.one(frame.FromServer, frame.Event{Kind: frame.Part, InTransaction: c.block})
 	}
 	last := &events[len(events)-1]
 	switch {
