@@ -57,6 +57,7 @@ type drain struct {
 	// attended reports whether the consumers are connected to the broker.
 	attended func() bool
 	before   occasion
+	phase    secondPhase
 	// zeroSince is the time of the first of an unbroken row of readings that
 	// all said: pending is 0, the log is unchanged, nothing is on its way to the
 	// broker, and the relays have done nothing but idle polls.
@@ -238,6 +239,9 @@ func (t *trial) pause(ctx context.Context) error {
 
 // decide reports whether there is evidence to end the wait, and fills it in.
 func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool) (bool, error) {
+	if waits, err := d.inDoubt(ctx, healthy); waits || err != nil {
+		return false, err
+	}
 	missing, unapplied := d.ledgers.outstanding(d.t.job.consumers())
 	if d.now.Sub(d.told) > time.Second {
 		d.told = d.now

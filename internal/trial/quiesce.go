@@ -27,7 +27,7 @@ func (t *trial) quiesce(ctx context.Context) error {
 		return fmt.Errorf("look for prepared transactions: %w", err)
 	}
 	if len(prepared) > 0 {
-		t.rec.problem(fmt.Sprintf("%d prepared transactions were left and are rolled back: what they wrote is not judged", len(prepared)))
+		t.rec.problem(fmt.Sprintf("%d prepared transactions were left, which no recovery of the target ended, and are rolled back: what they wrote is not judged", len(prepared)))
 	}
 	t.rec.add(properties.Event{Kind: properties.KindQuiesced})
 	return nil
