@@ -18,8 +18,21 @@ func InOrderTarget() targets.Target {
 	t.Name, t.Go = "polling-in-order", InOrderRoles()
 	t.Relay.Replicas, t.Limits.Replicas = 1, 1
 	t.Claims = append(slices.Clone(t.Claims), "per-customer-order")
+	t.SchemaSQL = append(slices.Clone(t.SchemaSQL), numberAtCommit)
 	return t
 }
+
+// numberAtCommit gives a row of the outbox its id anew as it commits, one transaction at a time. The
+// id of the insert would not do: of two transactions that overlap, the lower one may commit later.
+const numberAtCommit = `
+CREATE FUNCTION number_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+    PERFORM pg_advisory_xact_lock(TG_RELID::bigint);
+    UPDATE outbox SET id = DEFAULT WHERE id = NEW.id;
+    RETURN NULL;
+END $$;
+CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON outbox INITIALLY DEFERRED
+    FOR EACH ROW EXECUTE FUNCTION number_at_commit();
+`
 
 // InOrderRoles are the roles of [InOrderTarget].
 func InOrderRoles() map[string]targets.RoleFunc {
