@@ -24,6 +24,8 @@ type Examination struct {
 	// Result is that of the fault-free runs, when no step is wrong; of one trial that
 	// waited for proof, when the outbox itself may be what is wrong; else nil.
 	Result *Result
+	// Transaction tells whether the order and its row in the outbox commit together; nil where a step is wrong.
+	Transaction *diagnosis.Transaction
 	// Pace, Estimate and Advice are there after the fault-free runs.
 	Pace     *diagnosis.Pace
 	Estimate *Estimate
@@ -168,7 +170,11 @@ func (x *examiner) look(ctx context.Context, r *run) ([]diagnosis.Step, error) {
 		facts.Failures = append(facts.Failures, failure(wrong, out.History))
 	}
 	x.out.Pace = &diagnosis.Pace{AckWait: seen.AckWait}
-	return diagnosis.Steps(out.History, facts), nil
+	steps := diagnosis.Steps(out.History, facts)
+	if _, wrong := diagnosis.WrongOf(steps); !wrong {
+		x.out.Transaction = new(diagnosis.TransactionOf(out.History, x.target.Manifest))
+	}
+	return steps, nil
 }
 
 // prove has the same trial wait for proof, where the outbox may be what is wrong: what

@@ -28,6 +28,7 @@ type findings struct {
 	look      string  // the command for the first trial that is unknown and has one
 	wrong     *report.WrongStep
 	blame     string // of the first trial that blames somebody else than the target
+	caveat    string // of the first trial that has one
 	found     map[string]*report.Violation
 	list      []*finding
 	more      map[string][]beyond // by property
@@ -78,6 +79,9 @@ func (r *run) take(ctx context.Context, worker int, v visit, where string) error
 	f.lock(func() {
 		for _, reason := range v.judgement.Why {
 			f.other.add(whence(where, v), reason)
+		}
+		if f.caveat == "" {
+			f.caveat = v.judgement.Caveat
 		}
 		if f.blame == "" {
 			f.blame = v.judgement.Blame

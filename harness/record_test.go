@@ -22,6 +22,13 @@ import (
 // openLogged is a session of one stack whose Postgres logs every statement.
 func openLogged(t *testing.T) *Session {
 	t.Helper()
+	// The name of the client, the session, and what it does.
+	return openWith(t, map[string]string{"log_statement": "all", "log_line_prefix": "<%a|%c> ", "log_min_messages": "warning"})
+}
+
+// openWith is a session of one stack whose Postgres has the settings.
+func openWith(t *testing.T, settings map[string]string) *Session {
+	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +51,7 @@ func openLogged(t *testing.T) *Session {
 	}
 	st, err := stack.Start(ctx, stack.Options{
 		Guard: s.guard, Role: s.self, MaxLog: 64 << 20,
-		// The name of the client, the session, and what it does.
-		PostgresSettings: map[string]string{"log_statement": "all", "log_line_prefix": "<%a|%c> ", "log_min_messages": "warning"},
+		PostgresSettings: settings,
 	})
 	if err != nil {
 		t.Fatal(err)

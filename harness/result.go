@@ -15,7 +15,7 @@ func (r *run) result(took time.Duration) Result {
 	f := r.findings
 	out := Result{
 		Version: report.Version, Target: r.target.Name, Verdict: properties.Pass,
-		Seed: r.options.Seed, Seconds: took.Seconds(), Trials: f.trials,
+		Seed: r.options.Seed, Seconds: took.Seconds(), Trials: f.trials, Caveat: f.caveat,
 		Environment: r.environment(), Why: f.other.told(), Look: f.look, Wrong: f.wrong, Blame: f.blame, Explored: r.explored, PlanDigest: r.digest, Only: r.options.Points,
 	}
 	f.lock(func() {

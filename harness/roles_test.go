@@ -34,6 +34,7 @@ func variations() []targets.Target {
 		{"relay-empties-the-table-when-it-starts", targets.RoleRelay, emptyAtStart},
 		{"relay-remembers-an-id-below-the-horizon", targets.RoleRelay, cursorBelowHorizon},
 		{"app-watches-its-commit", targets.RoleApp, watchCommit},
+		{"app-by-script", targets.RoleApp, followScript},
 		{"app-begins-twice", targets.RoleApp, beginTwice},
 		{"app-commits-on-two-connections", targets.RoleApp, commitTwice},
 		{"app-pools-its-statements", targets.RoleApp, poolStatements},

@@ -2,14 +2,15 @@ package properties
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
 // The app committed something while it was asked for o2, whose event is out and whose row was in no
 // reading: the server's log tells whether that was the order.
 func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
-	wrote := func(table string) *Ledger {
-		return &Ledger{Name: LedgerCommits, Final: true, Commits: []Commit{{Position: 7, Rows: []Changed{{Table: table, Kind: "insert", Orders: []string{"o2"}}}}}}
+	wrote := func(table string, then ...Changed) *Ledger {
+		return &Ledger{Name: LedgerCommits, Final: true, Commits: []Commit{{Position: 7, Rows: []Changed{{Table: table, Kind: "insert", Orders: []string{"o2"}}}}, {Position: 8, Others: then}}}
 	}
 	for _, c := range []struct {
 		name   string
@@ -17,10 +18,12 @@ func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
 		second string // what else the app asks for
 		want   Verdict
 	}{
-		{name: "the order was committed, and removed since", log: wrote("orders"), want: Pass},
+		{name: "the order was committed, and removed since", log: wrote("orders", Changed{Table: "orders", Kind: "delete"}), want: Pass},
+		{name: "its row is still there, and the query leaves it out", log: wrote("orders"), want: UnknownResult},
 		{name: "only its event was", log: wrote("outbox"), want: Fail},
 		{name: "nothing of it was", log: &Ledger{Name: LedgerCommits, Final: true}, want: Fail},
-		{name: "its second phase may come", log: &Ledger{Name: LedgerCommits, Final: true}, second: "prepare transaction", want: UnknownResult},
+		{name: "it was prepared and rolled back", log: &Ledger{Name: LedgerCommits, Final: true}, second: "prepare transaction", want: Fail},
+		{name: "the server has no log to read", log: &Ledger{Name: LedgerCommits, Final: true, Unread: "no slot"}, want: UnknownResult},
 		{name: "the log was not read", want: UnknownResult},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -43,5 +46,16 @@ func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
 				t.Errorf("%s, want %s: %q", j.Results[i].Verdict, c.want, reasons(j))
 			}
 		})
+	}
+}
+
+// A trial in which no order could be placed tells why, also where its fault never came for that.
+func TestTheAppsErrorIsTold(t *testing.T) {
+	for _, b := range []*builder{begin("o1"), struck(`kill at app.0/postgres "commit" #1 after`, "o1")} {
+		h := b.call("o1").answer("o1", Failed).relay().drain(BasisComplete).end()
+		h[slices.IndexFunc(h, func(e Event) bool { return e.Answer != nil })].Answer.Error = "no such column"
+		if why := strings.Join(Judge(h).Why, "\n"); !strings.Contains(why, "the answer for o1 was: no such column") {
+			t.Errorf("the reasons are:\n%s", why)
+		}
 	}
 }

@@ -27,6 +27,9 @@ func (ix *index) unearned() []string {
 		reasons = append(reasons, why)
 	}
 	if len(ix.trial.Faults) > 0 {
+		if len(reasons) > 0 && len(ix.committed) == 0 && ix.refusal() != "" {
+			reasons = append(reasons, "no order was committed"+ix.refusal())
+		}
 		return append(reasons, ix.skipped()...)
 	}
 	reasons = append(reasons, ix.emptyLedgers()...)
@@ -139,9 +142,19 @@ func (ix *index) unfound() []string {
 		}
 	}
 	if accepted == 0 {
-		reasons = append(reasons, "no order was answered ok")
+		reasons = append(reasons, "no order was answered ok"+ix.refusal())
 	}
 	return reasons
+}
+
+// refusal is the first error with which the app answered an order, to follow a reason.
+func (ix *index) refusal() string {
+	for _, order := range ix.trial.Orders {
+		if a := ix.answers[order]; a != nil && a.Answer.Error != "" {
+			return "; the answer for " + order + " was: " + a.Answer.Error
+		}
+	}
+	return ""
 }
 
 // unproxied says what may have passed where neither a fault nor the history

@@ -53,6 +53,8 @@ type index struct {
 	backends  int      // readings of the backends
 	slots     []*Event // readings of the replication slots
 	commits   *Event   // the reading of the server's log; nil where it was not read
+	// By that log: the orders of which the app added a row, and those whose own row somebody else changed.
+	addedByApp, changedByOthers map[string]bool
 
 	conns     map[int]*conn
 	byKey     map[exchangeKey]*exchange
@@ -106,6 +108,7 @@ func newIndex(h []Event) *index {
 		}
 	}
 	ix.abort()
+	ix.readCommits()
 	ix.resolve()
 	ix.adopt()
 	ix.orderWrites = ix.learnOrderWrites()
@@ -151,7 +154,9 @@ func (ix *index) addLedger(e *Event) {
 	case LedgerSlots:
 		ix.slots = append(ix.slots, e)
 	case LedgerCommits:
-		ix.commits = e
+		if l.Unread == "" {
+			ix.commits = e
+		}
 	case LedgerBackends:
 		ix.backends++
 		ix.bypassed = append(ix.bypassed, l.Bypassed...)

@@ -57,6 +57,8 @@ type Judgement struct {
 	// Blame says whose fault it is that something is missing, when it is not the
 	// target's: a broker that no longer holds what it had acknowledged.
 	Blame string `json:"blame,omitempty"`
+	// Caveat says what the verdict takes from the wire because a server could not be asked.
+	Caveat string `json:"caveat,omitempty"`
 }
 
 // Judge says what every property says of the history. It is pure, accepts any
@@ -71,7 +73,7 @@ func Judge(h []Event) Judgement {
 	if why := guard("arranging the history", func() { ix = newIndex(h) }); why != "" {
 		return unjudged(h, rules, []string{why})
 	}
-	j := Judgement{Verdict: Pass}
+	j := Judgement{Verdict: Pass, Caveat: caveat(h)}
 	for _, rule := range rules {
 		if r, told := judgeRule(ix, rule); told {
 			j.Results = append(j.Results, r)
@@ -115,7 +117,7 @@ func judgeRule(ix *index, rule Rule) (r Result, told bool) {
 // unjudged is the judgement of a history that breaks its own assumptions:
 // every property is unknown.
 func unjudged(h []Event, rules []Rule, broken []string) Judgement {
-	j := Judgement{Verdict: UnknownResult, Why: broken}
+	j := Judgement{Verdict: UnknownResult, Why: broken, Caveat: caveat(h)}
 	for _, rule := range rules {
 		if rule.optional && !claimed(h, rule) {
 			continue

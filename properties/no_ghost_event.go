@@ -35,9 +35,6 @@ func judgeGhost(ix *index) finding {
 		if _, ok := ix.committed[order]; ok || len(ix.byOrder[order]) == 0 {
 			continue
 		}
-		if ix.tells() && ix.wrote(order) {
-			continue
-		}
 		excuse, deleted := ix.notGhost(order)
 		if deleted {
 			continue
@@ -66,14 +63,15 @@ func judgeGhost(ix *index) finding {
 // target removes rows, so nothing is wrong.
 func (ix *index) notGhost(order string) (excuse string, deleted bool) {
 	switch {
+	case ix.commits != nil && ix.wrote(order):
+		return "the server's log has a row of it in " + ix.trial.OrderTable + ", which the committed query leaves out", ix.removed(order)
 	case len(ix.opaqueLinks("app", "postgres")) > 0:
 		return ix.unreadLinks(ix.opaqueLinks("app", "postgres")) + ", so its commit may have passed unseen", false
 	case len(ix.bypassed) > 0:
 		return "connections came past the proxies, so its commit may have passed unseen", false
 	case !ix.carried("app", "postgres"):
 		return "the app was never seen to talk to Postgres, so its commit may have passed unseen", false
-	}
-	if ix.tells() && !ix.prepares() {
+	case ix.tells():
 		return "", false
 	}
 	p := ix.placing(order)

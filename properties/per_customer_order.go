@@ -8,8 +8,9 @@ import (
 func perCustomerOrder() Rule {
 	return Rule{
 		Name: PerCustomerOrder,
-		About: "The events of a customer's orders come in the order in which these were committed. It is judged of two orders " +
-			"whose commits did not overlap: the first was answered, or seen committed, before the second was asked for. What " +
+		About: "The events of a customer's orders come in the order in which these were committed. The server's log tells " +
+			"that order, also of transactions that overlap, if the app answered both with ok. Without that log two orders are compared " +
+			"only where the first was seen committed before the second was asked for. What " +
 			"counts is where the first event of each order stands in the broker's log; repeats may come later. Events in different " +
 			"partitions of Kafka have no order at all, so that is a violation too: a customer's events need one key.",
 		optional: true,
@@ -17,11 +18,10 @@ func perCustomerOrder() Rule {
 	}
 }
 
-// succession is two orders of one customer, the second asked for when the first had
-// been committed.
+// succession is two orders of one customer, in the order of their commits.
 type succession struct {
 	first, second string
-	committed     *Event // shows it of the first
+	fact          string // shows it
 }
 
 func judgeCustomers(ix *index) (f finding) {
@@ -46,7 +46,7 @@ func judgeCustomers(ix *index) (f finding) {
 		told[s.second] = true
 		v := Violation{Order: s.second, EventID: b.EventID, Summary: fmt.Sprintf("the event of %s came before that of %s, which the same customer had placed before", s.second, s.first)}
 		facts := []string{
-			fmt.Sprintf("%s was committed by %s, and %s asked for at %s", s.first, at(s.committed), s.second, at(ix.calls[s.second])),
+			s.fact,
 			fmt.Sprintf("the first event of %s is at position %d, that of %s at %d", s.first, a.Position, s.second, b.Position),
 		}
 		if a.Partition != b.Partition {
@@ -59,7 +59,7 @@ func judgeCustomers(ix *index) (f finding) {
 	return f
 }
 
-// successions are the pairs of orders of one customer whose commits did not overlap, the
+// successions are the pairs of orders of one customer whose commits have a known order, the
 // nearest first. unseen are orders of which nothing shows when they were committed,
 // although the app had said so before the customer's next one was asked for.
 func (ix *index) successions() (list []succession, unseen []string) {
@@ -70,22 +70,47 @@ func (ix *index) successions() (list []succession, unseen []string) {
 		}
 	}
 	slices.SortFunc(orders, func(a, b string) int { return ix.calls[a].Seq - ix.calls[b].Seq })
+	commits := map[string][]Commit{}
+	for _, order := range orders {
+		commits[order] = ix.commitsOf(order)
+	}
 	for i, order := range orders {
 		call := ix.calls[order]
 		for _, before := range slices.Backward(orders[:i]) {
 			if ix.calls[before].Call.Customer != call.Call.Customer {
 				continue
 			}
+			if a, b := commits[before], commits[order]; len(a) > 0 && len(b) > 0 {
+				// A caller that has given up on an order has not waited for its commit, and knows of no order.
+				if a[len(a)-1].At < call.At || ix.answeredOK(before) && ix.answeredOK(order) {
+					list = slices.Concat(list, logSuccession(before, order, a, b), logSuccession(order, before, b, a))
+				}
+				continue
+			}
 			by, answer := ix.committedBy(before), ix.answers[before]
 			switch {
 			case by.Seq < call.Seq:
-				list = append(list, succession{before, order, by})
-			case answer != nil && answer.Seq < call.Seq && answer.Answer.Outcome == OK && !slices.Contains(unseen, before):
+				list = append(list, succession{before, order, fmt.Sprintf("%s was committed by %s, and %s asked for at %s", before, at(by), order, at(call))})
+			case ix.answeredOK(before) && answer.Seq < call.Seq && !slices.Contains(unseen, before):
 				unseen = append(unseen, before)
 			}
 		}
 	}
 	return list, unseen
+}
+
+// logSuccession has the two orders, if all commits of the first came before those of the second.
+func logSuccession(first, second string, a, b []Commit) []succession {
+	last, next := a[len(a)-1], b[0]
+	if last.Position >= next.Position {
+		return nil
+	}
+	return []succession{{first, second, fmt.Sprintf("the server's log has the commit of %s at %s, and that of %s behind it at %s",
+		first, at(&Event{At: last.At}), second, at(&Event{At: next.At}))}}
+}
+
+func (ix *index) answeredOK(order string) bool {
+	return ix.answers[order] != nil && ix.answers[order].Answer.Outcome == OK
 }
 
 // committedBy is the first event that shows the order committed: a reading that has its

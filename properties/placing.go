@@ -115,6 +115,10 @@ func (ix *index) besides(order string) (n int) {
 // endsTransaction reports whether the label names a statement that can commit
 // an open transaction block.
 func endsTransaction(label string) bool {
-	verb, _, _ := strings.Cut(label, " ")
-	return verb == "commit" || verb == "end" || verb == "prepare"
+	for statement := range strings.SplitSeq(label, "; ") {
+		if verb, _, _ := strings.Cut(statement, " "); verb == "commit" || verb == "end" || verb == "prepare" || verb == "..." {
+			return true
+		}
+	}
+	return false
 }

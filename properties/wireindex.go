@@ -36,6 +36,8 @@ type exchange struct {
 	// inBlock: the connection was inside an explicit transaction block, by all
 	// that had been answered, when the request was delivered.
 	inBlock bool
+	// logged: the server's log shows that it committed rows of an order.
+	logged bool
 	// aborted: the broker took it within a transaction that never committed.
 	aborted bool
 }
@@ -53,7 +55,7 @@ func (x *exchange) done() *Event {
 // committed reports whether a transaction was seen to commit with it.
 func (x *exchange) committed() bool {
 	d := x.done()
-	return d != nil && d.Wire.Ended == "commit" && d.Wire.Error == ""
+	return d != nil && (x.logged || d.Wire.Ended == "commit" && d.Wire.Error == "")
 }
 
 // publishes reports whether it is a client's message to the broker that

@@ -71,12 +71,25 @@ func (n notes) told(target string, e harness.Examination) {
 	if e.Result == nil {
 		return
 	}
+	if t := e.Transaction; t != nil {
+		n.note("transaction", "%s", t.What)
+		for _, line := range t.Evidence {
+			n.note("", "%s", line)
+		}
+	}
+	if e.Result.Caveat != "" {
+		n.note("note", "%s", e.Result.Caveat)
+	}
 	n.judged(*e.Result)
 	n.pace(e)
 	switch e.Result.Verdict {
 	case properties.Pass:
 		if e.Pace != nil && e.Pace.Stranded {
 			n.note("ready", "for a verdict, which will be fail: the run shows how the event is lost, and where else: outboxtest run %s", e.Result.Target)
+			return
+		}
+		if e.Transaction != nil && e.Transaction.State == diagnosis.Two {
+			n.note("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
 			return
 		}
 		n.note("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
@@ -188,20 +201,21 @@ func short(d time.Duration) string {
 // object is what doctor writes as JSON: the steps, and the result of the fault-free
 // runs, if it came to them.
 type object struct {
-	Version  int                `json:"version"`
-	Target   string             `json:"target"`
-	Verdict  properties.Verdict `json:"verdict"`
-	Steps    []diagnosis.Step   `json:"steps"`
-	Pace     *diagnosis.Pace    `json:"pace,omitempty"`
-	Estimate *harness.Estimate  `json:"estimate,omitempty"`
-	Advice   []string           `json:"advice,omitempty"`
+	Version     int                    `json:"version"`
+	Target      string                 `json:"target"`
+	Verdict     properties.Verdict     `json:"verdict"`
+	Steps       []diagnosis.Step       `json:"steps"`
+	Transaction *diagnosis.Transaction `json:"transaction,omitempty"`
+	Pace        *diagnosis.Pace        `json:"pace,omitempty"`
+	Estimate    *harness.Estimate      `json:"estimate,omitempty"`
+	Advice      []string               `json:"advice,omitempty"`
 	*harness.Result
 }
 
 func objectOf(target string, e harness.Examination) object {
 	o := object{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Estimate: e.Estimate, Result: e.Result}
 	if e.Wrong() == nil {
-		o.Pace = e.Pace
+		o.Pace, o.Transaction = e.Pace, e.Transaction
 	}
 	return o
 }

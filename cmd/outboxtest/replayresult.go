@@ -14,7 +14,7 @@ import (
 func (r keptReplay) result(target, command string, sc scenario.Scenario, took time.Duration) report.Result {
 	j := r.Judgement
 	out := report.Result{
-		Version: report.Version, Target: target, Verdict: j.Verdict, Seconds: took.Seconds(), Trials: r.Runs, Why: j.Why, Blame: j.Blame,
+		Version: report.Version, Target: target, Verdict: j.Verdict, Seconds: took.Seconds(), Trials: r.Runs, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat,
 		Points: report.Points{Total: r.Runs, Exercised: r.Failed + r.Passed},
 	}
 	struck := faults.FormatFaults(sc.AllFaults())

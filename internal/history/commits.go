@@ -12,14 +12,19 @@ type Commit struct {
 	At       time.Duration `json:"at_ns"`
 	// Rows are the changed rows that name orders of the trial.
 	Rows []Changed `json:"rows,omitempty"`
+	// Others are the changes of rows that name none, once for each table and kind.
+	Others []Changed `json:"others,omitempty"`
 }
 
 // Changed is a row that a transaction changed, and the orders that it names.
 type Changed struct {
 	Table  string   `json:"table"`
-	Kind   string   `json:"kind"` // insert, update or delete
-	Orders []string `json:"orders"`
+	Kind   string   `json:"kind"` // insert, update, delete, truncate, or message: one of logical decoding, without a table
+	Orders []string `json:"orders,omitempty"`
 }
+
+// Adds reports whether the row is a new one.
+func (r Changed) Adds() bool { return r.Kind == "insert" || r.Kind == "message" }
 
 // Names reports whether a row of the transaction names the order.
 func (c Commit) Names(order string) bool {
@@ -34,42 +39,4 @@ func Commits(h []Event) []Commit {
 		}
 	}
 	return nil
-}
-
-// CommittedBy finds, for each of the commits, the request with which a role had the server do it: the
-// last one on the role's links to Postgres that was delivered before the commit and answered after
-// it, or never. It is nil where none was under way: somebody else committed.
-func CommittedBy(h []Event, commits []Commit, role string) (requests []*Event) {
-	type exchange struct {
-		conn int
-		n    uint64
-	}
-	open := map[exchange]*Event{}
-	last := func() (request *Event) {
-		for _, e := range open {
-			if request == nil || e.Seq > request.Seq {
-				request = e
-			}
-		}
-		return request
-	}
-	for i, e := range h {
-		for len(requests) < len(commits) && commits[len(requests)].At < e.At {
-			requests = append(requests, last())
-		}
-		w := e.Wire
-		if w == nil || RoleOf(w.Link) != role || ServerOf(w.Link) != "postgres" {
-			continue
-		}
-		switch w.What {
-		case WireRequest:
-			open[exchange{w.Conn, w.Exchange}] = &h[i]
-		case WireReply, WireAnswered:
-			delete(open, exchange{w.Conn, w.Exchange})
-		}
-	}
-	for len(requests) < len(commits) {
-		requests = append(requests, last())
-	}
-	return requests
 }

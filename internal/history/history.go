@@ -181,8 +181,8 @@ type Ledger struct {
 	// are no events.
 	Other int `json:"other,omitempty"`
 	// Of a reading of the slots. Written is the position up to which the harness has
-	// written to a database of its own on the same server. Unread says why the slots
-	// could not be read.
+	// written to a database of its own on the same server. Unread says why the slots,
+	// or the commits, could not be read.
 	Slots   []Slot `json:"slots,omitempty"`
 	Written uint64 `json:"written,omitempty"`
 	Unread  string `json:"unread,omitempty"`

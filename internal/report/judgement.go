@@ -30,6 +30,9 @@ func Judgement(j properties.Judgement) []string {
 	for _, why := range j.Why {
 		lines = append(lines, Fold("  ", "unknown: "+why)...)
 	}
+	if j.Caveat != "" {
+		lines = append(lines, Fold("  ", "note: "+j.Caveat)...)
+	}
 	if j.Blame != "" {
 		lines = append(lines, Fold("  ", "to blame: "+j.Blame)...)
 	}

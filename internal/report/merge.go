@@ -36,6 +36,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Trials += p.Trials
 		out.Seconds = max(out.Seconds, p.Seconds)
 		out.Blame = cmp.Or(out.Blame, p.Blame)
+		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong = cmp.Or(out.Wrong, p.Wrong)
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {

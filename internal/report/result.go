@@ -32,6 +32,8 @@ type Result struct {
 	// Blame says whose fault a finding is when it is not the target's; empty
 	// when there is nothing to say.
 	Blame string `json:"blame"`
+	// Caveat says what the verdict takes from the wire because a server could not be asked.
+	Caveat string `json:"caveat,omitempty"`
 	// Events is how many events an order has without faults, at most; 0 when all have the
 	// same number. That one of several is lost is not looked for.
 	Events      int         `json:"events,omitempty"`

@@ -67,6 +67,9 @@ func Write(w io.Writer, r Result, color bool) error {
 	}
 	b.WriteString("\n")
 	put(&b, Fold("", ground(r)))
+	if r.Caveat != "" {
+		put(&b, Fold("", "note: "+r.Caveat))
+	}
 	if r.Verdict == properties.Pass {
 		put(&b, Fold("", "A pass is no proof: nothing was lost, made up or applied twice at the points that were exercised."))
 		if r.Events > 1 {

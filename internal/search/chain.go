@@ -259,7 +259,7 @@ func (l Links) Baseline(of *properties.Baseline) *properties.Baseline {
 	if of == nil {
 		return nil
 	}
-	b := &properties.Baseline{Events: map[string]int{}, Apart: of.Apart, Later: of.Later}
+	b := &properties.Baseline{Events: map[string]int{}, Apart: of.Apart, Later: of.Later, Told: of.Told}
 	for is, was := range l.Orders {
 		if n, known := of.Events[was]; known {
 			b.Events[is] = n

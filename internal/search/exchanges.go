@@ -38,9 +38,11 @@ type exchange struct {
 	// open: its own connection has.
 	open         bool
 	write, ended bool
+	// committed: the server's log shows that it committed work, whatever it is called.
+	committed bool
 }
 
-func (e exchange) idle() bool { return strings.HasSuffix(e.label, " idle") }
+func (e exchange) idle() bool { return !e.committed && strings.HasSuffix(e.label, " idle") }
 
 // moments lists the exchange's moments in their order.
 func (e exchange) moments() []faults.Moment {
@@ -87,6 +89,7 @@ func exchanges(history []properties.Event) []exchange {
 	inTx := map[faults.Instance]map[int]bool{}
 	own := ownRoles(history)
 	counts := newNumbers()
+	committed := committing(history)
 	for at, e := range history {
 		if e.Ledger != nil && e.Ledger.Name == properties.LedgerSlots {
 			break
@@ -115,6 +118,8 @@ func exchanges(history []properties.Event) []exchange {
 			if x.blind = request.Label != w.Label || request.N != w.N; x.blind && x.idle() {
 				idleSeen[sharing{link.Role, link.Server, strings.TrimSuffix(w.Label, " idle")}] = true
 			}
+			x.committed = committed[key]
+			x.ended = x.ended || x.committed
 		case properties.WireOneWay:
 			x.shape = oneWay
 		case properties.WirePush:

@@ -12,21 +12,20 @@ import (
 // something for it. A fault at a poll that finds nothing strikes behind the first order where
 // the relay started late, and before it where the relay was quicker.
 func polledLater(history []properties.Event, s scenario.Scenario) []scenario.Scenario {
-	commit, committed := nextCommit(history, 0, "")
+	commit := nextCommit(history, 0, "")
 	if commit == nil {
 		return nil
 	}
-	commit.Moment = faults.After
 	for _, f := range s.Faults {
 		if f.At == nil {
 			continue
 		}
 		asked, idle := strings.CutSuffix(f.At.Label, " idle")
 		first := faults.Point{Link: f.At.Link, Label: asked, N: 1, Moment: faults.Before}
-		if !idle || !foundFirst(history[committed:], f.At.Link, asked) {
+		if !idle || !foundFirst(history[commit.at:], f.At.Link, asked) {
 			continue
 		}
-		s.Faults = append(s.Faults[:len(s.Faults):len(s.Faults)], faults.Fault{At: &first, Do: faults.Hold, Until: commit})
+		s.Faults = append(s.Faults[:len(s.Faults):len(s.Faults)], faults.Fault{At: &first, Do: faults.Hold, Until: commit.after})
 		return []scenario.Scenario{s}
 	}
 	return nil

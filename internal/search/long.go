@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // LongTransaction derives the cell of the overlap run in which the first order's transaction
@@ -17,7 +18,7 @@ func LongTransaction(rec Recording, o Options) []Cell {
 		return nil
 	}
 	begun := overlapBegins(rec)
-	late, _ := lateCommit(rec.History, begun)
+	late := lateCommit(rec.History, begun)
 	if late == nil {
 		return nil
 	}
@@ -25,8 +26,11 @@ func LongTransaction(rec Recording, o Options) []Cell {
 	if early == nil {
 		return nil
 	}
-	late.Moment, early.Moment = faults.Before, faults.After
-	f := faults.Fault{At: late, Do: faults.Hold, Until: early}
+	f := faults.Fault{At: late.before, Do: faults.Hold, Until: early.after}
+	if !history.OnlyCommits(late.before.Label) {
+		// That request has to reach the server, where the overlap keeps it: the other one comes behind it.
+		f.At, f.Until = early.before, late.before
+	}
 	s := rec.Run.Scenario
 	s.Workload = slices.Clone(s.Workload)
 	for i := range s.Workload {

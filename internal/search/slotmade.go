@@ -37,7 +37,7 @@ func slotsMadeLater(h []properties.Event, s scenario.Scenario) (list []scenario.
 // lastCommit finds the last transaction of an app's that had ended when an exchange was sent.
 func lastCommit(all []exchange, before exchange) *exchange {
 	for _, e := range slices.Backward(all) {
-		if e.link.Role == "app" && e.label == "commit" && e.done < before.sent {
+		if e.link.Role == "app" && (e.label == "commit" || e.committed && !e.blind) && e.done < before.sent {
 			return &e
 		}
 	}

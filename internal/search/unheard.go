@@ -18,14 +18,15 @@ func Unheard(rec Recording) []Cell {
 		return nil
 	}
 	seen, listens := looked(rec.History, faults.Link{Instance: struck.Instance, Server: faults.Postgres}, at)
-	commit, _ := nextCommit(rec.History, at, "")
+	commit := nextCommit(rec.History, at, "")
 	if seen == nil || commit == nil || repeated(rec.History, at) {
 		return nil
 	}
-	done := *commit
-	done.Moment = faults.After
-	hold := faults.Fault{At: listens, Do: faults.Hold, Until: &done}
-	s.Faults = []faults.Fault{{At: commit, Do: faults.Hold, Until: seen}, s.Faults[0], hold}
+	if commit.before.N != commit.after.N { // the request of an earlier order had that name, and would be held
+		return nil
+	}
+	hold := faults.Fault{At: listens, Do: faults.Hold, Until: commit.after}
+	s.Faults = []faults.Fault{{At: commit.before, Do: faults.Hold, Until: seen}, s.Faults[0], hold}
 	return []Cell{{Run: afterFirst(rec), Fault: hold, Scenario: s, Rank: rankLate}}
 }
 

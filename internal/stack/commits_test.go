@@ -23,6 +23,7 @@ func testCommits(t *testing.T, p *Postgres) {
 	}
 	do(`DROP TABLE IF EXISTS orders; CREATE TABLE orders (ref text); CREATE TABLE "out.box" (ref text);
 		CREATE FUNCTION place(ref text) RETURNS void LANGUAGE sql AS 'INSERT INTO "out.box" VALUES (ref); INSERT INTO orders VALUES (ref)'`)
+	do("ALTER DATABASE " + db.Name + " SET timezone = 'Asia/Kolkata'")
 	began := time.Now()
 	if err := db.WatchCommits(t.Context()); err != nil {
 		t.Fatal(err)
@@ -33,6 +34,11 @@ func testCommits(t *testing.T, p *Postgres) {
 	do("BEGIN; INSERT INTO orders VALUES ('o2: it''s\nINSERT: two lines'); PREPARE TRANSACTION 'p'")
 	do("INSERT INTO orders VALUES ('o3')")
 	do("COMMIT PREPARED 'p'")
+	do("SET synchronous_commit = off")
+	do("INSERT INTO orders VALUES ('o4'::bytea); SELECT pg_logical_emit_message(true, 'out', 'o4')")
+	if err := db.FlushCommits(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	list, err := db.Commits(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +48,7 @@ func testCommits(t *testing.T, p *Postgres) {
 		{{"out.box", "INSERT", "ref[text]:'o1'"}, {"orders", "INSERT", "ref[text]:'o1'"}},
 		{{"orders", "INSERT", "ref[text]:'o3'"}},
 		{{"orders", "INSERT", "ref[text]:'o2: it''s\nINSERT: two lines'"}},
+		{{"orders", "INSERT", "ref[text]:'o4'"}, {"", "MESSAGE", "out, sz: 2 content:o4"}},
 	}
 	if len(list) != len(want) {
 		t.Fatalf("%d transactions are told, want %d: %v", len(list), len(want), list)

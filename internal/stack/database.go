@@ -101,12 +101,13 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 
 // Waits reports whether one of some sessions waits for a lock that ends with a transaction
 // of others, or that somebody in between waits for. They are named by their process ids.
+// A prepared transaction has none, and counts as one of the others.
 func (d *Database) Waits(ctx context.Context, some, others []uint64) (waits bool, err error) {
 	err = d.p.watch.do(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, `WITH RECURSIVE blocking (pid) AS (
 				SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
 				UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
-			) SELECT EXISTS (SELECT FROM blocking WHERE pid = ANY ($2::bigint[]))`, signed(some), signed(others)).Scan(&waits)
+			) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, signed(some), signed(others)).Scan(&waits)
 	})
 	if err != nil {
 		return false, fmt.Errorf("look who waits for whom in the database %s: %w", d.Name, err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -185,10 +186,10 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 	}
 }
 
-// keepsBack reports whether something that the instance sent to Postgres is held at its proxy now:
+// keepsBack reports whether something that the instance sent to Postgres is held now, at its proxy or there:
 // an app that waits for us is not silent.
 func (t *trial) keepsBack(in faults.Instance) bool {
-	return t.board.State(faults.Link{Instance: in, Server: faults.Postgres}).Held > 0
+	return t.board.State(faults.Link{Instance: in, Server: faults.Postgres}).Held > 0 || slices.Contains(t.backends(in), t.gated.Load())
 }
 
 // silent notes an app that does not speak the protocol. Without a fault there

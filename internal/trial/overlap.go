@@ -17,10 +17,8 @@ import (
 const lockLook = 50 * time.Millisecond
 
 // overlap places two orders on two instances of the app: the first one's
-// commit is kept at the proxy until the second has committed and its event has
-// had its chance. When the first answers without a commit of its own on the
-// wire, there is nothing to keep back and the orders simply follow each other. So they do
-// where the app has one transaction wait for the other, by a lock.
+// commit is kept back until the second has committed and its event has had its chance. Where the
+// app has one transaction wait for the other, by a lock, the orders follow each other.
 //
 // Where they cross, the second one begins first, and has made its first write when the first
 // one comes: Postgres numbers the transactions in one order, and the rows of the outbox in the
@@ -87,22 +85,28 @@ func (t *trial) overlap(ctx context.Context, pace scenario.Pace, step scenario.S
 			return err
 		}
 	}
+	open, err := t.db.Backends(ctx)
+	if err != nil {
+		return err
+	}
 	hold.Release()
 	if err := all(ctx, lateAnswered); err != nil {
 		return err
 	}
-	return t.landed(ctx, lateApp)
+	return t.landed(ctx, lateApp, open)
 }
 
-// landed waits until an app has no transaction any more, and reads what has committed: the app
-// may have given up on a commit that was kept back and has gone through since. The wait for the
-// outbox begins behind it, or would be too short for its event. An app that always has a
-// transaction is not waited for any longer.
-func (t *trial) landed(ctx context.Context, app faults.Instance) error {
+// landed waits until those of the open transactions have ended that are an app's, and reads what has
+// committed: the app may have given up on a commit that was kept back and has gone through since. The
+// wait for the outbox begins behind it, or would be too short for its event. A transaction that
+// stays open is not waited for any longer.
+func (t *trial) landed(ctx context.Context, app faults.Instance, open []stack.Backend) error {
 	const limit = 5 * time.Second
 	own := t.backends(app)
 	if _, err := t.without(ctx, limit, func(b stack.Backend) bool {
-		return b.XactStart != nil && slices.Contains(own, uint64(b.PID))
+		return b.XactStart != nil && slices.Contains(own, uint64(b.PID)) && slices.ContainsFunc(open, func(was stack.Backend) bool {
+			return was.PID == b.PID && was.XactStart != nil && was.XactStart.Equal(*b.XactStart)
+		})
 	}); err != nil {
 		return fmt.Errorf("wait for a late commit: %w", err)
 	}
@@ -132,7 +136,7 @@ func (t *trial) callAside(ctx context.Context, app faults.Instance, op string, o
 
 // overtake waits for one of two things to come of an app that is to go past another one,
 // and lets the other one's request go where it has been waited for in Postgres for so long.
-func (t *trial) overtake(ctx context.Context, hold *wire.NextHold, passing, held faults.Instance, this, that <-chan struct{}, blocked time.Duration) error {
+func (t *trial) overtake(ctx context.Context, hold holder, passing, held faults.Instance, this, that <-chan struct{}, blocked time.Duration) error {
 	look := time.NewTicker(lockLook)
 	defer look.Stop()
 	var since time.Time // it has been waited for
@@ -165,7 +169,7 @@ func (t *trial) overtake(ctx context.Context, hold *wire.NextHold, passing, held
 
 // unblock lets a commit go when anybody else waits for its transaction. A relay that locks
 // the whole table has the ledgers wait behind it, and they would wait for ever.
-func (t *trial) unblock(ctx context.Context, hold *wire.NextHold, held faults.Instance) {
+func (t *trial) unblock(ctx context.Context, hold holder, held faults.Instance) {
 	anybody := func(faults.Instance) bool { return true }
 	if t.awaitLock(ctx, anybody, held, func() bool { return true }) {
 		hold.Release()

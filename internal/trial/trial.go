@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -77,7 +78,8 @@ type trial struct {
 	hastened time.Duration
 
 	db      *stack.Database
-	watched bool // the server keeps what commits
+	watched bool          // the server keeps what commits
+	gated   atomic.Uint64 // the backend whose commit is kept back in the server
 	stream  broker.Stream
 	rec     *recorder
 	board   *wire.Board

@@ -1,0 +1,131 @@
+package harness
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const overlapping = "workload:\n  - place: {order: o1}\n  - overlap: [{order: o2}, {order: o3}]\n"
+
+// overlapped is a committed query whose ids are those of the outbox's rows.
+const overlapped = `SELECT ref, outbox.id FROM orders JOIN outbox ON event_id = 'e-' || ref ORDER BY outbox.id`
+
+// However the app ends its transaction, the lower id commits later in an overlap, and a sweep kills
+// the app at the exchange that committed.
+func TestEveryWayToCommitIsHeldAndStruck(t *testing.T) {
+	s := borrow(t)
+	for _, c := range []struct {
+		point    string
+		messages []string
+	}{
+		{`"select set_config()" #2`, []string{`SELECT set_config('a.b', 'c', true), place('$order')`}},
+		{`"insert asked idle" #2`, []string{`INSERT INTO asked VALUES ('$order')`}},
+		{`"insert outbox; commit" #2`, []string{"BEGIN", insertOrder, insertEvent + "; COMMIT"}},
+		{`"commit prepared" #2`, []string{"BEGIN", insertOrder, insertEvent, "PREPARE TRANSACTION '$order'", "COMMIT PREPARED '$order'"}},
+		{`"sync" #2`, []string{`flushed SELECT place('$order')`}},
+		{`"commit" #2`, []string{"BEGIN", insertOrder, insertEvent, "COMMIT AND CHAIN", "COMMIT AND CHAIN"}},
+	} {
+		t.Run(c.point, func(t *testing.T) {
+			target := scripted(t, c.messages...)
+			target.Committed = overlapped
+			v := attempt(t, s, target, parse(t, overlapping), 1)[0]
+			if v.judgement.Verdict != properties.Pass || v.judgement.Caveat != "" {
+				t.Fatalf("%s: %s%s", v.judgement.Verdict, v.told(), v.judgement.Caveat)
+			}
+			var ids, commits []string
+			for _, e := range v.history {
+				if e.Ledger == nil || !e.Ledger.Final {
+					continue
+				}
+				for _, row := range e.Ledger.Committed {
+					ids = append(ids, row.Order)
+				}
+				for _, commit := range e.Ledger.Commits {
+					if at := slices.IndexFunc(commit.Rows, func(r properties.Changed) bool { return r.Table == "orders" }); at >= 0 {
+						commits = append(commits, commit.Rows[at].Orders...)
+					}
+				}
+			}
+			if !slices.Equal(ids, []string{"o1", "o2", "o3"}) || !slices.Equal(commits, []string{"o1", "o3", "o2"}) {
+				t.Errorf("the ids are in the order %v, the commits in %v", ids, commits)
+			}
+			cells, _ := search.Cells(search.Recording{Run: search.Run{Name: search.RunOverlap, Scenario: v.scenario}, History: v.history}, search.Options{})
+			for _, kind := range []faults.Kind{faults.Kill, faults.Cut, faults.Hold} {
+				if !slices.ContainsFunc(cells, func(cell search.Cell) bool {
+					return cell.Fault.Do == kind && strings.Contains(cell.Fault.String(), "app.0/postgres "+c.point)
+				}) {
+					t.Errorf("no cell has a %s for it", kind)
+				}
+			}
+		})
+	}
+}
+
+// A transaction that its app had prepared when it died is left to the app's recovery.
+func TestAPreparedTransactionWaitsForRecovery(t *testing.T) {
+	s := borrow(t)
+	for want, writes := range map[properties.Verdict]string{properties.Pass: insertOrder + ";" + insertEvent, properties.Fail: insertOrder} {
+		target := scripted(t, "BEGIN", writes, "PREPARE TRANSACTION '$order'", "COMMIT PREPARED '$order'")
+		target.App.Env[recoveryVariable] = "COMMIT"
+		v := attempt(t, s, target, parse(t, faulted(oneOrder, at(`app.0/postgres "prepare transaction" #1 unanswered`, "kill"))), 1)[0]
+		if v.judgement.Verdict != want {
+			t.Errorf("%s, want %s: %s", v.judgement.Verdict, want, v.told())
+		}
+	}
+}
+
+// Without the server's log an overlap takes place or is no pass, and the judgement says what it rests on.
+func TestAServerWithoutLogicalDecoding(t *testing.T) {
+	t.Parallel()
+	s := openWith(t, map[string]string{"wal_level": "replica"})
+	for want, committed := range map[properties.Verdict]string{properties.Pass: "SELECT ref FROM orders", properties.UnknownResult: overlapped} {
+		target := scripted(t, `SELECT place('$order')`)
+		target.Committed = committed // of a join nobody knows in which table to keep the commit back
+		v := attempt(t, s, target, parse(t, overlapping), 1)[0]
+		if j := v.judgement; j.Verdict != want || !strings.Contains(j.Caveat, "rest on the text of the SQL") {
+			t.Errorf("%s, want %s, with the note %q: %s", j.Verdict, want, j.Caveat, v.told())
+		}
+	}
+}
+
+// A relay that publishes by ids keeps the order of commits only where the ids are given in that order.
+func TestACustomersOrderIsThatOfTheCommits(t *testing.T) {
+	s := borrow(t)
+	byInsert := find(t, "polling-in-order").Target
+	byInsert.SchemaSQL = reference(t).SchemaSQL
+	sc := parse(t, batchPace+"workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
+	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(v.violated(), []string{properties.PerCustomerOrder}) {
+		t.Errorf("numbered at the insert: %s: %s", v.judgement.Verdict, v.told())
+	}
+	if v := attempt(t, s, find(t, "polling-in-order").Target, sc, 1)[0]; v.judgement.Verdict != properties.Pass {
+		t.Errorf("numbered at the commit: %s: %s", v.judgement.Verdict, v.told())
+	}
+}
+
+// An audit trail, in the order's transaction or in one of its own, is not taken for the outbox.
+func TestExaminationCountsTheTransactions(t *testing.T) {
+	const audit = "INSERT INTO audit VALUES ('$order');"
+	s := borrow(t)
+	for want, messages := range map[diagnosis.Atomicity][]string{
+		diagnosis.One: {audit, `INSERT INTO asked VALUES ('$order')`},
+		diagnosis.Two: {audit + insertOrder, insertEvent},
+	} {
+		target := scripted(t, messages...)
+		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")
+		r := prepared(t, s, target)
+		x := examiner{session: s, target: r.target}
+		if steps, err := x.look(t.Context(), r); err != nil || x.out.Transaction == nil {
+			t.Fatalf("%v\n%s", err, stepsText(steps))
+		}
+		got := x.out.Transaction
+		if got.State != want || want == diagnosis.Two && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
+			t.Errorf("%+v, want %s", got, want)
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package history
+
+import (
+	"slices"
+	"strings"
+)
+
+// Exchange is a request to Postgres and the server's answer, delivered or not; Answer is nil where
+// none was seen.
+type Exchange struct{ Request, Answer *Event }
+
+// Of reports whether there is an exchange, and the role sent it.
+func (x Exchange) Of(role string) bool {
+	return x.Request != nil && RoleOf(x.Request.Wire.Link) == role
+}
+
+// kind is the same for the exchanges that a role has under one label.
+func (x Exchange) kind() string {
+	w := x.Request.Wire
+	if x.Answer != nil {
+		w = x.Answer.Wire
+	}
+	return RoleOf(w.Link) + " " + w.Label
+}
+
+// toldCommit reports whether the answer itself tells that work was committed.
+func (x Exchange) toldCommit() bool {
+	return x.Answer != nil && x.Answer.Wire.Ended == "commit" && !strings.HasSuffix(x.Answer.Wire.Label, " idle")
+}
+
+// CommittedBy finds, for each of the commits, the exchange during which it happened. It is zero
+// where none was under way: somebody committed past the proxies.
+//
+// Several may have been under way. An order first appears by the app; then an answer that tells of
+// a commit counts, once; then how often exchanges of that label meet with a commit, which a poll
+// does only by chance; and of a pipeline it is the last request.
+func CommittedBy(h []Event, commits []Commit) []Exchange {
+	during := make([][]Exchange, len(commits))
+	all, met := map[string]int{}, map[string]int{}
+	for _, x := range postgresExchanges(h) {
+		meets := false
+		for i, c := range commits {
+			if x.Request.At <= c.At && (x.Answer == nil || c.At <= x.Answer.At) {
+				during[i], meets = append(during[i], x), true
+			}
+		}
+		if all[x.kind()]++; meets {
+			met[x.kind()]++
+		}
+	}
+	by := make([]Exchange, len(commits))
+	known, taken := map[string]bool{}, map[Exchange]bool{}
+	for i, c := range commits {
+		appears := false
+		for _, r := range c.Rows {
+			for _, order := range r.Orders {
+				appears, known[order] = appears || !known[order], true
+			}
+		}
+		// A request without an answer stays under way for ever, and commits once.
+		list := slices.DeleteFunc(during[i], func(x Exchange) bool { return x.Answer == nil && taken[x] })
+		list = prefer(list, func(x Exchange) bool { return appears && x.Of("app") })
+		list = prefer(list, func(x Exchange) bool { return x.toldCommit() && !taken[x] })
+		list = prefer(list, func(x Exchange) bool { return x.Answer != nil })
+		best := 0.0
+		for _, x := range list {
+			if share := float64(met[x.kind()]) / float64(all[x.kind()]); share >= best {
+				by[i], best = x, share
+			}
+		}
+		taken[by[i]] = true
+	}
+	return by
+}
+
+// prefer narrows a list to those that are such, if any is.
+func prefer(list []Exchange, such func(Exchange) bool) []Exchange {
+	if !slices.ContainsFunc(list, such) {
+		return list
+	}
+	return slices.DeleteFunc(list, func(x Exchange) bool { return !such(x) })
+}
+
+// postgresExchanges lists what was delivered to Postgres, in that order.
+func postgresExchanges(h []Event) (list []Exchange) {
+	type key struct {
+		conn int
+		n    uint64
+	}
+	open := map[key]int{}
+	for i, e := range h {
+		w := e.Wire
+		if w == nil || ServerOf(w.Link) != "postgres" {
+			continue
+		}
+		k := key{w.Conn, w.Exchange}
+		switch at, asked := open[k]; {
+		case w.What == WireRequest:
+			open[k], list = len(list), append(list, Exchange{Request: &h[i]})
+		case asked && (w.What == WireReply || w.What == WireAnswered):
+			list[at].Answer = &h[i]
+			delete(open, k)
+		}
+	}
+	return list
+}
+
+// OnlyCommits reports whether a label names a request that commits work and does none itself. To keep
+// such a request back is to keep a transaction open with all its rows written.
+func OnlyCommits(label string) bool { return label == "commit" || label == "commit prepared" }
