@@ -129,3 +129,14 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 		}
 	}
 }
+
+// No order before the overlap shows that the app's first COMMIT is not the order's: the trial itself does.
+func TestAnOverlapThatHeldAnotherCommitIsRepeated(t *testing.T) {
+	target := scripted(t, "BEGIN", "SELECT count(*) FROM orders", "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT")
+	v := attempt(t, borrow(t), target, parse(t, "workload:\n  - overlap: [{order: o1}, {order: o2}]\n"), 1)[0]
+	if v.judgement.Verdict != properties.Pass || !slices.ContainsFunc(v.history, func(e properties.Event) bool {
+		return e.Wire != nil && e.Wire.What == properties.WireHeld && e.Wire.N == 2
+	}) {
+		t.Errorf("%s, want a pass with the second commit held: %s", v.judgement.Verdict, v.told())
+	}
+}

@@ -29,7 +29,7 @@ type holder interface {
 
 // holdCommit keeps back the commit of the order that the app is asked for next. How it commits the
 // orders before have shown, in this trial or in an earlier one of the job.
-func (t *trial) holdCommit(ctx context.Context, app faults.Instance) (holder, error) {
+func (t *trial) holdCommit(ctx context.Context, app faults.Instance, order string) (holder, error) {
 	list, err := t.commits(ctx)
 	if err != nil {
 		return nil, err
@@ -39,6 +39,7 @@ func (t *trial) holdCommit(ctx context.Context, app faults.Instance) (holder, er
 	}
 	c := t.job.committer
 	if history.OnlyCommits(c.label) {
+		t.atProxy = append(t.atProxy, order)
 		return t.board.HoldNext(faults.Link{Instance: app, Server: faults.Postgres}, c.label, c.skip), nil
 	}
 	return t.holdInServer(ctx, app, c)
@@ -116,10 +117,11 @@ func committerDuring(call []properties.Event, commits []properties.Commit, by []
 }
 
 // learnCommitter looks why an overlap did not take place, which is never a pass. It reports true
-// when the app committed the order in another way than was waited for: the next trial knows it. An
+// when the trial is worth another try, which knows how the app committed the order here. An
 // order that was refused, or that a fault kept from its answer, had nothing to keep back.
 func (t *trial) learnCommitter() bool {
 	h, _ := t.rec.history()
+	t.missed = cmp.Or(t.missed, t.heldAnother(h))
 	if !slices.ContainsFunc(h, func(e properties.Event) bool {
 		return e.Answer != nil && e.Answer.Order == t.missed && e.Answer.Outcome == properties.OK
 	}) {
@@ -131,7 +133,32 @@ func (t *trial) learnCommitter() bool {
 	}
 	t.rec.problem(fmt.Sprintf("the orders were to overlap, and the commit of %s could not be kept back", t.missed))
 	c.settled = true
-	again := c != t.job.committer
 	t.job.committer = c
-	return again
+	return true
+}
+
+// heldAnother is the late order of an overlap in whose place another transaction of its app was kept at
+// the proxy; empty where there is none. After a fault an app may commit an order a second time.
+func (t *trial) heldAnother(h []properties.Event) string {
+	if len(t.atProxy) == 0 || t.faulted() {
+		return ""
+	}
+	commits := history.Commits(h)
+	by := history.CommittedBy(h, commits)
+	for _, order := range t.atProxy {
+		named, held := false, false
+		for i, x := range by {
+			if !x.Of("app") || !commits[i].Names(order) {
+				continue
+			}
+			named = true
+			held = held || slices.ContainsFunc(h, func(e properties.Event) bool {
+				return e.Wire != nil && e.Wire.What == properties.WireHeld && e.Wire.Conn == x.Request.Wire.Conn && e.Wire.Exchange == x.Request.Wire.Exchange
+			})
+		}
+		if named && !held {
+			return order
+		}
+	}
+	return ""
 }

@@ -47,7 +47,7 @@ func (t *trial) overlap(ctx context.Context, pace scenario.Pace, step scenario.S
 			return err
 		}
 	}
-	hold, err := t.holdCommit(ctx, lateApp)
+	hold, err := t.holdCommit(ctx, lateApp, late.Order)
 	if err != nil {
 		return err
 	}

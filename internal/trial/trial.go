@@ -98,6 +98,7 @@ type trial struct {
 	drained   bool        // the last segment
 	broken    string      // why segments were left out
 	proven    bool        // what is missing before them is proven to be
+	atProxy   []string    // the orders whose commits were to be kept at the proxy
 	missed    string      // the order whose commit was to be kept back in an overlap, and was not
 	rests     map[faults.Instance]*rest
 	// unreadable: without any fault it has shown that nothing can be judged by it.
