@@ -31,6 +31,10 @@ type (
 	Step  = diagnosis.Step  // one thing that was looked at, and what is wrong with it
 	State = diagnosis.State // what came of a step
 	Pace  = diagnosis.Pace  // how long the outbox takes
+	// Transaction tells whether an order and its row in the outbox commit together.
+	Transaction = diagnosis.Transaction
+	// Atomicity is the state of a [Transaction].
+	Atomicity = diagnosis.Atomicity
 )
 
 // TargetError is the error of a run whose target cannot be tested as it stands; its Stage says
