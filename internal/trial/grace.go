@@ -44,7 +44,7 @@ func (d *drain) hasten(ctx context.Context, hurt time.Time, healthy bool) error 
 	}
 	d.hastened = hurt
 	if !d.t.again {
-		d.t.hastened = max(d.t.hastened, d.ledgers.ackWait)
+		d.t.hastened = max(d.t.hastened, d.ledgers.ackWait, d.ledgers.backoff)
 	}
 	return d.again(ctx, hastenTo-hastenAfter)
 }

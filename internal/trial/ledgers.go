@@ -36,6 +36,7 @@ type ledgers struct {
 	// have not acknowledged.
 	redelivered int
 	ackWait     time.Duration
+	backoff     time.Duration // the longest step that a message has come to
 	// delay is the longest for which the broker kept something back that it then sends by itself.
 	delay    time.Duration
 	recorded map[string]bool
@@ -251,8 +252,9 @@ func (l *ledgers) readBacklog(ctx context.Context) error {
 			l.redelivered += c.Redelivered
 		}
 		l.delay = max(l.delay, c.Delay)
+		l.backoff = max(l.backoff, c.Backoff)
 	}
-	l.ackWait = broker.LongestAckWait(consumers)
+	l.ackWait = max(broker.LongestAckWait(consumers), min(l.backoff, delayMost))
 	l.t.rec.look.acknowledges(l.ackWait)
 	return nil
 }

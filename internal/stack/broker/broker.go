@@ -171,6 +171,9 @@ type Consumer struct {
 	// AckWait is how long the broker waits for an acknowledgement before it
 	// delivers again; 0 where it waits for the end of the connection.
 	AckWait time.Duration
+	// Backoff is how long it may wait in place of that for the messages that it has delivered again,
+	// where the consumer has a time for each delivery.
+	Backoff time.Duration
 	// Unmarked are those of the pending messages that are in partitions of which it has
 	// never told how far it is: where it goes on after a restart is for itself to say.
 	Unmarked []Place

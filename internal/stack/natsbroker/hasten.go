@@ -23,29 +23,29 @@ const hastenPatience = 10 * time.Second
 // out: nats-server, server/consumer.go, processNak; the subject and the delay are
 // those of ADR-15 and of the nats.go client.
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
-	conn, js, _ := s.n.links()
-	stream, err := js.Stream(ctx, s.name)
-	if s.absent(err) {
-		return nil
-	}
+	conn, _, _ := s.n.links()
+	infos, err := s.consumers(ctx)
 	if err != nil {
-		return fmt.Errorf("hasten the consumers of the stream %s: %w", s.name, err)
+		return fmt.Errorf("hasten: %w", err)
 	}
-	refusal := fmt.Appendf(nil, `-NAK {"delay": %d}`, within.Nanoseconds())
-	lister := stream.ListConsumers(ctx)
-	for info := range lister.Info() {
-		if info.NumAckPending == 0 || info.Config.AckWait <= within {
+	for _, info := range infos {
+		backoff, err := s.backoff(ctx, info)
+		if err != nil {
+			return fmt.Errorf("hasten: %w", err)
+		}
+		wait := max(info.Config.AckWait, backoff)
+		if info.NumAckPending == 0 || wait <= within {
 			continue
 		}
+		// The server adds to the delay what a message's step of the backoff is longer than ack_wait.
+		// It takes a delay below zero.
+		refusal := fmt.Appendf(nil, `-NAK {"delay": %d}`, (within - (wait - info.Config.AckWait)).Nanoseconds())
 		for seq := info.AckFloor.Stream + 1; seq <= info.Delivered.Stream; seq++ {
 			subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.%d.0", s.name, info.Name, seq, info.Delivered.Consumer, time.Now().UnixNano())
 			if err := conn.Publish(subject, refusal); err != nil {
 				return fmt.Errorf("hasten the consumer %s: %w", info.Name, err)
 			}
 		}
-	}
-	if err := lister.Err(); err != nil {
-		return fmt.Errorf("hasten the consumers of the stream %s: %w", s.name, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, hastenPatience)
 	defer cancel()

@@ -56,6 +56,7 @@ func TestNATS(t *testing.T) {
 	t.Run("a stream of the target's own", func(t *testing.T) { testTheirs(t, n) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, n) })
 	t.Run("hasten", func(t *testing.T) { testHasten(t, n) })
+	t.Run("backoff", func(t *testing.T) { testBackoff(t, n) })
 	t.Run("clients", func(t *testing.T) { testClients(t, n) })
 	t.Run("crash", func(t *testing.T) { testCrash(t, n) })
 	t.Run("port taken", func(t *testing.T) { testTaken(t, n) })

@@ -101,6 +101,25 @@ func publishSubject(subjects []string) string {
 
 // Consumers lists the stream's consumers.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
+	infos, err := s.consumers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var list []broker.Consumer
+	for _, info := range infos {
+		backoff, err := s.backoff(ctx, info)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, broker.Consumer{
+			Name: info.Name, Pending: int(info.NumPending), AckPending: info.NumAckPending, Redelivered: info.NumRedelivered,
+			AckWait: info.Config.AckWait, Backoff: backoff, Durable: info.Config.Durable != "", Attended: info.PushBound || info.NumWaiting > 0,
+		})
+	}
+	return list, nil
+}
+
+func (s *Stream) consumers(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
 	_, js, _ := s.n.links()
 	stream, err := js.Stream(ctx, s.name)
 	if s.absent(err) {
@@ -110,12 +129,8 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 		return nil, fmt.Errorf("list the consumers of the stream %s: %w", s.name, err)
 	}
 	lister := stream.ListConsumers(ctx)
-	var list []broker.Consumer
 	for info := range lister.Info() {
-		list = append(list, broker.Consumer{
-			Name: info.Name, Pending: int(info.NumPending), AckPending: info.NumAckPending, Redelivered: info.NumRedelivered,
-			AckWait: info.Config.AckWait, Durable: info.Config.Durable != "", Attended: info.PushBound || info.NumWaiting > 0,
-		})
+		list = append(list, info)
 	}
 	if err := lister.Err(); err != nil {
 		return nil, fmt.Errorf("list the consumers of the stream %s: %w", s.name, err)
