@@ -73,7 +73,7 @@ func variations() []targets.Target {
 		t.Go[v.role] = v.run
 		list = append(list, t)
 	}
-	return slices.Concat(list, []targets.Target{appRelays()}, httpVariations(), cdcVariations())
+	return slices.Concat(list, []targets.Target{appRelays()}, httpVariations(), cdcVariations(), jetStreamVariations())
 }
 
 // appRelays is polling with its relay in the app's process.

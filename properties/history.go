@@ -23,6 +23,7 @@ type (
 	Outcome  = history.Outcome  // ok, failed or unknown
 	Wire     = history.Wire     // what passed, or was kept from passing, on a link
 	Carried  = history.Carried  // an event in a message on a link
+	Batch    = history.Batch    // messages that a broker confirms together
 	Process  = history.Process  // a change in the life of an instance
 	Fault    = history.Fault    // what became of a planned fault
 	Ledger   = history.Ledger   // one reading of one ledger

@@ -58,6 +58,7 @@ type index struct {
 
 	conns     map[int]*conn
 	byKey     map[exchangeKey]*exchange
+	batches   batches
 	exchanges []*exchange       // in the order of their first events
 	opaque    map[string]string // links that could not be read, and why
 	block     map[int]bool      // inside an explicit transaction, by connection

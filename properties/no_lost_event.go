@@ -132,7 +132,7 @@ func (ix *index) notFound(order string) string {
 func (ix *index) brokerLost(order string) bool {
 	confirmed := 0
 	for _, x := range ix.exchanges {
-		if x.publishes() && x.isOf(order) && x.acknowledged() && !ix.holds(x, order) && ix.takenForRepeat(x, order) == "" {
+		if x.publishes() && x.isOf(order) && (x.acknowledged() || x.member.stored() != nil) && !ix.holds(x, order) && ix.takenForRepeat(x, order) == "" {
 			confirmed++
 		}
 	}
@@ -159,6 +159,7 @@ func (ix *index) lostFacts(order string) []string {
 		}
 	}
 	facts = append(facts, ix.uncommittedFacts(order)...)
+	facts = append(facts, ix.batchFacts(order)...)
 	if ix.unroutable[order] > 0 {
 		facts = append(facts, "the broker took an event of "+order+" and had no queue for it: it confirms such a message and forgets it")
 	}

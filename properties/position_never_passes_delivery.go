@@ -1,6 +1,7 @@
 package properties
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -147,7 +148,7 @@ func (ix *index) hadElse(p published, from int) bool {
 		if history.ServerOf(x.conn.link) == "broker" {
 			e = x.push
 		}
-		return e != nil && e.Seq > from && e.Seq < p.sent && history.InstanceOf(x.conn.link) == p.instance && (e == x.push || e.Wire.Rows > 0)
+		return e != nil && e.Seq > from && e.Seq < p.sent && history.InstanceOf(x.conn.link) == p.instance && (e == x.push && x.label != "batch ack" || e.Wire.Rows > 0)
 	})
 }
 
@@ -201,6 +202,12 @@ func (ix *index) deliveriesSeen() deliveries {
 			e := event{c.Order, c.EventID}
 			seq := math.MaxInt
 			switch {
+			case x.member.stored() != nil:
+				seq = x.member.stored().Seq
+			case x.member != nil:
+				if ix.logLost || ix.logged(e) {
+					seq = cmp.Or(x.request, x.oneWay).Seq
+				}
 			case x.oneWay != nil:
 				seq = x.oneWay.Seq
 			case x.done() != nil:

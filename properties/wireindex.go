@@ -33,6 +33,8 @@ type exchange struct {
 	tag      uint64
 	// transaction is that of the broker's client: see aborted.
 	transaction string
+	// member is set on a publish of a batch that was delivered to the broker.
+	member *member
 	// inBlock: the connection was inside an explicit transaction block, by all
 	// that had been answered, when the request was delivered.
 	inBlock bool
@@ -65,10 +67,10 @@ func (x *exchange) publishes() bool {
 	return verb == "publish" && x.push == nil && history.ServerOf(x.conn.link) == "broker"
 }
 
-// acknowledged reports whether the broker was seen to confirm it, for good.
+// acknowledged reports whether the broker was seen to confirm it by its own answer, for good.
 func (x *exchange) acknowledged() bool {
 	d := x.done()
-	return d != nil && d.Wire.Error == "" && !x.aborted
+	return d != nil && d.Wire.Error == "" && !x.aborted && (x.member == nil || x.member.stored() == d)
 }
 
 // isOf reports whether its message carries an event of the order.
@@ -152,6 +154,7 @@ func (ix *index) addWire(e *Event) {
 	case WireAnswered:
 		x.answered = e
 	}
+	ix.batches.add(x, e)
 	if w.What == WireReply || w.What == WireAnswered {
 		verb, _, _ := strings.Cut(x.label, " ")
 		switch {

@@ -47,6 +47,8 @@ type Wire struct {
 	// Transaction is that of a broker's client, as it calls it, to which a publish belongs
 	// or which ends. The broker shows nothing of it before its commit.
 	Transaction string `json:"transaction,omitempty"`
+	// Batch is on a publish that is part of one, and on what the broker says of such publishes.
+	Batch *Batch `json:"batch,omitempty"`
 	// On a stream of replication: Slot on the reply with which it begins. On WAL data
 	// with a row the orders that the row names, and as Position where its transaction
 	// committed; on a status as Position up to where the client has everything, so
@@ -54,6 +56,19 @@ type Wire struct {
 	Slot   string   `json:"slot,omitempty"`
 	Orders []string `json:"orders,omitempty"`
 	Unread string   `json:"unread,omitempty"`
+}
+
+// Batch names messages of a batch of JetStream. The answer to one of them promises only what its
+// own Batch says.
+type Batch struct {
+	// ID is what the client calls the batch.
+	ID string `json:"id"`
+	// First and Last are numbers within the batch. On a publish both are its own. On what the
+	// server says they span the messages that it has stored or, with an error, has not.
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+	// Key on a publish is the id by which the broker finds repeats.
+	Key string `json:"key,omitempty"`
 }
 
 // Carried is an event in a message on a link.

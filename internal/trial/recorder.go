@@ -157,6 +157,7 @@ func (r *recorder) observe(o wire.Observation) {
 	if o.Event.Rows > 0 {
 		w.Rows = o.Event.Rows
 	}
+	w.Batch = (*properties.Batch)(o.Event.Batch)
 	r.readMessage(w, o.Event.Message)
 	r.readReplication(w, o.Event.Replication)
 	r.look.published(o)

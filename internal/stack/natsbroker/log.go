@@ -142,14 +142,17 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 }
 
 // readsBatches: servers have batches of direct gets since 2.11.
-func readsBatches(version string) bool {
+func readsBatches(version string) bool { return since(version, 11) }
+
+// since reports whether a server's version is 2.least or later.
+func since(version string, least int) bool {
 	parts := strings.SplitN(version, ".", 3)
 	if len(parts) < 2 {
 		return false
 	}
 	major, err1 := strconv.Atoi(parts[0])
 	minor, err2 := strconv.Atoi(parts[1])
-	return err1 == nil && err2 == nil && (major > 2 || major == 2 && minor >= 11)
+	return err1 == nil && err2 == nil && (major > 2 || major == 2 && minor >= least)
 }
 
 // noMessage is the error code of JetStream for a sequence that it does not hold.

@@ -53,6 +53,8 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
 		// For reading the log without a consumer.
 		AllowDirect: true,
+		// A relay that publishes in batches has a stream that takes them. Older servers refuse these keys.
+		AllowAtomicPublish: since(n.version, 12), AllowBatchPublish: since(n.version, 14),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make the stream %s for %s: %w", s.name, strings.Join(s.subjects, ", "), err)

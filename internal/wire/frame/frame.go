@@ -93,6 +93,8 @@ type Event struct {
 	Error string
 	// Message on a broker's publish, delivery and ack.
 	Message *Message
+	// Batch on a publish that is part of one, and on what the broker says of such publishes.
+	Batch *Batch
 	// Member on a client's message by which it is a member of a group of consumers.
 	Member *Member
 	// Fetch on a client's fetch that begins to take from somewhere.

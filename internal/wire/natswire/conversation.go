@@ -16,6 +16,7 @@ type Conversation struct {
 	// connecting is the exchange of a CONNECT that is not confirmed yet.
 	connecting uint64
 	waiting    waiting
+	lone       lone
 	scratch    [2][1]frame.Event
 }
 
@@ -85,11 +86,14 @@ func (c *Conversation) connected(l line) frame.Event {
 // published takes a client's PUB or HPUB.
 func (c *Conversation) published(l line, m *frame.Message) frame.Event {
 	label, answered := labelOf(m)
-	if m.Reply == "" || !answered {
-		return c.begin(frame.OneWay, label, m)
+	event, awaits := c.begin(frame.OneWay, label, m), m.Reply
+	if label == "publish" {
+		awaits = batched(&event)
 	}
-	event := c.begin(frame.Request, label, m)
-	c.waiting.add(m.Reply, pending{exchange: event.Exchange, label: label})
+	if answered && awaits != "" {
+		event.Kind = frame.Request
+		c.waiting.add(awaits, pending{exchange: event.Exchange, label: label, batch: event.Batch})
+	}
 	return event
 }
 
@@ -98,8 +102,15 @@ func (c *Conversation) delivered(l line, m *frame.Message, f []byte) frame.Event
 	status := statusOf(l, f)
 	delivery := strings.HasPrefix(m.Reply, ackPrefix)
 	if !delivery && !strings.HasPrefix(status, "1") {
+		if s, fast := readFast(m.Subject); fast {
+			return c.fastAnswer(s, m, status)
+		}
 		if p, found := c.waiting.take(m.Subject); found {
-			return reply(p, m, status)
+			body := m.Data
+			if p.label != "publish" && !strings.HasPrefix(p.label, "api ") {
+				body = nil // it is not JetStream that answers
+			}
+			return reply(p, m, readAnswer(body, status))
 		}
 	}
 	if status != "" && l.data == l.header {
@@ -109,41 +120,4 @@ func (c *Conversation) delivered(l line, m *frame.Message, f []byte) frame.Event
 		m.Sequence, m.Consumer = origin(m.Reply)
 	}
 	return c.begin(frame.Push, "deliver", m)
-}
-
-// reply ends the exchange that waits for m.
-func reply(p pending, m *frame.Message, status string) frame.Event {
-	event := frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Message: m}
-	if code, _, _ := strings.Cut(status, " "); code >= "400" {
-		event.Error = statusError(status)
-		return event
-	}
-	if p.label != "publish" && !strings.HasPrefix(p.label, "api ") {
-		return event
-	}
-	var told struct {
-		Stream    string `json:"stream"`
-		Seq       uint64 `json:"seq"`
-		Duplicate bool   `json:"duplicate"`
-		Error     *struct {
-			Code        int    `json:"code"`
-			ErrCode     int    `json:"err_code"`
-			Description string `json:"description"`
-		} `json:"error"`
-	}
-	if len(m.Data) == 0 || m.Data[0] != '{' || json.Unmarshal(m.Data, &told) != nil {
-		return event
-	}
-	switch {
-	case told.Error != nil:
-		code := told.Error.ErrCode
-		if code == 0 {
-			code = told.Error.Code
-		}
-		event.Error = fmt.Sprintf("%d: %s", code, oneLine(told.Error.Description))
-	case p.label == "publish" && told.Stream != "":
-		m.Sequence = told.Seq
-		event.Write = !told.Duplicate
-	}
-	return event
 }

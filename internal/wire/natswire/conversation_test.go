@@ -47,6 +47,9 @@ func show(e frame.Event) string {
 	add(e.Error != "", "error=%s", e.Error)
 	add(e.Backend != 0, "backend=%d", e.Backend)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)
+	if e.Batch != nil {
+		add(true, "%s[%d..%d]", e.Batch.ID, e.Batch.First, e.Batch.Last)
+	}
 	if m := e.Message; m != nil {
 		add(true, "| %s", m.Subject)
 		add(m.Reply != "", "reply=%s", m.Reply)

@@ -1,12 +1,12 @@
 // Package natswire reads the NATS client protocol, JetStream included, on one
 // connection: where a message ends, which messages make one exchange, and what
-// became of it. It does no I/O, keeps no bytes, and changes none; [New] gives a
-// [frame.Conversation].
+// became of it. It does no I/O. [New] gives a [frame.Rewriter], which keeps the
+// addresses of a cluster from the client.
 //
 // Facts it rests on, from the NATS documentation ("Client Protocol", "JetStream
 // wire API Reference", and the architecture records ADR-4 headers, ADR-15
 // JetStream subject mapping), and where it is silent from nats-server's parser.go,
-// jetstream_api.go and consumer.go:
+// jetstream_api.go, jetstream_batching.go, stream.go and consumer.go:
 //
 //   - A message is a control line that ends with CR LF (the server's parser takes a
 //     bare LF too). Verbs are case-insensitive; fields are parted by spaces or tabs.
@@ -20,6 +20,12 @@
 //   - Nothing confirms a core PUB. A JetStream publish is a PUB with a reply subject,
 //     on which {"stream","seq","duplicate"} or {"error"} comes back; a status of 503
 //     says that no stream and no one else listens.
+//   - An atomic batch has the headers Nats-Batch-Id and Nats-Batch-Sequence. Its messages
+//     get empty answers, and none is stored before the one with Nats-Batch-Commit, whose
+//     answer has {"batch","count"} too. A commit by "eob" is not stored itself.
+//   - A fast batch is told by its reply subjects. Its start is answered before it is stored;
+//     then {"type":"ack"} comes now and then, for all up to a number but those that "gap"
+//     and "err" have named. It ends as an atomic one does, also at a gap that it does not allow.
 //   - A status is an HMSG without data whose header line reads "NATS/1.0 503": 100
 //     idle heartbeat or flow control, 404 no messages, 408 timeout, 409 a consumer's trouble.
 //   - A JetStream delivery has a reply subject that begins with $JS.ACK. and tells

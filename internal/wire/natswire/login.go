@@ -8,8 +8,8 @@ import (
 )
 
 // Login is a conversation that logs in for a client which does not do it itself: some
-// clients, nats.js among them, do not read a user and a password from a URL. Only the
-// client's CONNECT is changed, and only one that has no credentials of any kind.
+// clients, nats.js among them, do not read a user and a password from a URL. Of what
+// the client says only CONNECT is changed, and only one that has no credentials of any kind.
 type Login struct {
 	*Conversation
 	user, password string
@@ -25,13 +25,10 @@ func NewLogin(user, password string) *Login {
 	return &Login{Conversation: New(), user: user, password: password}
 }
 
-// Behind has no use for the proxy's address.
-func (l *Login) Behind(string) {}
-
 // Rewrite keeps the client's first line back until it is whole.
 func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromClient || l.done {
-		return p
+		return l.Conversation.Rewrite(dir, p)
 	}
 	l.kept = append(l.kept, p...)
 	end := bytes.IndexByte(l.kept, '\n')
@@ -49,7 +46,7 @@ func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 // Rest returns a first line whose end never came.
 func (l *Login) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromClient {
-		return nil
+		return l.Conversation.Rest(dir)
 	}
 	kept := l.kept
 	l.kept, l.done = nil, true

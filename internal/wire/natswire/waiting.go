@@ -1,5 +1,7 @@
 package natswire
 
+import "github.com/outboxtest/outboxtest/internal/wire/frame"
+
 // maxWaiting bounds the exchanges that wait for a reply. Beyond it the oldest
 // is forgotten: its reply is then taken for a delivery. A reply subject longer
 // than maxSubject, which a server with the default max_control_line refuses, is
@@ -13,6 +15,7 @@ const (
 type pending struct {
 	exchange uint64
 	label    string
+	batch    *frame.Batch // of a publish that is part of one
 }
 
 // waiting finds exchanges by their reply subject. Several may wait on one

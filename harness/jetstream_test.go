@@ -1,0 +1,177 @@
+package harness
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/outboxtest/outboxtest/internal/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+func jetStreamVariations() []targets.Target {
+	reference := polling.Target()
+	vary := func(name, role string, run targets.RoleFunc) targets.Target {
+		t := reference
+		t.Name, t.Relay.Replicas, t.Go = name, 1, maps.Clone(t.Go)
+		t.Go[role] = run
+		return t
+	}
+	const effect = `INSERT INTO effects (event_id, consumer, order_ref) SELECT $1, $2, $3`
+	return []targets.Target{
+		vary("relay-marks-inside-an-atomic-batch", targets.RoleRelay, batcher{hasty: true}.run),
+		vary("relay-marks-after-an-atomic-batch", targets.RoleRelay, batcher{}.run),
+		vary("relay-marks-inside-a-fast-batch", targets.RoleRelay, batcher{fast: true, hasty: true}.run),
+		vary("relay-marks-after-a-fast-batch", targets.RoleRelay, batcher{fast: true}.run),
+		vary("consumer-backs-off", targets.RoleConsumer, backOff(effect)),
+		vary("consumer-backs-off-and-knows-repeats", targets.RoleConsumer,
+			backOff(effect+` WHERE NOT EXISTS (SELECT FROM effects WHERE event_id = $1 AND consumer = $2)`)),
+	}
+}
+
+// batcher publishes each event twice in a batch of its own, so that every batch has a start, a
+// middle and an end. A hasty one marks the row at the answer to the start.
+type batcher struct{ fast, hasty bool }
+
+func (b batcher) run(ctx context.Context) error {
+	conn, _, err := dialJetStream()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return parts.Loop(ctx, func(ctx context.Context, db *pgx.Conn) (bool, error) {
+		var event string
+		m := nats.NewMsg(os.Getenv(targets.EnvTopic))
+		err := db.QueryRow(ctx, `SELECT event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id LIMIT 1`).Scan(&event, &m.Data)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return false, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		m.Header.Set(parts.EventIDHeader, event)
+		return true, b.send(conn, m, func() error {
+			_, err := db.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE event_id = $1`, event)
+			return err
+		})
+	})
+}
+
+func (b batcher) send(conn *nats.Conn, m *nats.Msg, mark func() error) error {
+	id := rand.Text()
+	answers, err := conn.SubscribeSync("_INBOX." + id + ".>")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = answers.Unsubscribe() }()
+	if b.fast && b.hasty { // the stream refuses it, and says so after it has answered the start
+		m.Header.Set(jetstream.ExpectedLastSeqHeader, "1000")
+	}
+	for i, operation := range []int{0, 1, 3} {
+		m.Reply = fmt.Sprintf("_INBOX.%s.2.ok.%d.%d", id, i+1, operation)
+		if b.fast {
+			m.Reply += ".$FI"
+		} else {
+			m.Header.Set("Nats-Batch-Id", id)
+			m.Header.Set("Nats-Batch-Sequence", strconv.Itoa(i+1))
+			if operation == 3 {
+				m.Header.Set("Nats-Batch-Commit", "eob")
+			}
+		}
+		if err := conn.PublishMsg(m); err != nil {
+			return err
+		}
+		if i == 0 {
+			if _, err = answers.NextMsg(time.Second); err == nil && b.hasty {
+				err = mark()
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	for {
+		answer, err := answers.NextMsg(time.Second)
+		if err != nil {
+			return err
+		}
+		var end struct{ Count int }
+		if json.Unmarshal(answer.Data, &end) == nil && end.Count == 2 {
+			return mark()
+		}
+	}
+}
+
+// backOff leaves the first delivery of an event to its backoff, as after a passing error. The second
+// step is longer than a trial waits without a reason.
+func backOff(apply string) targets.RoleFunc {
+	config := jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy, BackOff: []time.Duration{50 * time.Millisecond, 3 * time.Second}}
+	return func(ctx context.Context) error {
+		return eachConsumer(func(name string) error {
+			var pool parts.Pool
+			defer pool.Close()
+			return durable(ctx, name, config, func(ctx context.Context, from jetstream.Consumer) {
+				msg, err := from.Next(jetstream.FetchMaxWait(300 * time.Millisecond))
+				if err != nil {
+					return
+				}
+				if meta, err := msg.Metadata(); err != nil || meta.NumDelivered == 1 {
+					return
+				}
+				order, _ := parts.OrderOf(msg.Data())
+				if pool.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+					_, err := conn.Exec(ctx, apply, msg.Headers().Get(parts.EventIDHeader), name, order)
+					return err
+				}) == nil {
+					_ = msg.Ack()
+				}
+			})
+		})
+	}
+}
+
+// An answer inside a batch is no acknowledgement, and a repeat comes when the consumer's backoff says.
+func TestJetStreamPromisesAndTimes(t *testing.T) {
+	t.Parallel()
+	marked := faulted(oneOrder, at(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))
+	applied := faulted(oneOrder, at(`consumer.0/postgres "insert effects" #1 unanswered`, "kill"))
+	for _, c := range []struct{ target, scenario, violated, told string }{
+		{"relay-marks-inside-an-atomic-batch", marked, properties.NoLostEvent, "never confirmed the batch"},
+		{"relay-marks-after-an-atomic-batch", marked, "", ""},
+		{"relay-marks-inside-a-fast-batch", oneOrder, properties.NoLostEvent, "message 2 of a batch, and the broker refused it"},
+		{"relay-marks-after-a-fast-batch", faulted(oneOrder, at(`relay.0/broker "batch ack" #1 before`, "kill")), "", ""},
+		{"consumer-backs-off", applied, properties.AppliedOnce, ""},
+		{"consumer-backs-off-and-knows-repeats", applied, "", ""},
+	} {
+		t.Run(c.target, func(t *testing.T) {
+			attempt(t, borrow(t), variation(t, c.target), parse(t, c.scenario), 1)[0].violatesOnly(t, c.violated, c.told)
+		})
+	}
+}
+
+// violatesOnly wants a violation of the property that tells of something, or a pass where none is named.
+func (v visit) violatesOnly(t *testing.T, property, told string) {
+	t.Helper()
+	want := properties.Fail
+	if property == "" {
+		want = properties.Pass
+	}
+	if v.judgement.Verdict != want || !slices.Equal(v.violated(), strings.Fields(property)) || !strings.Contains(v.told(), told) {
+		t.Errorf("%s, want %s %s with %q:\n%s", v.judgement.Verdict, want, property, told, v.told())
+	}
+}

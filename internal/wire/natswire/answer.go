@@ -1,0 +1,61 @@
+package natswire
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+// answer is what JetStream says to a publish or to a call of its API.
+type answer struct {
+	Stream string `json:"stream"`
+	// Seq is a position in the stream or, with a Type, a number within a batch.
+	Seq       uint64 `json:"seq"`
+	Duplicate bool   `json:"duplicate"`
+	// Batch is the id of a batch that has ended with Count messages.
+	Batch string `json:"batch"`
+	Count uint64 `json:"count"`
+	// Type is ack, gap or err in the course of a fast batch. A gap begins at Expected.
+	Type     string `json:"type"`
+	Expected uint64 `json:"last_seq"`
+	Error    *struct {
+		Code        int    `json:"code"`
+		ErrCode     int    `json:"err_code"`
+		Description string `json:"description"`
+	} `json:"error"`
+
+	refusal string
+}
+
+// readAnswer reads a message with its status. What is not JetStream's says nothing.
+func readAnswer(body []byte, status string) (a answer) {
+	switch {
+	case status >= "400":
+		a.refusal = statusError(status)
+	case len(body) == 0 || body[0] != '{' || json.Unmarshal(body, &a) != nil:
+		return answer{}
+	case a.Error != nil:
+		a.refusal = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), oneLine(a.Error.Description))
+	case a.Type == "gap":
+		a.refusal = fmt.Sprintf("message %d of the batch came in place of message %d", a.Seq, a.Expected)
+	}
+	return a
+}
+
+// reply ends the exchange that waits for m, which says a.
+func reply(p pending, m *frame.Message, a answer) frame.Event {
+	event := frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Message: m, Error: a.refusal}
+	stored := p.label == "publish" && a.Stream != "" && a.refusal == ""
+	if stored {
+		m.Sequence, event.Write = a.Seq, !a.Duplicate
+	}
+	if p.batch != nil {
+		event.Batch = a.covers(p.batch.ID, p.batch.Last)
+		if event.Batch == nil || event.Batch.Last != p.batch.Last {
+			m.Sequence = 0 // the position is that of an earlier message
+		}
+	}
+	return event
+}

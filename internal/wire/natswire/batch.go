@@ -1,0 +1,119 @@
+package natswire
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+// What a message does to its fast batch, as its reply subject says; 0 starts the batch.
+const (
+	fastAppend = "1"
+	fastCommit = "2"
+	fastEnd    = "3" // commits, and is not stored itself
+	fastPing   = "4"
+)
+
+// fastSubject is the reply subject of a message of a fast batch: INBOX.ID.FLOW.GAPS.NUMBER.OPERATION.$FI.
+type fastSubject struct {
+	id, operation string
+	number        uint64
+}
+
+func readFast(subject string) (s fastSubject, found bool) {
+	rest, found := strings.CutSuffix(subject, ".$FI")
+	if !found {
+		return s, false
+	}
+	tokens := strings.Split(rest, ".")
+	if len(tokens) < 6 {
+		return s, false
+	}
+	tokens = tokens[len(tokens)-5:]
+	number, err := strconv.ParseUint(tokens[3], 10, 64)
+	return fastSubject{id: tokens[0], operation: tokens[4], number: number}, err == nil
+}
+
+func (s fastSubject) commits() bool { return s.operation == fastCommit || s.operation == fastEnd }
+
+// end is what the batch's commit waits on, and no subject: a replicated stream may answer the commit
+// on the reply subject of an earlier message.
+func (s fastSubject) end() string { return "end of " + s.id }
+
+// batched makes a publish a part of its batch, if it has one. It returns what the publish waits on for
+// its answer; empty where none is due.
+func batched(e *frame.Event) (awaits string) {
+	m := e.Message
+	member := func(id string, number uint64, stored bool) {
+		e.Batch = &frame.Batch{ID: id, First: number, Last: number, Key: header(m, "Nats-Msg-Id")}
+		if !stored {
+			e.Message = nil
+		}
+	}
+	s, fast := readFast(m.Reply)
+	if !fast {
+		if id := header(m, "Nats-Batch-Id"); id != "" {
+			number, _ := strconv.ParseUint(header(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses what is no number
+			member(id, number, header(m, "Nats-Batch-Commit") != "eob")
+		}
+		return m.Reply
+	}
+	if s.operation == fastPing {
+		e.Label, e.Message = "batch ping", nil
+		return ""
+	}
+	member(s.id, s.number, s.operation != fastEnd)
+	switch {
+	case s.commits():
+		return s.end()
+	case s.operation == fastAppend:
+		return ""
+	}
+	return m.Reply
+}
+
+// fastAnswer takes what the server says of a fast batch. Only the start and the commit are sure to
+// be answered, so that all else is the server's own message.
+func (c *Conversation) fastAnswer(s fastSubject, m *frame.Message, status string) frame.Event {
+	a := readAnswer(m.Data, status)
+	p, found := c.waiting.take(m.Subject)
+	if !found && a.Type == "" && (s.commits() || a.Batch != "") {
+		p, found = c.waiting.take(s.end())
+	}
+	if found {
+		return reply(p, m, a)
+	}
+	event := c.begin(frame.Push, "batch ack", nil)
+	event.Batch, event.Error = a.covers(s.id, s.number), a.refusal
+	return event
+}
+
+// covers is which messages of a batch the answer to the one with the number speaks of; nil where it
+// promises nothing.
+func (a answer) covers(id string, number uint64) *frame.Batch {
+	b := &frame.Batch{ID: id, First: 1}
+	switch {
+	case a.Type == "ack":
+		b.Last = a.Seq
+	case a.Type == "gap":
+		b.First, b.Last = a.Expected, max(a.Seq, 1)-1
+	case a.Type == "err":
+		b.First, b.Last = a.Seq, a.Seq
+	case a.Batch != "" && a.refusal == "":
+		b.Last = a.Count
+	case a.refusal != "" || a.Stream != "": // a server that knows no batches stores each message at once
+		b.First, b.Last = number, number
+	}
+	if b.Last < b.First {
+		return nil
+	}
+	return b
+}
+
+func header(m *frame.Message, name string) string {
+	if values := m.Header[name]; len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}

@@ -1,0 +1,49 @@
+package properties
+
+import (
+	"strings"
+	"testing"
+)
+
+// The event of o2 is message 2 of a batch, and not in the log. Whose loss that is depends on what
+// the broker said of the batch.
+func TestWhatABatchPromises(t *testing.T) {
+	word := func(id string, first, last uint64, refusal string) Wire {
+		return Wire{What: WirePush, Batch: &Batch{ID: id, First: first, Last: last}, Error: refusal}
+	}
+	for _, c := range []struct {
+		name, key string
+		words     []Wire
+		want      Verdict
+	}{
+		{"nothing but an empty answer", "", nil, Fail},
+		{"confirmed", "two", []Wire{word("b", 1, 2, "")}, UnknownResult},
+		{"confirmed up to the message before", "", []Wire{word("b", 1, 1, "")}, Fail},
+		{"another batch is confirmed", "", []Wire{word("c", 1, 2, "")}, Fail},
+		{"refused, and the rest confirmed", "", []Wire{word("b", 2, 2, "7: no"), word("b", 1, 3, "")}, Fail},
+		{"dropped as a repeat", "one", []Wire{word("b", 1, 2, "")}, Fail},
+		{"the id is used again", "", []Wire{{What: WireOneWay, Batch: &Batch{ID: "b", First: 1, Last: 1}}, word("b", 1, 2, "")}, Fail},
+	} {
+		b := lostBefore()
+		b.next(broker, "publish", Wire{What: WireOneWay, Order: "o1", EventID: "e-o1", Batch: &Batch{ID: "b", First: 1, Last: 1, Key: "one"}})
+		b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2", Batch: &Batch{ID: "b", First: 2, Last: 2, Key: c.key}}, reply)
+		for _, w := range c.words {
+			b.next(broker, map[string]string{WirePush: "batch ack", WireOneWay: "publish"}[w.What], w)
+		}
+		h := b.drain(BasisPromise).end()
+		why := newIndex(h).notLost("o2")
+		if got := Judge(h).Verdict; got != c.want || strings.Contains(why, "the broker's loss") != (c.want == UnknownResult) {
+			t.Errorf("%s: %s, want %s: %s", c.name, got, c.want, why)
+		}
+	}
+}
+
+// For a slot's position an event is with the broker from its batch's confirmation on.
+func TestABatchIsDeliveredWhenItIsConfirmed(t *testing.T) {
+	b, own := begin("o1").place("o1"), &Batch{ID: "b", First: 1, Last: 1}
+	b.next(broker, "publish", Wire{What: WireRequest, Order: "o1", EventID: "e-o1", Batch: own}, reply)
+	h := b.next(broker, "batch ack", Wire{What: WirePush, Batch: own}).message("o1").end()
+	if e := h[newIndex(h).deliveriesSeen().when[event{"o1", "e-o1"}]-1]; e.Wire == nil || e.Wire.Label != "batch ack" {
+		t.Errorf("it is delivered with %+v", e)
+	}
+}
