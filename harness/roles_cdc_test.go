@@ -28,11 +28,11 @@ func cdcVariations() []targets.Target {
 	for i, sql := range apart.SchemaSQL {
 		apart.SchemaSQL[i] = strings.ReplaceAll(sql, "FOR TABLE outbox WITH (publish = 'insert')", "FOR ALL TABLES")
 	}
-	return []targets.Target{
+	return append(heldSlotVariations(),
 		apart,
 		vary(cdc.Target(), "relay-leaves-a-slot-behind", targets.RoleRelay, leaveSlot),
 		vary(cdc.OrdersTarget(), "relay-comes-after-the-order", targets.RoleRelay, relayLate),
-	}
+	)
 }
 
 // relayLate starts as on a machine where the first order is quicker.

@@ -32,6 +32,7 @@ type (
 	Effect   = history.Effect   // how often a consumer applied an event
 	Backlog  = history.Backlog  // what the broker still holds for a consumer
 	Slot     = history.Slot     // a replication slot
+	Holder   = history.Holder   // an open transaction that may keep the server's log
 	Commit   = history.Commit   // a transaction that committed
 	Changed  = history.Changed  // a row that it changed
 	Stall    = history.Stall    // a time in which the harness had no turn

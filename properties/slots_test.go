@@ -14,6 +14,16 @@ func watched(apart time.Duration, between func(*builder), list ...Slot) []Event 
 	return b.reading(Ledger{Name: LedgerSlots, Slots: list, Written: 1000}).end()
 }
 
+// heldBy is one whose slot has confirmed everything, while transactions stayed open.
+func heldBy(apart time.Duration, restart uint64, checkpointed bool, holders ...Holder) func() []Event {
+	return func() []Event {
+		h := watched(apart, nothing, Slot{Name: "s", Active: true, Confirmed: 1200, Restart: restart, Retained: int64(1200 - restart)})
+		last := newIndex(h).slots[1].Ledger
+		last.Holders, last.Checkpointed = holders, checkpointed
+		return h
+	}
+}
+
 func slots() []judgedCase {
 	const u, long, stayed = UnknownResult, 6 * time.Second, "a replication slot stayed behind what was written to another database, and keeps the server's log"
 	slot := func(confirmed uint64) Slot {
@@ -21,7 +31,15 @@ func slots() []judgedCase {
 	}
 	gone := slot(900)
 	gone.Restart = 0
+	own, foreign := Holder{ID: "740", Tables: "leader"}, Holder{ID: "741", Foreign: true}
 	return []judgedCase{
+		{name: "slot held by a transaction", history: heldBy(long, 800, true, own), verdict: Fail, wal: Fail,
+			summary: "a transaction stays open, and makes a replication slot keep the server's log whatever it confirms"},
+		{name: "slot that moves past a transaction", history: heldBy(long, 1100, true, own), verdict: Pass},
+		{name: "slot held by a stranger", history: heldBy(long, 800, true, foreign), verdict: Pass},
+		{name: "slot held by a transaction or a stranger", history: heldBy(long, 800, true, own, foreign), verdict: u, wal: u, why: "is not the target's"},
+		{name: "slot held without a checkpoint", history: heldBy(long, 800, false, own), verdict: u, wal: u, why: "confirmed no checkpoint"},
+		{name: "slot held for a moment", history: heldBy(time.Second, 800, true, own), verdict: u, wal: u, why: "was not spent"},
 		{name: "slot that follows", history: func() []Event { return watched(0, nothing, slot(1000)) }, verdict: Pass},
 		{name: "slot that stays behind", history: func() []Event { return watched(long, nothing, slot(999)) },
 			verdict: Fail, wal: Fail, summary: stayed},

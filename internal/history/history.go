@@ -186,6 +186,11 @@ type Ledger struct {
 	Slots   []Slot `json:"slots,omitempty"`
 	Written uint64 `json:"written,omitempty"`
 	Unread  string `json:"unread,omitempty"`
+	// Holders are the transactions that have been open since the first reading of the slots.
+	// Checkpointed: every slot has confirmed checkpoints since, so that its restart position is as far
+	// as they let it be.
+	Holders      []Holder `json:"holders,omitempty"`
+	Checkpointed bool     `json:"checkpointed,omitempty"`
 	// Commits are in the order in which they became visible.
 	Commits []Commit `json:"commits,omitempty"`
 }
@@ -202,6 +207,18 @@ type Slot struct {
 	// it keeps nothing. Retained is how much that is, in bytes.
 	Restart  uint64 `json:"restart,omitempty"`
 	Retained int64  `json:"retained,omitempty"`
+}
+
+// Holder is an open transaction that may make the slots keep the server's log.
+type Holder struct {
+	// ID is the server's number of it.
+	ID string `json:"id"`
+	// Foreign: it is not of the trial, but of another database or the server's own.
+	Foreign bool `json:"foreign,omitempty"`
+	// Prepared: it waits for the second phase of its commit.
+	Prepared bool `json:"prepared,omitempty"`
+	// Tables are those that it has locked for more than reading.
+	Tables string `json:"tables,omitempty"`
 }
 
 // Row is a committed order: the harness's token and the row's own id.

@@ -19,7 +19,7 @@ func TestPast(t *testing.T) {
 		{"one of two behind", []stack.Slot{at, before}, false},
 		{"one that keeps nothing", []stack.Slot{{Confirmed: 69}}, true},
 	} {
-		if got := past(c.list, 70); got != c.want {
+		if got := (&slotWait{slots: c.list}).past(70); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}
