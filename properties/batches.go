@@ -24,6 +24,19 @@ func (m *member) stored() *Event {
 	return m.told
 }
 
+// repeatsInBatch returns the publish for whose repeat a batch dropped this one, unless this one may be
+// its retry: the two are of one batch, or the first was confirmed before on the same connection.
+func (x *exchange) repeatsInBatch() *exchange {
+	if x.member == nil || x.member.repeats == nil {
+		return nil
+	}
+	first := x.member.repeats
+	if first.conn != x.conn || first.member.ID != x.member.ID && first.member.told.Seq > x.events[0].Seq {
+		return nil
+	}
+	return first
+}
+
 // batches follows the batches of a history by their ids, since one may go on over a new connection.
 type batches struct {
 	open  map[string][]*exchange // publishes of which the broker has said nothing yet

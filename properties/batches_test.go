@@ -47,3 +47,16 @@ func TestABatchIsDeliveredWhenItIsConfirmed(t *testing.T) {
 		t.Errorf("it is delivered with %+v", e)
 	}
 }
+
+// A second event of an order that has the key of the first is lost. The same event again is not.
+func TestABatchSwallowsAnEventWithAnothersKey(t *testing.T) {
+	for second, want := range map[string]Verdict{"paid-o1": Fail, "e-o1": Pass} {
+		b := begin("o1").place("o1").relay("o1").apply("o1")
+		b.next(broker, "publish", Wire{What: WireOneWay, Order: "o1", EventID: "e-o1", Batch: &Batch{ID: "b", First: 1, Last: 1, Key: "o1"}})
+		b.next(broker, "publish", Wire{What: WireOneWay, Order: "o1", EventID: second, Batch: &Batch{ID: "b", First: 2, Last: 2, Key: "o1"}})
+		b.next(broker, "batch ack", Wire{What: WirePush, Batch: &Batch{ID: "b", First: 1, Last: 2}})
+		if got := Judge(b.drain(BasisComplete).end()); got.Verdict != want {
+			t.Errorf("with %s: %s, want %s: %v", second, got.Verdict, want, got.Why)
+		}
+	}
+}

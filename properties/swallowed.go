@@ -88,6 +88,9 @@ func (ix *index) swallowed(order string) (dropped, kept *exchange) {
 		return nil, nil
 	}
 	for _, x := range ix.exchanges {
+		if earlier := x.repeatsInBatch(); earlier != nil && earlier.isOf(order) && ix.holds(earlier, order) && !ix.holds(x, order) {
+			return x, earlier
+		}
 		if x.position == 0 && x.stored() == "" || x.request == nil || !x.publishes() || !x.isOf(order) || !x.acknowledged() || ix.holds(x, order) {
 			continue
 		}
