@@ -118,7 +118,7 @@ func (ix *index) tellOrder(order string, tell func(*Event, string)) {
 			continue
 		}
 		first := x.events[0].Seq
-		if first > w.from && first < w.until && !strings.HasSuffix(x.label, " idle") {
+		if first > w.from && first < w.until && (x.logged || !strings.HasSuffix(x.label, " idle")) {
 			tell(x.events[0], x.story())
 		}
 	}
