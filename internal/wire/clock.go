@@ -21,20 +21,20 @@ func (b *Board) startClocks() {
 	}
 	for _, f := range b.faults {
 		if f.fault.At == nil && f.state == StateArmed && f.timer == nil {
-			b.timers.Add(1)
-			f.timer = time.AfterFunc(f.fault.Clock, func() {
-				defer b.timers.Done()
-				b.ring(f)
-			})
+			b.ringIn(f.fault.Clock, f, nil, nil)
 		}
 	}
 }
 
-// ring fires a fault whose time has come.
-func (b *Board) ring(f *armed) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if !b.closed && f.state == StateArmed && b.strike(f, nil, nil) {
-		b.tell(f)
-	}
+// ringIn fires a fault after a time, if it is still armed then. C and m are as in strike.
+func (b *Board) ringIn(d time.Duration, f *armed, c *conn, m *mark) {
+	b.timers.Add(1)
+	f.timer = time.AfterFunc(d, func() {
+		defer b.timers.Done()
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if !b.closed && f.state == StateArmed && b.strike(f, c, m) {
+			b.tell(f)
+		}
+	})
 }

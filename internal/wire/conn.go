@@ -16,8 +16,9 @@ type conn struct {
 	opaque   bool               // the rest passes unread
 	cancel   bool               // a cancel request, no traffic of the target
 	numbering
-	open     map[uint64]*exchange // requests at the proxy or beyond, whose reply has not passed
-	withheld int                  // how many of them withhold their answer
+	open      map[uint64]*exchange // requests at the proxy or beyond, whose reply has not passed
+	withheld  int                  // how many of them withhold their answer
+	postponed *postponed
 
 	up, down half
 	backend  uint64 // the server's own id of the connection, 0 until it told it
@@ -154,6 +155,7 @@ func (c *conn) leave(m *mark) (after bool) {
 		delete(c.open, m.event.Exchange)
 		c.done(m.label)
 		c.observe(Reply, m)
+		c.answered()
 	case frame.OneWay:
 		c.done(m.label)
 		c.observe(OneWay, m)

@@ -130,7 +130,14 @@ func (b *Board) match(c *conn, m *mark, moment faults.Moment) (fires, holders []
 				holders = append(holders, f)
 			}
 		case useAt:
-			if f.state != StateArmed || b.closed || !b.strike(f, c, m) {
+			if f.state != StateArmed || b.closed || f.timer != nil {
+				continue
+			}
+			if b.postpone(f, c, m) {
+				holders = append(holders, f)
+				continue
+			}
+			if !b.strike(f, c, m) {
 				continue
 			}
 			fires = append(fires, f)
