@@ -21,7 +21,30 @@ const (
 	Hang Kind = "hang"
 	// Hold keeps one request back until another point has passed.
 	Hold Kind = "hold"
+	// Silence lets the open connections of a link carry nothing any more, and does not tell the
+	// client. New connections work.
+	Silence Kind = "silence"
+	// Pause stops an instance by SIGSTOP, and lets it go on after [Fault.For].
+	Pause Kind = "pause"
+	// Stop ends an instance as a deploy does: SIGTERM, and SIGKILL if it does not exit in time.
+	Stop Kind = "stop"
 )
+
+// Validate reports a kind that is no fault, with the names of those that are.
+func (k Kind) Validate() error {
+	var names []string
+	for _, known := range Kinds() {
+		if known.Kind == k {
+			return nil
+		}
+		names = append(names, string(known.Kind))
+	}
+	last := len(names) - 1
+	return fmt.Errorf("%q is not a fault: use %s or %s", k, strings.Join(names[:last], ", "), names[last])
+}
+
+// OnProcess reports whether such a fault strikes an instance's process, and not one of its links.
+func (k Kind) OnProcess() bool { return k == Kill || k == Pause || k == Stop }
 
 // Kinds lists every fault with one line about it, in the order of the docs.
 func Kinds() []struct {
@@ -36,6 +59,9 @@ func Kinds() []struct {
 		{Cut, "close every connection of the link; new ones are accepted at once"},
 		{Hang, "nothing passes on the link and nothing closes, until it is healed"},
 		{Hold, "keep one request back until another point has passed"},
+		{Silence, "the link's open connections carry nothing any more; new ones work"},
+		{Pause, "SIGSTOP to the instance, and SIGCONT when its leases have run out"},
+		{Stop, "SIGTERM to the instance, and SIGKILL if it does not exit in time"},
 	}
 }
 
@@ -60,7 +86,7 @@ const (
 const (
 	// LaterMost is the longest time that a kill can be put off.
 	LaterMost = time.Minute
-	// ForMost is the longest time that a link can be away.
+	// ForMost is the longest time that a link can be away, or an instance paused.
 	ForMost = time.Minute
 )
 
@@ -77,7 +103,7 @@ type Fault struct {
 	// Clock is a time since the workload began; used when At is nil.
 	Clock time.Duration `json:"clock,omitempty"`
 	Do    Kind          `json:"do"`
-	// On is the link (cut, hang) or the instance (kill) that suffers; the zero
+	// On is the link (cut, hang, silence) or the instance (kill, pause, stop) that suffers; the zero
 	// value is the link or the instance of the point.
 	On   Link `json:"on,omitzero"`
 	Then Then `json:"then,omitzero"`
@@ -86,7 +112,7 @@ type Fault struct {
 	// the message never arrives.
 	Later time.Duration `json:"later,omitempty"`
 	// For is how long a link that is cut takes no connections, at most [ForMost]: each
-	// new one is closed at once, as in an outage of the server.
+	// new one is closed at once, as in an outage of the server. Of a pause it is the length.
 	For time.Duration `json:"for,omitempty"`
 	// Until releases a hold.
 	Until *Point `json:"until,omitempty"`
@@ -100,7 +126,11 @@ type Fault struct {
 func (f Fault) Instance() Instance { return f.Target().Instance }
 
 // Keeps reports whether the fault keeps the message of its point back.
-func (f Fault) Keeps() bool { return f.Do == Hold || f.Later > 0 }
+func (f Fault) Keeps() bool {
+	// A stop does, so that the instance's handler of the signal meets a call that is under way.
+	stopsAtWork := f.Do == Stop && f.On.Role == "" && f.At != nil && f.At.Moment != After
+	return f.Do == Hold || f.Later > 0 || stopsAtWork
+}
 
 // Target is the link that the fault is about; its Server is empty when a kill
 // on the clock names an instance only.
@@ -161,12 +191,10 @@ func (f Fault) onText() string {
 func (f Fault) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	switch f.Do {
-	case Kill, Cut, Hang, Hold:
-	case "":
-		bad("a fault needs do: kill, cut, hang or hold")
-	default:
-		bad("do: %q is not a fault: use kill, cut, hang or hold", f.Do)
+	if f.Do == "" {
+		bad("a fault needs do, such as do: kill")
+	} else if err := f.Do.Validate(); err != nil {
+		bad("do: %w", err)
 	}
 	if f.At == nil {
 		if f.Clock < 0 {
@@ -176,7 +204,7 @@ func (f Fault) Validate() error {
 			bad("%s at a time on the clock must name whom: kill relay.0, or cut relay.0/broker", f.Do)
 		}
 	}
-	if (f.Do == Cut || f.Do == Hang) && f.On.Role != "" && f.On.Server == "" {
+	if (f.Do == Cut || f.Do == Hang || f.Do == Silence) && f.On.Role != "" && f.On.Server == "" {
 		bad("%s %s names no server: use %s/postgres or %s/broker", f.Do, f.On.Instance, f.On.Instance, f.On.Instance)
 	}
 	if f.Do == Hold {
@@ -197,9 +225,11 @@ func (f Fault) Validate() error {
 		bad("later: %v is not between nothing and %v", f.Later, LaterMost)
 	}
 	switch {
+	case f.For == 0 && f.Do == Pause:
+		bad("pause needs for: a time that is longer than a lease, such as 5s")
 	case f.For == 0:
-	case f.Do != Cut:
-		bad("for belongs to cut, not to %s", f.Do)
+	case f.Do != Cut && f.Do != Pause:
+		bad("for belongs to cut and pause, not to %s", f.Do)
 	case f.For < 0 || f.For > ForMost:
 		bad("for: %v is not between nothing and %v", f.For, ForMost)
 	}

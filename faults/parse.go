@@ -104,10 +104,8 @@ func (l *line) word() string {
 
 func (l *line) fault() (f Fault, err error) {
 	f.Do = Kind(l.word())
-	switch f.Do {
-	case Kill, Cut, Hang, Hold:
-	default:
-		return f, fmt.Errorf("%q is not a fault: use kill, cut, hang or hold; %s", f.Do, faultForm)
+	if err := f.Do.Validate(); err != nil {
+		return f, fmt.Errorf("%w; %s", err, faultForm)
 	}
 	if !l.take("at ") {
 		if f.On, err = parseOn(l.word()); err != nil {

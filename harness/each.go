@@ -63,6 +63,6 @@ func (r *run) learnBatch(ctx context.Context) error {
 func strikesApp(s scenario.Scenario) bool {
 	return slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool {
 		on := f.Target()
-		return on.Role == targets.RoleApp && (f.Do == faults.Kill || on.Server != faults.Broker)
+		return on.Role == targets.RoleApp && (f.Do.OnProcess() || on.Server != faults.Broker)
 	})
 }

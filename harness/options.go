@@ -157,10 +157,8 @@ func (o Options) withDefaults() (Options, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	for _, k := range o.Faults {
-		switch k {
-		case faults.Kill, faults.Cut, faults.Hang, faults.Hold:
-		default:
-			return o, &InputError{fmt.Sprintf("fault %q cannot be swept: use kill, cut, hang or hold", k)}
+		if err := k.Validate(); err != nil {
+			return o, &InputError{err.Error()}
 		}
 	}
 	return o, nil

@@ -83,6 +83,7 @@ type run struct {
 	recordings  []search.Recording
 	baselines   map[string]*properties.Baseline // by workload
 	events      perOrder
+	ackWait     time.Duration // the longest that the recorded runs showed
 	earned      bool
 	coverage    *coverage // nil until the cells are known
 	breaks      breaks
@@ -159,6 +160,7 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 			if v.judgement.Verdict != properties.Pass {
 				r.earned = false
 			}
+			r.ackWait = max(r.ackWait, v.seen.AckWait)
 			done++
 			r.progress("recording", done, len(runs))
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // kafkaCommits is how often Kafka's clients commit their offsets if they are not told otherwise:
@@ -58,10 +59,15 @@ func (r *run) plan() ([]search.Cell, error) {
 	if r.session.stacks[0].Broker.Kind() == broker.Kafka {
 		o.CommitEvery = kafkaCommits
 	}
+	o.Leases, o.PlayedApp = r.leases(), len(r.target.App.SQL) > 0
 	var slow, cells []search.Cell
 	for _, rec := range r.recordings {
 		r.coverage.record(rec)
-		late := slices.Concat(search.Outage(rec, o), search.Slowly(rec, o), search.LongTransaction(rec, o))
+		atWork := search.AtWork(rec, o)
+		if len(atWork) > 0 { // these cells may place more orders than the run did
+			r.baseOn(atWork[0].Scenario, properties.BaselineOf(rec.History))
+		}
+		late := slices.Concat(search.Outage(rec, o), search.Slowly(rec, o), search.LongTransaction(rec, o), atWork)
 		some, left := search.Cells(rec, o)
 		slow, cells = append(slow, late...), append(cells, some...)
 		for _, c := range append(late, some...) {
@@ -76,6 +82,17 @@ func (r *run) plan() ([]search.Cell, error) {
 	var err error
 	r.digest, err = planDigest(r.target, r.options)
 	return cells, err
+}
+
+// leases is how long an instance of each role may keep its work from the others. A lease of the target's
+// own is within its promise. The broker's counts where there is a second consumer to take over.
+func (r *run) leases() map[string]time.Duration {
+	promise := r.target.Drain.Time()
+	leases := map[string]time.Duration{targets.RoleApp: promise, targets.RoleRelay: promise, targets.RoleConsumer: promise}
+	if c := r.target.Consumer; c != nil && c.Replicas > 1 {
+		leases[targets.RoleConsumer] += r.ackWait
+	}
+	return leases
 }
 
 // share is this shard's part of the cells. The others are left to the others.

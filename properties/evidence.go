@@ -277,6 +277,9 @@ func faultText(f *Fault) string {
 	if f.On != "" {
 		text += " (on " + f.On + ")"
 	}
+	if f.Unaware > 0 {
+		text += "; new connections work, and only a timeout or TCP keepalives can tell the client that the open ones never will"
+	}
 	return because(text, f.Why)
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -149,7 +148,7 @@ func isLine(text string) bool {
 		return false
 	}
 	switch ext := filepath.Ext(text); {
-	case slices.Contains([]faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Hold}, faults.Kind(words[0])):
+	case faults.Kind(words[0]).Validate() == nil:
 	case len(words) == 1, ext == ".yaml", ext == ".yml":
 		return false
 	}

@@ -143,6 +143,9 @@ type Fault struct {
 	// on fired and healed.
 	On string `json:"on,omitempty"`
 	Do string `json:"do,omitempty"`
+	// Unaware is how many connections a silence struck whose client is never told of it, also when the
+	// fault is healed.
+	Unaware int `json:"unaware,omitempty"`
 }
 
 // The ledgers, for [Ledger.Name].

@@ -89,13 +89,19 @@ type Options struct {
 	// CommitEvery is how often the clients of the broker acknowledge by themselves what
 	// they have handed out; 0 when they do not.
 	CommitEvery time.Duration
+	// Leases is how long an instance of each role may keep its work from the others.
+	Leases map[string]time.Duration
+	// PlayedApp: the harness plays the app.
+	PlayedApp bool
 	// Everything visits also what the rules leave out; for the tests of the rules.
 	Everything bool
 }
 
 // DefaultFaults are the kinds of fault that a sweep visits when none are named.
 // A hold is what lets a late commit land between two statements of a relay.
-func DefaultFaults() []faults.Kind { return []faults.Kind{faults.Kill, faults.Cut, faults.Hold} }
+func DefaultFaults() []faults.Kind {
+	return []faults.Kind{faults.Kill, faults.Cut, faults.Hold, faults.Silence, faults.Pause, faults.Stop}
+}
 
 func (o Options) wants(k faults.Kind) bool {
 	kinds := o.Faults

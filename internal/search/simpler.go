@@ -225,7 +225,7 @@ func atOnce(s scenario.Scenario) (list []scenario.Scenario) {
 			now.Later = 0
 			list = append(list, changed(s, i, now))
 		}
-		if now := f; f.For != 0 {
+		if now := f; f.For != 0 && f.Do == faults.Cut {
 			now.For = 0
 			list = append(list, changed(s, i, now))
 		}

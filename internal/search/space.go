@@ -34,13 +34,13 @@ type spot struct {
 
 // NewSpace learns from recorded runs where a fault can strike. Replicas is the
 // largest number of relays that a scenario may start; kinds are the faults, of
-// which hold is left out: what it waits for cannot be drawn. Nil means kill and
-// cut.
+// which kill, cut and hang are drawn: what a hold waits for cannot be, and the others
+// take seconds each. Nil means kill and cut.
 func NewSpace(shape Shape, recordings []Recording, replicas int, kinds []faults.Kind) Space {
 	if kinds == nil {
 		kinds = DefaultFaults()
 	}
-	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return k == faults.Hold })
+	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return k != faults.Kill && k != faults.Cut && k != faults.Hang })
 	s := Space{shape: shape, replicas: max(1, replicas), kinds: kinds}
 	index := map[string]int{}
 	for _, rec := range recordings {

@@ -147,11 +147,11 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 	var hurtSince time.Time
 	for {
 		change := t.rec.wait()
-		if !t.warden.hurting(in.id) {
+		if patience := t.warden.callerLimit(in.id); patience == 0 {
 			hurtSince = time.Time{}
 		} else if hurtSince.IsZero() {
 			hurtSince = time.Now()
-		} else if time.Since(hurtSince) >= hurtLimit {
+		} else if time.Since(hurtSince) >= patience {
 			return unanswered("gave up while a fault was in force on " + in.id.String())
 		}
 		tick := time.NewTimer(hurtLimit)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 const (
@@ -253,7 +254,7 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 	if d.ledgers.open {
 		budget += openMost
 	}
-	budget += min(d.ledgers.delay, delayMost)
+	budget += min(d.ledgers.delay, delayMost) + d.t.warden.notice(d.t.relayRole()) + d.t.warden.notice(targets.RoleConsumer)
 	if missing == 0 {
 		d.zeroSince = time.Time{}
 		if unapplied == 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -86,7 +87,7 @@ func (d *drain) lossProven(out properties.Drain, healthy bool) properties.Basis 
 	}
 	silent := min(d.since(tally.lastAny), out.Time) >= max(silentLeast, promiseTimes*promise.Time)
 	arrived := d.arrived()
-	if arrived < promise.Time {
+	if arrived < promise.Time || out.Time < d.t.toProve(d.t.warden.notice(d.t.relayRole())) {
 		return ""
 	}
 	if !d.zeroSince.IsZero() {
@@ -110,7 +111,9 @@ func (d *drain) lossProven(out properties.Drain, healthy bool) properties.Basis 
 // outage is how long the scenario keeps a server out of somebody's reach, at most.
 func (t *trial) outage() (long time.Duration) {
 	for _, f := range t.scenario.AllFaults() {
-		long = max(long, f.For)
+		if f.Do == faults.Cut {
+			long = max(long, f.For)
+		}
 	}
 	return long
 }

@@ -115,5 +115,6 @@ func (d *drain) graceSpent(healthy bool) bool {
 	if d.heldSince.IsZero() {
 		d.heldSince = d.rec.clock()
 	}
-	return d.since(d.heldSince) >= max(graceLeast, promiseTimes*d.t.proof().Time)
+	return d.since(d.heldSince) >= max(graceLeast, promiseTimes*d.t.proof().Time) &&
+		d.waited() >= d.t.toProve(d.t.warden.notice(targets.RoleConsumer))
 }

@@ -171,13 +171,19 @@ func (in *instance) watch(p process, probe *probe, dead chan struct{}) {
 	}
 }
 
+// life returns the process, nil when none runs, and what is closed when its end has been recorded.
+// With condemn, that end is not taken for the process's own.
+func (in *instance) life(condemn bool) (process, <-chan struct{}) {
+	in.lock()
+	defer in.mu.Unlock()
+	in.condemned = in.condemned || condemn
+	return in.process, in.dead
+}
+
 // kill sends SIGKILL to the process group and waits until the death has been
 // recorded. It does nothing when no process runs.
 func (in *instance) kill() error {
-	in.lock()
-	p, dead := in.process, in.dead
-	in.condemned = true
-	in.mu.Unlock()
+	p, dead := in.life(true)
 	if p == nil {
 		return nil
 	}

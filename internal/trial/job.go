@@ -114,10 +114,16 @@ const sooner = 5
 // proof is the promise that what is missing is measured by.
 func (t *trial) proof() promise {
 	p := t.promise()
-	if t.again {
-		p.Time /= sooner
-	}
+	p.Time = t.toProve(p.Time)
 	return p
+}
+
+// toProve is how much this trial waits of the time that a proof takes.
+func (t *trial) toProve(long time.Duration) time.Duration {
+	if t.again {
+		return long / sooner
+	}
+	return long
 }
 
 // consumers are the names whose effects are judged.

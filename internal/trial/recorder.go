@@ -33,8 +33,8 @@ type recorder struct {
 	changed  chan struct{}
 	relay    relayTally
 	relayApp bool
-	// turned is when each relay's last poll or work was done; disturbed is when a
-	// fault last struck an instance or let go of it, or it was started again.
+	// turned is when each relay's last poll or work was done, and when a consumer last
+	// acknowledged; disturbed is when a fault last struck an instance or let go of it, or it was started again.
 	turned, disturbed map[faults.Instance]time.Time
 	// answered is how long after the start a server first answered a relay; 0 before.
 	answered   time.Duration
@@ -169,6 +169,9 @@ func (r *recorder) observe(o wire.Observation) {
 	r.fates.observe(o)
 	if o.Link.Role == targets.RoleConsumer && o.What == properties.WirePush {
 		r.given = giving{r.clock(), r.given.times + 1}
+	}
+	if o.Link.Role == targets.RoleConsumer && o.Label == "ack" {
+		r.turned[o.Link.Instance] = r.clock()
 	}
 	if o.Event.Write || o.Event.Ended == "commit" || o.What == properties.WireOneWay || o.Link.Server == faults.Broker {
 		r.effects++

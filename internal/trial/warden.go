@@ -31,17 +31,18 @@ type warden struct {
 	mu       sync.Mutex
 	inForce  map[int]faults.Fault // fired and not yet healed
 	fired    map[int]bool
-	down     int       // instances that are dead and to be restarted
-	lastHurt time.Time // the last time that anything was not healthy
-	failure  error     // the trial cannot go on
-	gaveUp   string    // why an instance could not be kept running; empty when all can
+	unaware  map[faults.Instance]int // silent connections of which the instance is never told
+	down     int                     // instances that are dead and to be restarted
+	lastHurt time.Time               // the last time that anything was not healthy
+	failure  error                   // the trial cannot go on
+	gaveUp   string                  // why an instance could not be kept running; empty when all can
 	timers   sync.WaitGroup
 	// gone waits until Postgres shows none of the backends.
 	gone func(ctx context.Context, backends []uint64) error
 }
 
 func newWarden(t *trial) *warden {
-	return &warden{t: t, inForce: map[int]faults.Fault{}, fired: map[int]bool{}, lastHurt: t.rec.clock(), gone: t.waitBackendsGone}
+	return &warden{t: t, inForce: map[int]faults.Fault{}, fired: map[int]bool{}, unaware: map[faults.Instance]int{}, lastHurt: t.rec.clock(), gone: t.waitBackendsGone}
 }
 
 // run ends when ctx does: from then on nothing is struck and nothing started, though
@@ -71,13 +72,16 @@ func (w *warden) noteFired(f wire.Firing) {
 	w.mu.Lock()
 	w.inForce[f.Index] = f.Fault
 	w.fired[f.Index] = true
+	if f.Unaware > 0 {
+		w.unaware[f.Instance] += f.Unaware
+	}
 	w.lastHurt = w.t.rec.clock()
 	w.mu.Unlock()
-	if kind := f.Fault.Do; f.Instance.Role == targets.RoleRelay && (kind == faults.Kill || kind == faults.Cut) {
+	if kind := f.Fault.Do; f.Instance.Role == targets.RoleRelay && (kind.OnProcess() || kind == faults.Cut) {
 		w.t.course.rush()
 	}
 	w.t.rec.add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{
-		Index: f.Index, What: "fired", Text: f.Fault.String(), On: struck(f), Do: string(f.Fault.Do)}})
+		Index: f.Index, What: "fired", Text: f.Fault.String(), Unaware: f.Unaware, On: struck(f), Do: string(f.Fault.Do)}})
 }
 
 // over notes the end of a fault, once: it was healed, or a hold was released.
@@ -94,38 +98,40 @@ func (w *warden) over(f wire.Firing, what, why string) {
 		Index: f.Index, What: what, Text: f.Fault.String(), Why: why, On: struck(f), Do: string(f.Fault.Do)}})
 }
 
-// struck names what a fault struck: the instance of a kill, else the link.
+// struck names what a fault struck: an instance or a link.
 func struck(f wire.Firing) string {
-	if f.Fault.Do == faults.Kill || f.Link.Server == "" {
+	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
 		return f.Instance.String()
 	}
 	return f.Link.String()
 }
 
 func (w *warden) strike(ctx context.Context, f wire.Firing) {
+	in := w.t.instances[f.Instance]
+	if in == nil && f.Fault.Do.OnProcess() {
+		w.fail(fmt.Errorf("fault %s: the trial has no instance %s", f.Fault, f.Instance))
+		return
+	}
 	switch f.Fault.Do {
+	case faults.Pause:
+		w.timers.Go(func() { w.pause(ctx, f, in) })
+	case faults.Stop:
+		w.timers.Go(func() { w.stop(ctx, f, in) })
 	case faults.Kill:
 		if f.Fault.Later == 0 {
-			w.kill(ctx, f)
+			w.kill(ctx, f, in)
 			return
 		}
 		w.later(ctx, f.Fault.Later, func() {
-			w.kill(ctx, f)
+			w.kill(ctx, f, in)
 			w.t.board.Heal(f.Index) // what it kept back is dropped
 		})
-	case faults.Cut, faults.Hang:
-		long := f.Fault.For
-		if f.Fault.Do == faults.Hang {
-			long = hangTime
-		}
-		if long == 0 {
-			w.over(f, "healed", "")
-			return
-		}
-		w.later(ctx, long, func() {
-			w.t.board.Heal(f.Index)
-			w.over(f, "healed", "")
-		})
+	case faults.Cut:
+		w.healIn(ctx, f, f.Fault.For)
+	case faults.Hang:
+		w.healIn(ctx, f, hangTime)
+	case faults.Silence:
+		w.healIn(ctx, f, silenceTime)
 	case faults.Hold:
 		budget := 10*w.t.promise().Time + w.t.scenario.Pause() // its point may come behind a pause
 		w.later(ctx, budget, func() {
@@ -134,6 +140,18 @@ func (w *warden) strike(ctx context.Context, f wire.Firing) {
 		})
 		w.timers.Go(func() { w.unlock(ctx, f) })
 	}
+}
+
+// healIn ends a fault on a link after a time.
+func (w *warden) healIn(ctx context.Context, f wire.Firing, long time.Duration) {
+	if long == 0 {
+		w.over(f, "healed", "")
+		return
+	}
+	w.later(ctx, long, func() {
+		w.t.board.Heal(f.Index)
+		w.over(f, "healed", "")
+	})
 }
 
 // unlock ends a hold whose point waits, in Postgres, for the one that is held: a lock has
@@ -157,12 +175,7 @@ func (w *warden) holding(f wire.Firing) bool {
 	return inForce
 }
 
-func (w *warden) kill(ctx context.Context, f wire.Firing) {
-	in := w.t.instances[f.Instance]
-	if in == nil {
-		w.fail(fmt.Errorf("fault %s: the trial has no instance %s", f.Fault, f.Instance))
-		return
-	}
+func (w *warden) kill(ctx context.Context, f wire.Firing, in *instance) {
 	if err := in.kill(); err != nil {
 		w.fail(err)
 		return

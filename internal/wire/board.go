@@ -119,7 +119,7 @@ func (b *Board) Close() error {
 	for _, l := range b.links {
 		links = append(links, l)
 		for c := range l.conns {
-			c.linger = false
+			c.linger, c.silent = false, false
 			c.die()
 			// Also for those that were dead already: nothing is handed over any more.
 			c.up.rouse()

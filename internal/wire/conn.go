@@ -26,6 +26,7 @@ type conn struct {
 	dead     bool   // cut or severed: nothing more passes
 	severed  bool   // the client process is gone
 	linger   bool   // the server is to believe in the client
+	silent   bool   // the client is to believe in the server
 	running  int    // halves whose pipe has not returned
 }
 
@@ -53,9 +54,7 @@ func (l *link) newConn() *conn {
 }
 
 // frozen reports whether a fault lets nothing pass on this connection.
-func (c *conn) frozen() bool {
-	return c.link.hung > 0 || c.link.striking > 0 || c.link.instance.killing > 0
-}
+func (c *conn) frozen() bool { return c.link.frozen() }
 
 // live reports whether the connection carries traffic of a living client.
 func (c *conn) live() bool { return !c.dead && !c.ended && !c.cancel }

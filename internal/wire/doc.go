@@ -12,6 +12,6 @@
 //
 // The files, from the outside in: board.go (the door), link.go and toxic.go
 // (Toxiproxy), conn.go, half.go and frames.go (one connection, one direction,
-// its frames), match.go (numbers and points, pure), fire.go and clock.go
-// (faults), observe.go and status.go (what is told).
+// its frames), match.go (numbers and points, pure), fire.go, clock.go,
+// pipeline.go and silence.go (faults), observe.go and status.go (what is told).
 package wire

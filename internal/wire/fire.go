@@ -13,10 +13,11 @@ type armed struct {
 	index     int
 	fault     faults.Fault
 	state     State
-	untilSeen bool // the point that releases a hold has passed
-	absent    bool // the link that it should have struck does not exist
-	from      int  // the occurrences of its point's label that do not count
+	untilSeen bool   // the point that releases a hold has passed
+	missed    string // why there was nothing to strike at its point
+	from      int    // the occurrences of its point's label that do not count
 	link      *link
+	silence   silence
 	firing    Firing
 	timer     *time.Timer
 	// silent, when set, is told of the firing in place of Options.Fired: it is
@@ -158,7 +159,7 @@ func (f *armed) holds() bool {
 }
 
 // strike settles whom the fault strikes and freezes it. It reports false when
-// there is no such link. C and m are nil on the clock.
+// there is nothing to strike. C and m are nil on the clock.
 func (b *Board) strike(f *armed, c *conn, m *mark) bool {
 	target := f.fault.On
 	f.firing = Firing{Index: f.index, Fault: f.fault, At: time.Since(b.options.Began)}
@@ -172,16 +173,21 @@ func (b *Board) strike(f *armed, c *conn, m *mark) bool {
 		}
 	}
 	f.firing.Instance, f.firing.Link = target.Instance, target
-	if f.fault.Do == faults.Kill && !f.fault.Keeps() {
+	if f.fault.Do.OnProcess() && !f.fault.Keeps() {
 		if f.firing.Link = f.firing.On; target.Server != "" {
 			f.firing.Link = target
 		}
-		b.instance(target.Instance).killing++
+		switch in := b.instance(target.Instance); f.fault.Do {
+		case faults.Kill:
+			in.killing++
+		case faults.Pause:
+			in.paused++
+		}
 		f.state = striking
 		return true
 	}
 	if f.link = b.links[target]; f.link == nil {
-		f.absent = true
+		f.missed = fmt.Sprintf("there is no link %s", target)
 		return false
 	}
 	switch f.fault.Do {
@@ -190,6 +196,12 @@ func (b *Board) strike(f *armed, c *conn, m *mark) bool {
 		if f.fault.For > 0 {
 			f.link.away++
 		}
+	case faults.Silence:
+		if len(f.link.living()) == 0 {
+			f.missed = fmt.Sprintf("%s had no open connection", target)
+			return false
+		}
+		f.link.striking++
 	case faults.Hang:
 		f.link.hung++
 	}
@@ -204,6 +216,13 @@ func (b *Board) tell(f *armed) {
 	}
 	f.state = StateFired
 	b.changed()
+	if f.fault.Do == faults.Silence {
+		f.link.striking--
+		if !b.closed {
+			f.silence = f.link.silence()
+			f.firing.Unaware = len(f.silence.lasting)
+		}
+	}
 	switch {
 	case f.silent != nil:
 		f.silent()
@@ -310,7 +329,7 @@ func (b *Board) CloseLingering(i faults.Instance) {
 	}
 }
 
-// Heal ends a fault by its index in Arm: what a hang or a hold keeps goes on,
+// Heal ends a fault by its index in Arm: what a hang, a pause or a hold keeps goes on,
 // in order, and a link that was cut for a time takes connections again. A fault that has
 // not fired is disarmed, and what it kept back to be dropped goes on. A kill or any other
 // cut that fired needs no healing here.
@@ -322,17 +341,28 @@ func (b *Board) Heal(index int) {
 	switch {
 	case f.state == StateArmed:
 		f.state = StateDisarmed
-	case f.state == StateFired && f.fault.Do == faults.Hang:
-		f.link.hung--
-		f.state = StateHealed
-	case f.state == StateFired && f.fault.For > 0:
-		f.link.away--
-		f.state = StateHealed
-	case f.state == StateFired && f.fault.Keeps():
+	case f.state == StateFired && b.undo(f):
 		f.state = StateHealed
 	default:
 		return
 	}
 	b.changed()
 	b.rouse()
+}
+
+// undo ends what a fault that has fired does to the links, and reports whether it is one that lasts.
+func (b *Board) undo(f *armed) bool {
+	switch do := f.fault.Do; {
+	case do == faults.Hang:
+		f.link.hung--
+	case do == faults.Silence:
+		f.silence.heal()
+	case do == faults.Pause:
+		b.instance(f.firing.Instance).paused--
+	case f.fault.For > 0:
+		f.link.away--
+	default:
+		return f.fault.Keeps()
+	}
+	return true
 }

@@ -109,6 +109,9 @@ func (h *half) step() (d delivery) {
 		if h.dir == frame.FromClient && c.linger && !c.down.eof {
 			break // the server is to believe in this connection
 		}
+		if h.dir == frame.FromServer && c.silent && !c.up.eof {
+			break
+		}
 		h.close()
 	case c.frozen():
 	case h.other().eof:

@@ -20,6 +20,7 @@ type Protocol func() frame.Conversation
 type instance struct {
 	links   []*link
 	killing int // kills that fired and were not followed by Sever yet
+	paused  int // pauses that were not healed
 }
 
 // link is one link and its proxy. The board's lock guards it, except for the
@@ -35,7 +36,7 @@ type link struct {
 	conns    map[*conn]struct{}
 	joining  *conn // accepted, and waits for its other direction
 	hung     int   // hangs that were not healed
-	striking int   // cuts that fired and are not done yet
+	striking int   // cuts and silences that fired and are not done yet
 	away     int   // cuts that let no connection come yet
 	opaque   int   // connections that turned opaque so far
 	backends []uint64
@@ -156,6 +157,11 @@ func (c *conn) left() {
 	}
 	b.mu.Unlock()
 	b.pipes.Done()
+}
+
+// frozen reports whether a fault lets nothing pass on the link.
+func (l *link) frozen() bool {
+	return l.hung > 0 || l.striking > 0 || l.instance.killing > 0 || l.instance.paused > 0
 }
 
 // rouse makes every direction of the link look again.

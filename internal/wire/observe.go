@@ -57,6 +57,8 @@ type Firing struct {
 	Exchange uint64
 	Label    string
 	N        int
+	// Unaware is how many connections a silence has struck whose client is never told of it.
+	Unaware int
 }
 
 // observe tells one observation. The lock is held.

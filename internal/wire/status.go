@@ -16,7 +16,7 @@ const (
 	StateArmed    State = "armed"    // it may still fire
 	StateFired    State = "fired"    // it fired
 	StateReleased State = "released" // a hold fired, and its until has passed
-	StateHealed   State = "healed"   // a hang or a hold fired, and was healed
+	StateHealed   State = "healed"   // a fault that lasts fired, and was healed
 	StateDisarmed State = "disarmed" // it was healed before it could fire
 )
 
@@ -60,11 +60,11 @@ func (b *Board) Faults() []Status {
 
 // why says why a fault has not fired.
 func (b *Board) why(f *armed) string {
-	if f.absent {
-		return fmt.Sprintf("there is no link %s", f.firing.Link)
+	if f.missed != "" {
+		return f.missed
 	}
 	if f.fault.At == nil {
-		if b.links[f.fault.On] == nil && f.fault.Do != faults.Kill {
+		if b.links[f.fault.On] == nil && !f.fault.Do.OnProcess() {
 			return fmt.Sprintf("there is no link %s", f.fault.On)
 		}
 		return fmt.Sprintf("the clock did not come to %v", f.fault.Clock)
@@ -156,7 +156,7 @@ func (b *Board) State(name faults.Link) LinkState {
 		return LinkState{}
 	}
 	s := LinkState{
-		Frozen:     l.hung > 0 || l.striking > 0 || l.instance.killing > 0,
+		Frozen:     l.frozen(),
 		Completed:  make(map[string]int),
 		Backends:   slices.Clone(l.backends),
 		EverOpaque: l.opaque,

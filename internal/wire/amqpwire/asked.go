@@ -31,6 +31,10 @@ func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 	case basicRecoverAsync:
 		c.begin(frame.OneWay, "basic.recover-async", nil)
 		return
+	case connectionTuneOk:
+		a.take(6) // the most channels, and the longest frame
+		c.heartbeat = a.number(2)
+		return
 	case channelCloseOk:
 		c.forget(ch)
 		return

@@ -13,7 +13,8 @@ type Conversation struct {
 	exchanges uint64
 	channels  map[uint16]*channel
 	waiting   waiting
-	closed    bool // by the server, which hears nothing more
+	closed    bool   // by the server, which hears nothing more
+	heartbeat uint64 // in seconds, as the client has settled it; 0 is none
 	// transactions counts those that were begun on any of the channels.
 	transactions int
 	bodies       int          // bytes kept of messages that are under way
@@ -28,6 +29,9 @@ var _ frame.Conversation = (*Conversation)(nil)
 func New() *Conversation {
 	return &Conversation{channels: map[uint16]*channel{}, seed: maphash.MakeSeed()}
 }
+
+// Heartbeats reports whether the client has agreed to heartbeats, and so misses them.
+func (c *Conversation) Heartbeats() bool { return c.heartbeat > 0 }
 
 // Read takes the meaning of one frame. The slice that it returns is good until
 // the next Read of the same direction.

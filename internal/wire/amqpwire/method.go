@@ -13,6 +13,7 @@ type method uint32
 
 // The methods that mean something of their own here.
 const (
+	connectionTuneOk  method = 10<<16 | 31
 	connectionOpenOk  method = 10<<16 | 41
 	connectionClose   method = 10<<16 | 50
 	connectionCloseOk method = 10<<16 | 51

@@ -28,6 +28,12 @@ type Conversation interface {
 	Read(dir Direction, f []byte) ([]Event, error)
 }
 
+// Heartbeater is a conversation that knows whether its client gives up a silent connection by itself.
+type Heartbeater interface {
+	// Heartbeats reports whether the client does, by the protocol's heartbeats or timeouts.
+	Heartbeats() bool
+}
+
 // MaxRead is the number of bytes of a frame that a conversation gets to see.
 const MaxRead = 1 << 20
 

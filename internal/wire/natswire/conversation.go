@@ -15,6 +15,7 @@ type Conversation struct {
 	exchanges uint64
 	// connecting is the exchange of a CONNECT that is not confirmed yet.
 	connecting uint64
+	library    bool
 	waiting    waiting
 	lone       lone
 	scratch    [2][1]frame.Event
@@ -42,7 +43,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 		return c.one(dir, frame.Event{Kind: frame.Part, Backend: told.ClientID}), nil
 	case connect:
 		event := c.begin(frame.Request, "connect", nil)
-		c.connecting = event.Exchange
+		c.connecting, c.library = event.Exchange, isLibrary(l.text)
 		return c.one(dir, event), nil
 	case pong, ok, fail:
 		if dir == frame.FromServer {

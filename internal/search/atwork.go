@@ -1,0 +1,136 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// takeover is how much longer than a lease a pause is: the time in which another instance takes the work.
+	takeover = 2 * time.Second
+	// effectsMost is at how many of a consumer's writes it is paused and stopped: a claim, its commit, and
+	// the effect.
+	effectsMost = 3
+	// followedOrders is how many orders these cells place at least. A role that has ended its work for good,
+	// or is overtaken, shows it only by the orders that follow.
+	followedOrders = 3
+)
+
+// AtWork derives the cells of silence, pause and stop. Each takes seconds, so there are a few for each
+// role and link, at its first order, and not one for each exchange.
+func AtWork(rec Recording, o Options) []Cell {
+	if rec.Run.Name != RunStepwise && rec.Run.Name != RunReplicas {
+		return nil
+	}
+	d := newDeriver(rec, o)
+	if placed, aborted := rec.Run.Scenario.Orders(); len(placed) < followedOrders {
+		d.rec.Run.Scenario.Workload = workload(Shape{Orders: followedOrders, Aborts: len(aborted) > 0})
+	}
+	stepwise := rec.Run.Name == RunStepwise
+	for _, p := range d.holding() {
+		if o.wants(faults.Pause) && (stepwise || p.Link.Role == "relay") {
+			d.add(faults.Fault{At: p, Do: faults.Pause, For: min(o.Leases[p.Link.Role]+takeover, faults.ForMost)}, rankBetween)
+		}
+		if o.wants(faults.Stop) && stepwise {
+			d.add(faults.Fault{At: p, Do: faults.Stop}, rankBetween)
+		}
+	}
+	if o.wants(faults.Silence) && stepwise {
+		for _, e := range d.firstWork() {
+			d.add(faults.Fault{At: d.anyones(e, e.processed()), Do: faults.Silence}, rankBetween)
+			if next := nextOrder(rec); next != nil && keepsOpen(rec.History, e.link) {
+				d.add(faults.Fault{At: next, Do: faults.Silence, On: e.link}, rankBetween)
+			}
+		}
+	}
+	return d.cells
+}
+
+// anyones is a point that any replica of the role may come to.
+func (d *deriver) anyones(e exchange, m faults.Moment) *faults.Point {
+	return e.point(m, slices.ContainsFunc(d.all, func(x exchange) bool { return x.link.Role == e.link.Role && x.link.Index > 0 }))
+}
+
+// holding are the points at which a role has taken an event and is not done with it: on both sides of
+// the first publish, and before a consumer's first writes.
+func (d *deriver) holding() (points []*faults.Point) {
+	publisher := publisherOf(d.rec.History)
+	var published, delivered bool
+	var writes []string
+	for _, e := range d.all {
+		switch {
+		case e.link.Role == publisher && e.label == "publish" && !published:
+			published = true
+			points = append(points, d.anyones(e, e.moments()[0]), d.anyones(e, e.processed()))
+		case e.link.Role != "consumer":
+		case d.carries(e):
+			delivered = true
+		case delivered && e.link.Server == faults.Postgres && e.effect() && len(writes) < effectsMost && !slices.Contains(writes, e.label):
+			writes = append(writes, e.label)
+			points = append(points, d.anyones(e, e.moments()[0]))
+		}
+	}
+	return points
+}
+
+// carries reports whether the exchange has an event in it.
+func (d *deriver) carries(e exchange) bool {
+	return len(d.rec.History[e.sent].Wire.Carried())+len(d.rec.History[e.done].Wire.Carried()) > 0
+}
+
+// firstWork is the first exchange by which each role works on an order at each server.
+func (d *deriver) firstWork() (list []exchange) {
+	asked := slices.IndexFunc(d.rec.History, func(e properties.Event) bool { return e.Call != nil })
+	delivered := false
+	for _, e := range d.all {
+		works := d.carries(e)
+		delivered = delivered || works && e.link.Role == "consumer"
+		if e.link.Server == faults.Postgres {
+			works = e.done > asked && !e.idle() && !setup(e.label) && e.label != "keepalive" && (delivered || e.link.Role != "consumer")
+		}
+		known := slices.ContainsFunc(list, func(x exchange) bool { return x.link.Role == e.link.Role && x.link.Server == e.link.Server })
+		if works && !known && !(d.options.PlayedApp && e.link.Role == "app") {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// nextOrder is the point at which the second order commits, when relays and consumers are at rest.
+func nextOrder(rec Recording) *faults.Point {
+	from, ahead := 0, 1 // where the run has one order, the second commits as that did
+	if all := stretches(rec); len(all) > 1 {
+		from, ahead = all[1].from, 0
+	}
+	c := nextCommit(rec.History, from, "")
+	if c == nil {
+		return nil
+	}
+	p := *c.before
+	if c.after.Label != p.Label { // only the reply tells its name
+		p = *c.after
+	}
+	p.N += ahead
+	return &p
+}
+
+// keepsOpen reports whether a connection of the link that has worked or listens is still open when the
+// outbox has drained. A client that connects for each piece of work has none to fall silent at rest.
+func keepsOpen(history []properties.Event, link faults.Link) bool {
+	open := map[int]bool{}
+	for _, e := range history {
+		switch w := e.Wire; {
+		case e.Drain != nil:
+			return len(open) > 0
+		case w == nil || w.Link != link.String():
+		case w.What == properties.WireClose:
+			delete(open, w.Conn)
+		case w.Write || w.Rows > 0 || w.What == properties.WirePush || len(w.Carried()) > 0:
+			open[w.Conn] = true
+		}
+	}
+	return false
+}

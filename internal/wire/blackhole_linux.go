@@ -1,0 +1,67 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// blackhole has the kernel drop every packet for the connections that this process has accepted at
+// an address, so that a client's TCP keepalives and its tcp_user_timeout run out as they do when a
+// host is gone. Toxiproxy does not hand out its sockets: they are found among the process's files.
+func blackhole(listen string) error {
+	addr, err := netip.ParseAddrPort(listen)
+	if err != nil {
+		return fmt.Errorf("read the proxy's address: %w", err)
+	}
+	files, err := os.ReadDir("/proc/self/fd")
+	if err != nil {
+		return fmt.Errorf("list our sockets: %w", err)
+	}
+	var errs []error
+	for _, file := range files {
+		if fd, err := strconv.Atoi(file.Name()); err == nil && acceptedAt(fd, addr) {
+			errs = append(errs, dropPackets(fd, addr))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func acceptedAt(fd int, addr netip.AddrPort) bool {
+	name, _ := unix.Getsockname(fd) // a file that is no socket has no name
+	local, ok := name.(*unix.SockaddrInet4)
+	if !ok || local.Port != int(addr.Port()) || netip.AddrFrom4(local.Addr) != addr.Addr() {
+		return false
+	}
+	_, err := unix.Getpeername(fd)
+	return err == nil
+}
+
+// dropPackets works on a copy of the descriptor, and looks at it again: the owner may close the
+// socket at any time, and its number may go to another one.
+func dropPackets(owners int, addr netip.AddrPort) error {
+	fd, err := unix.FcntlInt(uintptr(owners), unix.F_DUPFD_CLOEXEC, 0)
+	if errors.Is(err, syscall.EBADF) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("copy a socket: %w", err)
+	}
+	defer unix.Close(fd)
+	if !acceptedAt(fd, addr) {
+		return nil
+	}
+	keepNothing := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
+	return errors.Join(
+		unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &keepNothing),
+		// Our own keepalives would be signs of life.
+		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0),
+		// A closed socket would wait for an acknowledgement that it drops.
+		unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}),
+	)
+}
