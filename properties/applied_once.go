@@ -14,7 +14,7 @@ func appliedOnce() Rule {
 		About: "Every consumer applies every event of the log exactly once, however often the event was delivered; events are " +
 			"told apart by their ids. More than one effect is always a violation. No effect is one only when the broker " +
 			"holds nothing more for the consumer, neither waiting nor unacknowledged, and the consumer had its grace, or when it " +
-			"was given the event again and again for ten times the promised drain. An order " +
+			"has applied nothing for longer than ten times the promised drain and every timer of the broker. An order " +
 			"that has more event ids than in a run of the same workload without faults, for events that say the same, was published again under a new id: no " +
 			"consumer can know such a repeat. Where events of different orders have one id, though the ids of other events tell a customer's " +
 			"orders apart, a consumer takes one for a repeat of the other. An event that never reached the log belongs to no-lost-event.",
@@ -186,7 +186,7 @@ func (ix *index) mayStillApply(event identified, consumer string) string {
 	if why := ix.settled("consumer"); why != "" {
 		return why
 	}
-	if ix.inVain(event, consumer) >= history.VainLeast {
+	if ix.inVain(event, consumer) >= history.VainLeast || ix.stuck(consumer) {
 		return ""
 	}
 	if !ix.drain.Drain.Consumers {
@@ -250,24 +250,6 @@ func (ix *index) hastened() string {
 	return fmt.Sprintf("the broker was told to deliver again sooner than after the %v that the consumer had asked for", ix.drain.Drain.Hastened)
 }
 
-// inVain counts how often the consumer was given the event since everything was healthy, where
-// that is as long ago as a missing effect has to be.
-func (ix *index) inVain(event identified, consumer string) (times int) {
-	if ix.drain == nil || ix.waited()/10 < ix.trial.Promise.Time {
-		return 0
-	}
-	whole := ix.disturbed()
-	for _, x := range ix.exchanges {
-		if x.push == nil || x.push.Seq < whole || x.push.Seq > ix.drain.Seq || history.RoleOf(x.conn.link) != "consumer" || !x.has(event.id) {
-			continue
-		}
-		if to := x.push.Wire.Consumer; to == consumer || !slices.Contains(ix.trial.Consumers, to) {
-			times++
-		}
-	}
-	return times
-}
-
 func (ix *index) inFinalLog(id string) bool {
 	return slices.ContainsFunc(ix.final.log.Ledger.Log, func(m Message) bool { return m.EventID == id })
 }
@@ -315,6 +297,7 @@ func (ix *index) appliedFacts(event identified, consumer string, n int) []string
 		if times := ix.inVain(event, consumer); times >= history.VainLeast {
 			facts = append(facts, fmt.Sprintf("%s was given the event %d times since everything was healthy", consumer, times))
 		}
+		facts = append(facts, ix.stuckFacts(consumer)...)
 		for _, b := range ix.broker.Ledger.Broker {
 			facts = append(facts, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged for %s", b.Pending, b.Unacked, b.Consumer))
 			if b.PassedOver > 0 {

@@ -5,6 +5,7 @@ const (
 	NoLostEvent                 = "no-lost-event"
 	NoGhostEvent                = "no-ghost-event"
 	AppliedOnce                 = "applied-once"
+	ComesToRest                 = "comes-to-rest"
 	WritesSurviveBrokerOutages  = "writes-survive-broker-outage"
 	PerCustomerOrder            = "per-customer-order"
 	PositionNeverPassesDelivery = "position-never-passes-delivery"
@@ -44,5 +45,5 @@ func (f *finding) unknown(why string) {
 
 // All returns the rules, in the order in which they are reported.
 func All() []Rule {
-	return []Rule{noLostEvent(), noGhostEvent(), appliedOnce(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded()}
+	return []Rule{noLostEvent(), noGhostEvent(), appliedOnce(), comesToRest(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded()}
 }

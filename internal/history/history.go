@@ -314,4 +314,10 @@ type Drain struct {
 	// Hastened is how long a consumer had asked the broker to wait for its acknowledgement,
 	// where the broker was told to deliver again sooner; 0 where it was not.
 	Hastened time.Duration `json:"hastened_ns,omitempty"`
+	// Stuck is how long the consumers applied nothing of what the broker holds for them, where that was
+	// longer than any timer that is known to bring a message again; else 0.
+	Stuck time.Duration `json:"stuck_ns,omitempty"`
+	// Restless is the id of an event that was in the log, and that the relays still published again and
+	// again when the wait ended.
+	Restless string `json:"restless,omitempty"`
 }

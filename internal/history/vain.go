@@ -1,6 +1,6 @@
 package history
 
-// VainLeast is how often a consumer is given an event, in good health and for ten times the
-// promise, until one that it has not applied by then is taken for one that it never will: such as
-// one that a dead process has claimed for ever.
+// VainLeast is how often something is tried in good health, for ten times the promise, until it is
+// taken for tried in vain: an event is given to a consumer that does not apply it, or is published
+// again by a relay that does not get rid of it.
 const VainLeast = 5

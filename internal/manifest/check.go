@@ -27,7 +27,9 @@ func ClaimNames() []string {
 const perCustomerOrder = "per-customer-order"
 
 // alwaysJudged need no claim.
-func alwaysJudged() []string { return []string{"no-lost-event", "no-ghost-event", "applied-once"} }
+func alwaysJudged() []string {
+	return []string{"no-lost-event", "no-ghost-event", "applied-once", "comes-to-rest"}
+}
 
 var goodName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 

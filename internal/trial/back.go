@@ -10,6 +10,7 @@ import (
 
 // notice keeps when an instance was disturbed. The recorder's lock is held.
 func (r *recorder) notice(e properties.Event) {
+	r.repeats.notice(e)
 	switch {
 	case e.Process != nil && e.Process.What == "started":
 		id, err := faults.ParseInstance(e.Process.Instance)

@@ -73,6 +73,9 @@ type drain struct {
 	// the broker waits for them.
 	stillSince time.Time
 	still      string
+	// stuckSince is since when so many effects have been missing in good health.
+	stuckSince time.Time
+	unapplied  int
 	// hastened is the time of the last hurt after which the broker was hastened.
 	hastened time.Time
 	// actingSince is since when the consumers could act.
@@ -257,14 +260,22 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 	budget += min(d.ledgers.delay, delayMost) + d.t.warden.notice(d.t.relayRole()) + d.t.warden.notice(targets.RoleConsumer)
 	if missing == 0 {
 		d.zeroSince = time.Time{}
+		restless, resting := d.rest()
+		if restless != "" {
+			out.Basis, out.Restless = properties.BasisComplete, restless
+			return true, nil
+		}
+		if unapplied == 0 && !resting && !d.past(budget) {
+			return false, sleep(ctx, restlessPace)
+		}
 		if unapplied == 0 {
 			if !d.complete(out, healthy) {
 				return false, nil
 			}
 			return d.certain(ctx, budget)
 		}
-		if d.inVain(unapplied) {
-			out.Basis, out.Grace = properties.BasisComplete, "the consumers were given again and again what they do not apply"
+		if d.stuck(unapplied) {
+			out.Basis, out.Stuck, out.Grace = properties.BasisComplete, d.since(d.stuckSince), d.ledgers.held()
 			return true, nil
 		}
 		if d.graceSpent(healthy) {
@@ -289,7 +300,8 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 		out.Why = fmt.Sprintf("the harness stood still for more than %v, again and again: the machine has too little time for it", history.StallLeast)
 		return true, nil
 	}
-	if d.taken() > budget {
+	// The time until a consumer counts as stuck begins anew with each effect, and with the end of a fault.
+	if d.taken() > budget && (d.stuckSince.IsZero() || d.since(d.stuckSince) > budget || d.taken() > 2*budget) {
 		out.Basis = properties.BasisNone
 		out.Why = fmt.Sprintf("after %v %d orders had no event and %d effects were missing, without evidence why", budget, missing, unapplied) + d.t.late()
 		out.Grace = d.ledgers.held()

@@ -57,11 +57,11 @@ func (d *drain) complete(out *properties.Drain, healthy bool) bool {
 	if !back && min(out.Time, d.arrived()) < max(silentLeast, promise.Time) {
 		return false
 	}
-	if d.before != betweenSteps && d.ledgers.pending == nil && d.t.rec.owing() && out.Time < promise.Time {
+	if d.before != betweenSteps && d.ledgers.pending == nil && d.t.rec.owing(!d.t.faulted()) && out.Time < promise.Time {
 		return false // what is published and not marked is to be published again
 	}
 	// Who applies from a table of its own makes of a repeat what it will when it looks there.
-	if later := d.t.later; later > 0 && d.before != betweenSteps && d.since(d.t.rec.givingSoFar().last) < max(graceLeast, promise.Time, 2*later) {
+	if later := d.t.later; later > 0 && d.before != betweenSteps && d.since(d.t.rec.lastGiven()) < max(graceLeast, promise.Time, 2*later) {
 		return false
 	}
 	return (settled || spent) && (d.ledgers.nothingHeld(d.t.job.consumers()) || d.acting() > d.redelivery())

@@ -87,19 +87,23 @@ func (d *drain) redelivery() time.Duration {
 	return wait
 }
 
-// vainTime is the shortest time in which a consumer that is given an event again and again may
-// yet apply it: what a dead process has claimed is free again within a minute as a rule.
-const vainTime = 80 * time.Second
+// stuckTime is the shortest time in which a consumer may yet apply what the broker holds for it: what a
+// dead process has claimed is free again within a minute as a rule.
+const stuckTime = 80 * time.Second
 
-// inVain reports whether the consumers have been given again and again what they do not apply,
-// in good health, for as long as that may take. It is less where the violation is proven, or where
-// only a patient trial can prove it.
-func (d *drain) inVain(unapplied int) bool {
-	long := max(vainTime, promiseTimes*d.t.promise().Time, 2*d.ledgers.ackWait)
+// stuck reports whether the consumers, in good health, have applied nothing of what the broker holds for
+// them for longer than anything takes that is due: a lease, a redelivery, a delayed retry, a timeout.
+// The time is less where the violation is proven, or where only a patient trial can prove it.
+func (d *drain) stuck(unapplied int) bool {
+	if unapplied != d.unapplied || d.stuckSince.Before(d.whole) || d.ledgers.open {
+		d.unapplied, d.stuckSince = unapplied, d.now
+	}
+	long := max(stuckTime, promiseTimes*d.t.promise().Time, 2*d.ledgers.ackWait, d.t.warden.notice(targets.RoleConsumer))
 	if d.t.again || d.t.hastened > 0 {
 		long /= sooner
 	}
-	return d.waited() >= long && d.given() >= history.VainLeast*unapplied
+	return d.since(d.stuckSince) >= long+d.ledgers.delay && d.acting() >= promiseTimes*d.t.proof().Time &&
+		!d.t.isLate(targets.RoleConsumer) && d.ledgers.held() != ""
 }
 
 // graceSpent reports whether the consumers had their grace: they could act, the

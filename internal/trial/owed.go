@@ -71,9 +71,10 @@ func (d debts) struck(relay faults.Instance) {
 	delete(d.unmarked, relay)
 }
 
-// owing reports whether a relay that was struck may still publish something again.
-func (r *recorder) owing() bool {
+// owing reports whether a relay that was struck may still publish something again, or, with
+// unstruck, any relay that was not seen to mark what it has published.
+func (r *recorder) owing(unstruck bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.debts.owed) > 0
+	return len(r.debts.owed) > 0 || unstruck && len(r.debts.unmarked) > 0
 }

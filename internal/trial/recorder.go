@@ -42,7 +42,8 @@ type recorder struct {
 	rereads    rereads
 	deliveries deliveries
 	parking    parking
-	given      giving
+	given      time.Time
+	repeats    repeats
 	fates      fates
 	// effects counts what may have changed a ledger.
 	effects int
@@ -69,7 +70,7 @@ func newRecorder(read *manifest.EventReader, relayInApp bool, clock func() time.
 		read: read, start: now, clock: clock, changed: make(chan struct{}), relayApp: relayInApp,
 		relay:  relayTally{lastAny: now, lastWork: now, never: true},
 		turned: map[faults.Instance]time.Time{}, disturbed: map[faults.Instance]time.Time{},
-		debts: newDebts(), rereads: rereads{}, deliveries: newDeliveries(),
+		debts: newDebts(), rereads: rereads{}, deliveries: newDeliveries(), repeats: newRepeats(),
 	}
 }
 
@@ -121,13 +122,8 @@ func (r *recorder) effectsSoFar() int {
 	return r.effects
 }
 
-// giving is when a consumer was last given a message, and how often one was.
-type giving struct {
-	last  time.Time
-	times int
-}
-
-func (r *recorder) givingSoFar() giving {
+// lastGiven is when a consumer was last given a message.
+func (r *recorder) lastGiven() time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.given
@@ -168,7 +164,7 @@ func (r *recorder) observe(o wire.Observation) {
 	r.parking.observe(o)
 	r.fates.observe(o)
 	if o.Link.Role == targets.RoleConsumer && o.What == properties.WirePush {
-		r.given = giving{r.clock(), r.given.times + 1}
+		r.given = r.clock()
 	}
 	if o.Link.Role == targets.RoleConsumer && o.Label == "ack" {
 		r.turned[o.Link.Instance] = r.clock()
@@ -207,6 +203,7 @@ func (r *recorder) count(o wire.Observation, w *properties.Wire) {
 	}
 	now := r.clock()
 	r.debts.observe(o, w)
+	r.repeats.observe(o, w, now)
 	switch o.What {
 	case properties.WireOpen:
 		r.relay.lastDial = now

@@ -22,11 +22,9 @@ type watch struct {
 	begin  time.Time
 	now    time.Time // of this turn
 	// whole is since when everything has been healthy, and the harness has had
-	// its turns; wholePolls is how many polls had been made by then, and wholeGiven how
-	// often consumers had been given a message.
+	// its turns; wholePolls is how many polls had been made by then.
 	whole      time.Time
 	wholePolls int
-	wholeGiven int
 }
 
 func newWatch(rec *recorder) watch {
@@ -39,7 +37,7 @@ func newWatch(rec *recorder) watch {
 
 // anew counts from this turn what is promised.
 func (w *watch) anew() {
-	w.whole, w.wholePolls, w.wholeGiven = w.now, w.rec.tally().idle, w.rec.givingSoFar().times
+	w.whole, w.wholePolls = w.now, w.rec.tally().idle
 }
 
 // tick takes a turn, and reports whether the harness stood still before it.
@@ -79,9 +77,6 @@ func (w *watch) since(then time.Time) time.Duration {
 // relays have made since then.
 func (w *watch) waited() time.Duration { return w.since(w.whole) }
 func (w *watch) polls() int            { return w.rec.tally().idle - w.wholePolls }
-
-// given is how often consumers were given a message since then.
-func (w *watch) given() int { return w.rec.givingSoFar().times - w.wholeGiven }
 
 // past reports whether the wait has come to its limit.
 func (w *watch) past(limit time.Duration) bool { return w.hopeless() || w.taken() > limit }
