@@ -87,6 +87,9 @@ func (r *run) recoveries(ctx context.Context, cells []search.Cell) error {
 		r.coverage.plan(c)
 	}
 	search.Likeliest(cells)
-	w := &walk{run: r, phase: recovery, total: len(cells), after: func(search.Cell, visit) {}}
-	return w.visit(ctx, errands(cells, 1, nil))
+	return r.recoveryWalk(cells).visit(ctx, errands(cells, 1, nil))
+}
+
+func (r *run) recoveryWalk(cells []search.Cell) *walk {
+	return &walk{run: r, phase: recovery, total: len(cells), after: func(search.Cell, visit) {}}
 }

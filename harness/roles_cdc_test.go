@@ -30,6 +30,7 @@ func cdcVariations() []targets.Target {
 	}
 	return append(heldSlotVariations(),
 		apart,
+		vary(cdc.Target(), "relay-confirms-by-a-timer", targets.RoleRelay, confirmByTimer),
 		vary(cdc.Target(), "relay-leaves-a-slot-behind", targets.RoleRelay, leaveSlot),
 		vary(cdc.OrdersTarget(), "relay-comes-after-the-order", targets.RoleRelay, relayLate),
 	)

@@ -88,6 +88,7 @@ type run struct {
 	coverage    *coverage // nil until the cells are known
 	breaks      breaks
 	calms       calms
+	hazards     int // that were struck; under the findings' lock
 	digest      string
 	interrupted bool
 	explored    *report.Explored

@@ -35,6 +35,9 @@ func (r *run) sweep(ctx context.Context) error {
 		return &InputError{fmt.Sprintf("no cell of the recorded runs matches --faults %v --points %q", r.options.Faults, r.options.Points)}
 	}
 	cells := r.share(all)
+	if err := r.recordedHazards(ctx); err != nil || r.stopped() {
+		return err
+	}
 	seconds := r.newSeconds(all)
 	w := &walk{run: r, phase: "sweep", total: len(cells), after: seconds.after}
 	list := errands(cells, r.options.Chain, seconds.firsts)

@@ -105,7 +105,10 @@ func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (visit, err
 	}
 	s, reason := v.status()
 	w.tell(c, s, reason, func() { w.after(c, v) })
-	return v, r.stop()
+	if err := r.stop(); err != nil {
+		return v, err
+	}
+	return v, r.strikeHazard(ctx, worker, c, v)
 }
 
 // chain visits cells in one trial, and those that it could not in trials of

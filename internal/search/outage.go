@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -9,6 +10,10 @@ import (
 // outage is how long a server is away: longer than five tries that are a second apart.
 // Who doubles his pause at every try has one of the same length still before him then.
 const outage = 8 * time.Second
+
+// streamingOutage is how long the broker is away from a relay that reads a replication stream: longer than
+// the ten seconds after which such clients tell the server their position by default.
+const streamingOutage = 11 * time.Second
 
 // Outage derives the cells in which a server is away for a while in the stepwise run.
 //
@@ -26,9 +31,9 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 	if !o.wants(faults.Cut) || o.Points != "" || rec.Run.Name != RunStepwise {
 		return nil
 	}
-	add := func(e exchange, away ...faults.Link) {
+	add := func(e exchange, long time.Duration, away ...faults.Link) {
 		for _, on := range away {
-			f := faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut, On: on, For: outage}
+			f := faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut, On: on, For: long}
 			s := rec.Run.Scenario
 			s.Faults = []faults.Fault{f}
 			cells = append(cells, Cell{Run: rec.Run.Name, Fault: f, Scenario: s, Rank: rankBetween})
@@ -40,14 +45,18 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 		if e.link.Role != publisher || e.label != "publish" || e.blind {
 			continue
 		}
-		add(e, own)
+		if slices.ContainsFunc(all, func(x exchange) bool { return x.label == "xlogdata" }) {
+			add(e, streamingOutage, own)
+		} else {
+			add(e, outage, own)
+		}
 		if publisher == "relay" {
-			add(e, faults.Link{Instance: e.link.Instance, Server: faults.Postgres})
+			add(e, outage, faults.Link{Instance: e.link.Instance, Server: faults.Postgres})
 		}
 		break
 	}
 	if effects := firstEffects(all); len(effects) > 0 {
-		add(effects[0], own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
+		add(effects[0], outage, own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
 	}
 	return cells
 }

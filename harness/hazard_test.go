@@ -1,0 +1,81 @@
+package harness
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/reference/cdc/capture"
+	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// confirmByTimer confirms what it has received when a publish has failed for a second.
+func confirmByTimer(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	source := capture.Outbox()
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		slot, err := capture.FindSlot(ctx, conn)
+		if err != nil {
+			return false, err
+		}
+		if !slot.There {
+			return true, slot.Make(ctx, conn)
+		}
+		s, err := capture.Open(ctx, slot.Name)
+		if err != nil {
+			return false, err
+		}
+		defer s.Close()
+		for {
+			rows, err := s.Next(ctx, source.Table)
+			if err != nil {
+				return false, err
+			}
+			for _, row := range rows {
+				for e, begin := source.Event(row), time.Now(); broker.Publish(ctx, e.ID, e.Payload) != nil; time.Sleep(20 * time.Millisecond) {
+					if time.Since(begin) > time.Second {
+						_ = s.Confirm(ctx)
+					}
+				}
+			}
+			if err := s.Confirm(ctx); err != nil {
+				return false, err
+			}
+		}
+	})
+}
+
+// An outage shows a position that passes an event, and loses nothing. The crash that does is tried next.
+func TestAHazardIsStruckNext(t *testing.T) {
+	s := borrow(t)
+	target := variation(t, "relay-confirms-by-a-timer")
+	target.Claims = nil
+	r := prepared(t, s, target)
+	r.coverage = newCoverage()
+	// The order waits for the relay's slot.
+	outage := parse(t, oneOrder+`faults:
+  - {at: 'relay.0/broker "publish" #1 before', do: cut, for: 2s}
+  - {at: 'app.0/postgres "begin" #1 before', do: hold, until: 'relay.0/postgres "keepalive" #1 after'}
+`)
+	v, err := r.try(t.Context(), 0, outage)
+	if err != nil || v.judgement.Verdict != properties.Pass {
+		t.Fatalf("%v\n%s", err, v.told())
+	}
+	cells := r.hazard(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: outage}, History: v.history}, v.judgement)
+	if len(cells) != 2 {
+		t.Fatalf("the cells are %v\n%s", cells, v.told())
+	}
+	crash := cells[0].Scenario
+	crash.Faults = append(crash.Faults, outage.Faults[1])
+	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.fired() || !violates(v.judgement, properties.NoLostEvent) {
+		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, v.told())
+	}
+	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.judgement.Verdict != properties.Pass {
+		t.Errorf("the reference: %s\n%s", v.judgement.Verdict, v.told())
+	}
+}

@@ -1,0 +1,44 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Hazard derives the cells that turn a hazard into a loss. In the recording a relay gave an event up at
+// Postgres before the broker had it, so for a while only its memory held the event: it dies then.
+//
+// In one cell the broker is away from the event's first publish on, for longer than the whole recording
+// took until the broker had it. A timer that gave the event up runs out in that time, wherever it stands.
+// In the other the recording's own faults strike again, and the publish that got through does not.
+func Hazard(rec Recording, event string) (cells []Cell) {
+	d := newDeriver(rec, Options{})
+	ofEvent := func(e properties.Event) bool {
+		return e.Wire != nil && e.Wire.Label == "publish" && slices.ContainsFunc(e.Wire.Carried(), func(c properties.Carried) bool { return c.EventID == event })
+	}
+	at := slices.IndexFunc(d.all, func(e exchange) bool { return ofEvent(rec.History[e.sent]) && rec.History[e.done].Wire.Error == "" })
+	if at < 0 || len(rec.Run.Scenario.Segments) > 0 {
+		return nil
+	}
+	through := d.all[at]
+	add := func(before []faults.Fault, at *faults.Point, later time.Duration) {
+		kill := faults.Fault{At: at, Do: faults.Kill, Later: later}
+		s := rec.Run.Scenario
+		s.Faults = append(slices.Clone(before), kill)
+		cells = append(cells, Cell{Run: afterFirst(Recording{Run: Run{rec.Run.Name, s}}), Fault: kill, Scenario: s})
+	}
+	longer := func(than time.Duration) time.Duration {
+		return min(than.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
+	}
+	first := through.point(faults.Before, d.shared[through.link.Role])
+	first.N = rec.History[slices.IndexFunc(rec.History, ofEvent)].Wire.N
+	away := longer(rec.History[through.done].At)
+	add([]faults.Fault{{At: first, Do: faults.Cut, For: away + time.Second}}, first, away)
+	if own := rec.Run.Scenario.Faults; len(own) > 0 {
+		add(own, through.point(faults.Before, d.shared[through.link.Role]), longer(rec.History[through.done].At-rec.History[through.sent].At))
+	}
+	return cells
+}
