@@ -29,6 +29,7 @@ func TestRabbitMQ(t *testing.T) {
 		{"polling-batches", `0/broker "publish"`, ""},
 		{"refused-as-sent", `0/broker "publish"`, properties.NoLostEvent},
 	})
+	t.Run("a kept message", func(t *testing.T) { testKeptMessage(t, s, properties.AppliedOnce) })
 	t.Run("an event before the queue", func(t *testing.T) { testUnroutable(t, s, "queue.bind") })
 }
 

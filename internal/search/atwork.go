@@ -89,7 +89,7 @@ func (d *deriver) firstWork() (list []exchange) {
 		works := d.carries(e)
 		delivered = delivered || works && e.link.Role == "consumer"
 		if e.link.Server == faults.Postgres {
-			works = e.done > asked && !e.idle() && !setup(e.label) && e.label != "keepalive" && (delivered || e.link.Role != "consumer")
+			works = e.done > asked && !e.idle() && !setup(e.label) && (delivered || e.link.Role != "consumer")
 		}
 		known := slices.ContainsFunc(list, func(x exchange) bool { return x.link.Role == e.link.Role && x.link.Server == e.link.Server })
 		if works && !known && !(d.options.PlayedApp && e.link.Role == "app") {

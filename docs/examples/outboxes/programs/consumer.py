@@ -1,12 +1,14 @@
 # consumer: MODE good | ackfirst | memory
 import asyncio, os, sys, json
 import nats, psycopg
+# Without these a connection that falls silent is waited on for hours.
+NOTICE = dict(keepalives_idle=2, keepalives_interval=1, tcp_user_timeout=4000)
 MODE = os.environ.get("MODE", "good"); NAME = os.environ.get("NAME", "billing")
 ACKWAIT = os.environ.get("ACKWAIT")
 seen = set()
 async def db():
     while True:
-        try: return await psycopg.AsyncConnection.connect(os.environ["OUTBOXTEST_POSTGRES_URL"])
+        try: return await psycopg.AsyncConnection.connect(os.environ["OUTBOXTEST_POSTGRES_URL"], **NOTICE)
         except psycopg.Error as e: print("db", e, file=sys.stderr); await asyncio.sleep(.1)
 async def main():
     nc = await nats.connect(os.environ["OUTBOXTEST_BROKER_URL"], max_reconnect_attempts=-1, reconnect_time_wait=0.2)

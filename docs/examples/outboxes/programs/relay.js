@@ -7,7 +7,7 @@ const sleep = ms => new Promise(r => setTimeout(r, ms)); const sc = StringCodec(
   const nc = await connect({ servers: u.host, user: u.username, pass: u.password, maxReconnectAttempts: -1, reconnectTimeWait: 200 });
   const js = nc.jetstream();
   for (;;) { // one database session
-    const c = new Client({ connectionString: process.env.OUTBOXTEST_POSTGRES_URL });
+    const c = new Client({ connectionString: process.env.OUTBOXTEST_POSTGRES_URL, query_timeout: 3000 }); // or a silent connection is waited on for ever
     let dead, wake = () => {}, todo = SCAN ? ['all'] : [];
     c.on('error', e => { dead = e; wake(); }); c.on('end', () => { dead = dead || new Error('end'); wake(); });
     try {

@@ -1,6 +1,8 @@
 # relay: MODE lease | lease-stuck | delete-first | delete-after | async-acks | async-mark-early | random-id
 import asyncio, os, sys, json, uuid, socket
 import nats, psycopg
+# Without these a connection that falls silent is waited on for hours.
+NOTICE = dict(keepalives_idle=2, keepalives_interval=1, tcp_user_timeout=4000)
 MODE = os.environ["MODE"]; ME = f"{os.getpid()}-{uuid.uuid4().hex[:6]}"
 TOPIC = os.environ["OUTBOXTEST_TOPIC"]
 log = lambda *a: print(*a, file=sys.stderr, flush=True)
@@ -67,7 +69,7 @@ async def main():
     js = nc.jetstream(); c = None
     while True:
         try:
-            if c is None or c.closed: c = await psycopg.AsyncConnection.connect(os.environ["OUTBOXTEST_POSTGRES_URL"])
+            if c is None or c.closed: c = await psycopg.AsyncConnection.connect(os.environ["OUTBOXTEST_POSTGRES_URL"], **NOTICE)
             n = await once(c, js)
         except Exception as e:
             log("relay", repr(e)); n = 0
