@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"log/slog"
 	"testing"
 	"time"
 
@@ -31,6 +32,7 @@ func confirmByTimer(ctx context.Context) error {
 			return false, err
 		}
 		defer s.Close()
+		slog.Info("streaming", "slot", slot.Name)
 		for {
 			rows, err := s.Next(ctx, source.Table)
 			if err != nil {
@@ -53,18 +55,12 @@ func confirmByTimer(ctx context.Context) error {
 // An outage shows a position that passes an event, and loses nothing. The crash that does is tried next.
 func TestAHazardIsStruckNext(t *testing.T) {
 	s := borrow(t)
-	// The harness's own app waits as long as its order is held.
-	place := []string{`INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')`,
-		`INSERT INTO outbox (event_id, payload) VALUES ('placed-{{.Order}}', json_build_object('order', '{{.Order}}'))`}
-	target := writtenBy(variation(t, "relay-confirms-by-a-timer"), place...)
+	target := variation(t, "relay-confirms-by-a-timer")
 	target.Claims = nil
 	r := prepared(t, s, target)
 	r.coverage = newCoverage()
-	// The order waits for the relay's slot.
-	outage := parse(t, oneOrder+`faults:
-  - {at: 'relay.0/broker "publish" #1 before', do: cut, for: 2s}
-  - {at: 'app.0/postgres "begin" #1 before', do: hold, until: 'relay.0/postgres "start_replication" #1 after'}
-`)
+	outage := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 before`, "cut")))
+	outage.Faults[0].For = 2 * time.Second
 	v, err := r.try(t.Context(), 0, outage)
 	if err != nil || v.judgement.Verdict != properties.Pass {
 		t.Fatalf("%v\n%s", err, v.told())
@@ -74,11 +70,10 @@ func TestAHazardIsStruckNext(t *testing.T) {
 		t.Fatalf("the cells are %v\n%s", cells, v.told())
 	}
 	crash := cells[0].Scenario
-	crash.Faults = append(crash.Faults, outage.Faults[1])
 	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.fired() || !violates(v.judgement, properties.NoLostEvent) {
 		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, v.told())
 	}
-	if v := attempt(t, s, writtenBy(find(t, "cdc").Target, place...), crash, 1)[0]; v.judgement.Verdict != properties.Pass {
+	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.judgement.Verdict != properties.Pass {
 		t.Errorf("the reference: %s\n%s", v.judgement.Verdict, v.told())
 	}
 }

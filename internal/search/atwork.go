@@ -26,6 +26,7 @@ func AtWork(rec Recording, o Options) []Cell {
 		return nil
 	}
 	d := newDeriver(rec, o)
+	slices.SortFunc(d.all, func(a, b exchange) int { return a.sent - b.sent }) // whichever is answered first
 	if placed, aborted := rec.Run.Scenario.Orders(); len(placed) < followedOrders {
 		d.rec.Run.Scenario.Workload = workload(Shape{Orders: followedOrders, Aborts: len(aborted) > 0})
 	}

@@ -70,7 +70,7 @@ func TestWhatIsPublishedAndNotMarkedIsOwed(t *testing.T) {
 			for _, do := range c.what {
 				do(r)
 			}
-			if got := r.owing(); got != c.want {
+			if got := r.owing(false); got != c.want {
 				t.Errorf("owing: %t, want %t", got, c.want)
 			}
 		})

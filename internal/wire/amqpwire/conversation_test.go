@@ -153,7 +153,7 @@ func TestConversation(t *testing.T) {
 		want       []string
 	}{
 		{"connect", []string{"> " + hello, "< " + do(0, 10, 10, uint16(9), table(""), table("PLAIN"), table("en_US")), "> " + do(0, 10, 11, table("")),
-			"< " + do(0, 10, 30, uint16(2047), uint32(131072), uint16(60)), "> " + do(0, 10, 31) + do(0, 10, 40, "/", "", byte(0)), "< " + do(0, 10, 41, ""), "> " + beat, "< " + beat},
+			"< " + do(0, 10, 30, uint16(2047), uint32(131072), uint16(60)), "> " + do(0, 10, 31, uint16(2047), uint32(131072), uint16(60)) + do(0, 10, 40, "/", "", byte(0)), "< " + do(0, 10, 41, ""), "> " + beat, "< " + beat},
 			[]string{"request #1 connect", "reply #1 connect"}},
 		{"connect, no such vhost", []string{"> " + hello, "< " + do(0, 10, 50, uint16(530), "NOT_ALLOWED - vhost x not found", uint16(10), uint16(40)), "> " + do(0, 10, 51)},
 			[]string{"request #1 connect", "reply #1 connect error=530: NOT_ALLOWED - vhost x not found"}},
