@@ -86,6 +86,9 @@ func (t *table) column(c Cell) *column {
 		word, _, _ := strings.Cut(variant, " ")
 		kind += " " + word
 	}
+	if strings.HasPrefix(kind, "silence ") { // a column for each link would be wider than a screen
+		kind, varies = "silence at rest", true
+	}
 	for _, col := range t.columns {
 		if col.name == kind {
 			return col

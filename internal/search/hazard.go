@@ -11,8 +11,8 @@ import (
 // Hazard derives the cells that turn a hazard into a loss. In the recording a relay gave an event up at
 // Postgres before the broker had it, so for a while only its memory held the event: it dies then.
 //
-// In one cell the broker is away from the event's first publish on, for longer than the whole recording
-// took until the broker had it. A timer that gave the event up runs out in that time, wherever it stands.
+// In one cell the broker is away from the relay's first publish on, for longer than the whole recording
+// took until the broker had the event. A timer that gave the event up runs out in that time, wherever it stands.
 // In the other the recording's own faults strike again, and the publish that got through does not.
 func Hazard(rec Recording, event string) (cells []Cell) {
 	d := newDeriver(rec, Options{})
@@ -34,7 +34,7 @@ func Hazard(rec Recording, event string) (cells []Cell) {
 		return min(than.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
 	first := through.point(faults.Before, d.shared[through.link.Role])
-	first.N = rec.History[slices.IndexFunc(rec.History, ofEvent)].Wire.N
+	first.N = 1
 	away := longer(rec.History[through.done].At)
 	add([]faults.Fault{{At: first, Do: faults.Cut, For: away + time.Second}}, first, away)
 	if own := rec.Run.Scenario.Faults; len(own) > 0 {
