@@ -62,7 +62,7 @@ target (outboxtest list).`,
 	f.pipeline(cmd)
 	set := cmd.Flags()
 	set.IntVar(&f.orders, "orders", 3, "place `N` orders in a recorded run, at most 1000")
-	set.StringSliceVar(&f.faults, "faults", []string{"kill", "cut", "hold", "silence", "pause", "stop"}, "sweep these `KINDS` of fault; there is also hang")
+	set.StringSliceVar(&f.faults, "faults", []string{"kill", "cut", "hold", "silence", "pause", "stop"}, "sweep these `KINDS` of fault: kill, cut, hang, hold, silence, pause, stop")
 	set.StringVar(&f.points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults come to them with --depth 2 alone")
 	set.IntVar(&f.depth, "depth", harness.DepthLikely, "strike at depth `N`: 1 is once in a trial, 2 once more while the target recovers from every kind of fault, 0 the latter only where it is likeliest to show something")
 	set.IntVar(&f.chain, "chain", 0, "let at most `N` cells share a trial, one after another on the same processes (default 16); 1 starts everything anew for each cell")
