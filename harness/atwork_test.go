@@ -30,7 +30,7 @@ func TestFaultsAtWork(t *testing.T) {
 		point, mutant, twin, property string
 		vary                          func(*targets.Target)
 	}{
-		{faults.Silence, `relay.0/postgres "select outbox"`, "relay-has-no-timeout", "relay-counts-on-tcp", properties.NoLostEvent, nil},
+		{faults.Silence, `relay.0/postgres "update outbox"`, "relay-has-no-timeout", "relay-counts-on-tcp", properties.NoLostEvent, nil},
 		{faults.Stop, `"publish" #1 before`, "relay-marks-when-it-is-stopped", "relay-rolls-back-when-it-is-stopped", properties.NoLostEvent, nil},
 		{faults.Pause, `insert effects" #1 before`, "consumer-has-no-fence", "consumer-has-a-fence", properties.AppliedOnce, twoConsumers},
 		{faults.Pause, `relay.*/broker "publish" #1 before`, "relay-leases", "relay-takes-turns", properties.PerCustomerOrder, inOrder},
@@ -66,7 +66,7 @@ func TestFaultsAtWork(t *testing.T) {
 func onlyCell(t *testing.T, r *run, do faults.Kind, point string) search.Cell {
 	t.Helper()
 	r.options.Orders, r.options.Faults, r.options.Points = 1, []faults.Kind{do}, point
-	if err := r.recordFirst(t.Context(), r.target.Relay.Replicas); err != nil || !r.earned {
+	if err := r.recordFirst(t.Context(), 2); err != nil || !r.earned {
 		t.Fatalf("the fault-free runs earn no pass: %v", err)
 	}
 	cells, err := r.plan()

@@ -101,7 +101,7 @@ func strike(t *testing.T, s *Session, list []struckAt) {
 	})
 	for _, c := range list {
 		t.Run(c.target+" at "+c.points, func(t *testing.T) {
-			o := Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points, StopAtFirst: c.expected != ""}
+			o := Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points, Replays: 1, StopAtFirst: c.expected != ""}
 			result, err := s.Run(t.Context(), find(t, c.target).Target, o)
 			if err != nil {
 				t.Fatal(err)

@@ -53,6 +53,10 @@ func kindOfPoint(s scenario.Scenario) string {
 	}
 	var kinds []string
 	for _, f := range firstOccurrences(all) {
+		if f.Do == faults.Silence { // a client that lacks one timeout lacks most, and each proof takes over a minute
+			kinds = append(kinds, fmt.Sprintf("%s %s/%s", f.Do, f.Target().Role, f.Target().Server))
+			continue
+		}
 		f.Drop = nil
 		kinds = append(kinds, f.String())
 	}

@@ -28,7 +28,7 @@ func TestParseShard(t *testing.T) {
 // records its own runs.
 func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
 	s := borrow(t)
-	o := Options{Out: t.TempDir(), Orders: 1, Points: "relay.0/broker"}
+	o := Options{Out: t.TempDir(), Orders: 1, Points: `relay.0/broker "publish" #1`}
 	run := func(shard Shard) Result {
 		t.Helper()
 		o := o

@@ -65,7 +65,9 @@ func (r *run) newShrinker(worker int, property string, v visit) *shrinker {
 	k.schedule = holds(of) > 0 || v.random && k.keeps > 0
 	k.only = func(scenario.Scenario) bool { return true }
 	if struck := size(of).Faults - holds(of); !v.random && len(of.Segments) == 0 && struck <= 1 && k.keeps <= fewKeeps {
-		if size(of).Orders <= fewOrders {
+		// A smaller scenario has to be proven anew, and an order less is not worth minutes.
+		slow := len(v.history) > 0 && v.history[len(v.history)-1].At > scenarioTime
+		if size(of).Orders <= fewOrders || slow {
 			return nil
 		}
 		// Without a fault the recorded run itself fails. Who wants to know no more

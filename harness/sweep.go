@@ -40,18 +40,27 @@ func (r *run) sweep(ctx context.Context) error {
 	}
 	seconds := r.newSeconds(all)
 	w := &walk{run: r, phase: "sweep", total: len(cells), after: seconds.after}
-	list := errands(cells, r.options.Chain, seconds.firsts)
-	chains := len(list)
-	if at := slices.IndexFunc(list, func(e errand) bool { return len(e) > 1 }); at >= 0 {
-		chains = at
+	var first, chains, last []errand
+	for _, e := range errands(cells, r.options.Chain, seconds.firsts) {
+		switch {
+		case e[0].Last:
+			last = append(last, e)
+		case len(e) > 1 || len(chains) > 0:
+			chains = append(chains, e)
+		default:
+			first = append(first, e)
+		}
 	}
-	if err := w.visit(ctx, list[:chains]); err != nil || r.stopped() {
+	if err := w.visit(ctx, first); err != nil || r.stopped() {
 		return err
 	}
 	if err := r.recoveries(ctx, seconds.cells); err != nil || r.stopped() {
 		return err
 	}
-	return w.visit(ctx, list[chains:])
+	for i, e := range last {
+		chains = slices.Insert(chains, min(2*i, len(chains)), e)
+	}
+	return w.visit(ctx, chains)
 }
 
 // plan derives the cells of the recorded runs, likeliest first, and begins the

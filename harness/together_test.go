@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
@@ -150,7 +151,7 @@ func TestRequestsThatShareAConnection(t *testing.T) {
 			s := borrow(t)
 			target := variation(t, c.app)
 			target.App.Abort = c.aborts
-			result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Points: "app.0/postgres", StopAtFirst: c.aborts})
+			result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Faults: []faults.Kind{faults.Kill}, Points: "app.0/postgres", Replays: 1, StopAtFirst: c.aborts})
 			if err != nil {
 				t.Fatal(err)
 			}

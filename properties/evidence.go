@@ -278,7 +278,7 @@ func faultText(f *Fault) string {
 		text += " (on " + f.On + ")"
 	}
 	if f.Unaware > 0 {
-		text += "; new connections work, and only a timeout or TCP keepalives can tell the client that the open ones never will"
+		text += "; new connections work, and only a timeout or TCP keepalives can tell the client that the open ones never will; one that takes longer than the wait below wants a larger drain.seconds"
 	}
 	return because(text, f.Why)
 }

@@ -14,6 +14,8 @@ const (
 	// effectsMost is at how many of a consumer's writes it is paused and stopped: a claim, its commit, and
 	// the effect.
 	effectsMost = 3
+	// callsMost is how many kinds of call on one link a silence meets.
+	callsMost = 4
 	// followedOrders is how many orders these cells place at least. A role that has ended its work for good,
 	// or is overtaken, shows it only by the orders that follow.
 	followedOrders = 3
@@ -22,7 +24,7 @@ const (
 // AtWork derives the cells of silence, pause and stop. Each takes seconds, so there are a few for each
 // role and link, at its first order, and not one for each exchange.
 func AtWork(rec Recording, o Options) []Cell {
-	if rec.Run.Name != RunStepwise && rec.Run.Name != RunReplicas {
+	if rec.Run.Name != RunStepwise && rec.Run.Name != RunReplicas && rec.Run.Name != RunBatch {
 		return nil
 	}
 	d := newDeriver(rec, o)
@@ -32,10 +34,12 @@ func AtWork(rec Recording, o Options) []Cell {
 	}
 	stepwise := rec.Run.Name == RunStepwise
 	for _, p := range d.holding() {
-		if o.wants(faults.Pause) && (stepwise || p.Link.Role == "relay") {
+		if o.wants(faults.Pause) && (stepwise || rec.Run.Name == RunReplicas && p.Link.Role == "relay") {
 			d.add(faults.Fault{At: p, Do: faults.Pause, For: min(o.Leases[p.Link.Role]+takeover, faults.ForMost)}, rankBetween)
 		}
-		if o.wants(faults.Stop) && stepwise {
+		// In the batch run the signal meets a role that has more events at hand than the one it works on.
+		// A relay that reads a slot takes a batch from before its start by other code.
+		if o.wants(faults.Stop) && (rec.Run.Name == RunBatch || stepwise && streams(d.all) && p.Link.Server == faults.Broker) {
 			d.add(faults.Fault{At: p, Do: faults.Stop}, rankBetween)
 		}
 	}
@@ -47,7 +51,22 @@ func AtWork(rec Recording, o Options) []Cell {
 			}
 		}
 	}
+	d.putLast()
 	return d.cells
+}
+
+// putLast leaves one early cell to each fault and role: in the others most jobs of a sweep would wait
+// while likelier cells have not had their turn. Of a silence it is one of Postgres, whose clients have no
+// heartbeats.
+func (d *deriver) putLast() {
+	publisher, early := publisherOf(d.rec.History), map[string]bool{}
+	for i := range d.cells {
+		c := &d.cells[i]
+		on := c.Fault.Target()
+		kind := string(c.Fault.Do) + " " + on.Role
+		c.Last = early[kind] || on.Role == "app" && publisher != "app" || c.Fault.Do == faults.Silence && on.Server != faults.Postgres
+		early[kind] = early[kind] || !c.Last
+	}
 }
 
 // anyones is a point that any replica of the role may come to.
@@ -82,18 +101,30 @@ func (d *deriver) carries(e exchange) bool {
 	return len(d.rec.History[e.sent].Wire.Carried())+len(d.rec.History[e.done].Wire.Carried()) > 0
 }
 
-// firstWork is the first exchange by which each role works on an order at each server.
+// firstWork is the first exchange of each kind by which a role works on an order: each call may have a
+// deadline of its own, or lack one. Of an app that only places orders one call is enough.
 func (d *deriver) firstWork() (list []exchange) {
 	asked := slices.IndexFunc(d.rec.History, func(e properties.Event) bool { return e.Call != nil })
-	delivered := false
+	publisher, delivered := publisherOf(d.rec.History), false
+	labels := map[string][]string{} // by role and server
 	for _, e := range d.all {
-		works := d.carries(e)
-		delivered = delivered || works && e.link.Role == "consumer"
+		delivered = delivered || d.carries(e) && e.link.Role == "consumer"
+		works := d.carries(e) || e.label == "ack" && e.shape == twoWay
 		if e.link.Server == faults.Postgres {
 			works = e.done > asked && !e.idle() && !setup(e.label) && (delivered || e.link.Role != "consumer")
 		}
-		known := slices.ContainsFunc(list, func(x exchange) bool { return x.link.Role == e.link.Role && x.link.Server == e.link.Server })
-		if works && !known && !(d.options.PlayedApp && e.link.Role == "app") {
+		link, most := e.link.Role+"/"+string(e.link.Server), callsMost
+		switch {
+		case e.link.Role != "app":
+		case d.options.PlayedApp:
+			most = 0
+		case publisher == "app":
+			most *= 2
+		default:
+			most = 1
+		}
+		if works && len(labels[link]) < most && !slices.Contains(labels[link], e.label) {
+			labels[link] = append(labels[link], e.label)
 			list = append(list, e)
 		}
 	}
@@ -102,11 +133,12 @@ func (d *deriver) firstWork() (list []exchange) {
 
 // nextOrder is the point at which the second order commits, when relays and consumers are at rest.
 func nextOrder(rec Recording) *faults.Point {
-	from, ahead := 0, 1 // where the run has one order, the second commits as that did
+	c, ahead := nextCommit(rec.History, 0, ""), 1 // where the run has one order, the second commits as that did
 	if all := stretches(rec); len(all) > 1 {
-		from, ahead = all[1].from, 0
+		if second := nextCommit(rec.History, all[1].from, ""); second != nil {
+			c, ahead = second, 0
+		}
 	}
-	c := nextCommit(rec.History, from, "")
 	if c == nil {
 		return nil
 	}

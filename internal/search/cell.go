@@ -19,6 +19,8 @@ type Cell struct {
 	// Rank orders the cells: likeliest to show a bug first, by rules that know
 	// no target.
 	Rank int
+	// Last: the cell mostly waits, and one like it comes early. It is visited beside the chains, which mostly compute.
+	Last bool
 	// Segment is how a chain visits the cell; nil when only a trial of its own
 	// does.
 	Segment *scenario.Segment
@@ -114,6 +116,9 @@ func (o Options) wants(k faults.Kind) bool {
 // names reports whether the fault's point is one of those asked for.
 func (o Options) names(f faults.Fault) bool {
 	at := f.At.String()
+	if f.On.Role != "" { // its point only says when
+		at = f.On.String()
+	}
 	return strings.Contains(at, o.Points) || f.At.Link.Index == faults.Any && strings.Contains(at, anyReplica(o.Points))
 }
 

@@ -45,7 +45,7 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 		if e.link.Role != publisher || e.label != "publish" || e.blind {
 			continue
 		}
-		if slices.ContainsFunc(all, func(x exchange) bool { return x.label == "xlogdata" }) {
+		if streams(all) {
 			add(e, streamingOutage, own)
 		} else {
 			add(e, outage, own)
@@ -59,4 +59,9 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 		add(effects[0], outage, own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
 	}
 	return cells
+}
+
+// streams reports whether a role reads a replication stream.
+func streams(all []exchange) bool {
+	return slices.ContainsFunc(all, func(e exchange) bool { return e.label == "xlogdata" })
 }
