@@ -104,14 +104,12 @@ func (d *deriver) carries(e exchange) bool {
 // firstWork is the first exchange of each kind by which a role works on an order: each call may have a
 // deadline of its own, or lack one. Of an app that only places orders one call is enough.
 func (d *deriver) firstWork() (list []exchange) {
-	asked := slices.IndexFunc(d.rec.History, func(e properties.Event) bool { return e.Call != nil })
-	publisher, delivered := publisherOf(d.rec.History), false
+	publisher, begins := publisherOf(d.rec.History), d.workBegins()
 	labels := map[string][]string{} // by role and server
 	for _, e := range d.all {
-		delivered = delivered || d.carries(e) && e.link.Role == "consumer"
 		works := d.carries(e) || e.label == "ack" && e.shape == twoWay
 		if e.link.Server == faults.Postgres {
-			works = e.done > asked && !e.idle() && !setup(e.label) && (delivered || e.link.Role != "consumer")
+			works = e.done >= begins[e.link.Role] && !e.idle() && !setup(e.label)
 		}
 		link, most := e.link.Role+"/"+string(e.link.Server), callsMost
 		switch {
@@ -129,6 +127,27 @@ func (d *deriver) firstWork() (list []exchange) {
 		}
 	}
 	return list
+}
+
+// workBegins is the place of the history from which on each role works on the first order, and no longer
+// on its own start: the call for an app, the delivery for a consumer, and for a relay its last two calls
+// to Postgres before it publishes, which may be a claim and its commit.
+func (d *deriver) workBegins() map[string]int {
+	asked := slices.IndexFunc(d.rec.History, func(e properties.Event) bool { return e.Call != nil })
+	begins := map[string]int{"app": asked}
+	calls := []int{asked, asked}
+	for _, e := range d.all {
+		switch _, begun := begins[e.link.Role]; {
+		case begun:
+		case d.carries(e) && e.link.Role == "consumer":
+			begins["consumer"] = e.done
+		case d.carries(e):
+			begins["relay"] = calls[len(calls)-2]
+		case e.link.Role == "relay" && e.link.Server == faults.Postgres && e.done > asked && !e.idle() && !setup(e.label):
+			calls = append(calls, e.done)
+		}
+	}
+	return begins
 }
 
 // nextOrder is the point at which the second order commits, when relays and consumers are at rest.
