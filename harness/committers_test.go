@@ -113,8 +113,9 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 	const audit = "INSERT INTO audit VALUES ('$order');"
 	s := borrow(t)
 	for want, messages := range map[diagnosis.Atomicity][]string{
-		diagnosis.One: {audit, `INSERT INTO asked VALUES ('$order')`},
-		diagnosis.Two: {audit + insertOrder, insertEvent},
+		diagnosis.One:     {audit, `INSERT INTO asked VALUES ('$order')`},
+		diagnosis.Two:     {audit + insertOrder, insertEvent},
+		diagnosis.NotTold: {"BEGIN", insertOrder, "PREPARE TRANSACTION 'a'", "BEGIN", insertEvent, "PREPARE TRANSACTION 'b'", "COMMIT PREPARED 'a'", "COMMIT PREPARED 'b'"},
 	} {
 		target := scripted(t, messages...)
 		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")

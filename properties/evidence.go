@@ -59,6 +59,11 @@ func (ix *index) evidence(order, id string, facts []string, beside ...*exchange)
 			ix.tellApplication(x, tell)
 		}
 	}
+	for _, x := range ix.exchanges {
+		if strings.HasPrefix(x.label, "rollback prepared") { // a recovery comes long after its fault
+			tell(x.events[0], x.story())
+		}
+	}
 	for _, x := range beside {
 		tell(x.events[0], x.story())
 	}
@@ -83,7 +88,7 @@ func (ix *index) evidence(order, id string, facts []string, beside ...*exchange)
 			continue // what ends with the trial explains nothing
 		}
 		what := strings.TrimSpace(e.Process.What + " " + e.Process.Status)
-		if e.Process.What == "exited" && e.Process.Status != "" {
+		if (e.Process.What == "exited" || e.Process.What == "killed") && e.Process.Status != "" {
 			what = e.Process.Status // a phrase: it exited with a status, or was ended by a signal
 		}
 		tell(e, e.Process.Instance+" "+what)

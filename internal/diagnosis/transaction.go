@@ -55,6 +55,12 @@ func TransactionOf(h []properties.Event, m targets.Manifest) Transaction {
 	}
 	t := Transaction{State: Two, What: fmt.Sprintf("%s and %s are of TWO transactions: a crash between them leaves one without the other. Write both in one", x.order, row)}
 	by := history.CommittedBy(h, commits)
+	prepared := func(i int) bool {
+		return by[i].Request != nil && strings.HasPrefix(by[i].Request.Wire.Label, "commit prepared")
+	}
+	if prepared(orders) && prepared(events) {
+		t.State, t.What = NotTold, fmt.Sprintf("%s and %s are of two prepared transactions: a run shows whether the recovery keeps them together", x.order, row)
+	}
 	for _, i := range []int{min(orders, events), max(orders, events)} {
 		t.Evidence = append(t.Evidence, commitShown(commits[i], by[i]))
 	}
