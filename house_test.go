@@ -29,6 +29,7 @@ var arrows = []struct {
 	{"internal/wire/kafkawire", []string{"internal/wire/frame"}, "a codec is pure: it knows frames and nothing of proxies or faults"},
 	{"internal/wire/sqswire", []string{"internal/wire/frame"}, "a codec is pure: it knows frames and nothing of proxies or faults"},
 	{"internal/wire", []string{"faults", "internal/wire/..."}, "the wire makes faults happen; what a target or a history is, it does not know"},
+	{"internal/machine", nil, "a machine has room, whatever for"},
 	{"internal/proc", nil, "processes are killed without knowing why"},
 	{"internal/manifest", nil, "a manifest can be read without the harness that runs it"},
 	{"internal/history", nil, "what was observed is plain data"},

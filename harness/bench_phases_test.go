@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -140,7 +141,7 @@ func (r *run) phases(b *testing.B, scenarios []scenario.Scenario) (sum phaseTime
 	var mu sync.Mutex
 	sideBySide(b, r, scenarios, func(ctx context.Context, worker int, s scenario.Scenario) error {
 		begin := time.Now()
-		out, err := r.jobs[worker].Run(ctx, s, r.baseline(s))
+		out, err := r.jobs[worker].Run(ctx, s, r.baseline(s), trial.Manner{})
 		took := time.Since(begin)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"testing"
@@ -36,11 +37,11 @@ func benchSetting(b *testing.B, name string, usual int) int {
 	return n
 }
 
-// benchSession is a session with as many jobs as a run has.
+// benchSession is a session with as many jobs as a run begins with.
 func benchSession(b *testing.B) *Session {
 	b.Helper()
 	// The context of the benchmark ends before its cleanups run.
-	s, err := Open(context.Background(), Options{})
+	s, err := Open(context.Background(), Options{Jobs: min(2*runtime.NumCPU(), 8)})
 	if err != nil {
 		b.Fatalf("open a session: %v", err)
 	}
@@ -119,7 +120,7 @@ func benchErrands(b *testing.B, r *run) (list []errand, after *seconds) {
 		b.Fatal(err)
 	}
 	after = r.newSeconds(cells)
-	return errands(cells, r.options.Chain, after.firsts), after
+	return errands(after.apart(cells), r.options.Chain), after
 }
 
 // sideBySide gives the things to the jobs of a run and returns how long all took.

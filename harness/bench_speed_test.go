@@ -90,13 +90,7 @@ func (f floor) compareChains(b *testing.B, list []errand) {
 		return float64(cells) / took.Seconds()
 	}, func() float64 {
 		took := sideBySide(b, r, chains, func(ctx context.Context, worker int, e errand) error {
-			out, err := r.visitChain(ctx, worker, e)
-			// What breaks the chain is visited alone, as in a sweep.
-			for _, c := range out.rest {
-				if err == nil {
-					_, err = benchVisit(ctx, b, r, worker, c)
-				}
-			}
+			_, err := r.try(ctx, worker, e.scenario())
 			return err
 		})
 		return float64(cells) / took.Seconds()
@@ -128,7 +122,7 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *seconds) {
 		first.findings.lock(func() { after.after(e[0], v) })
 		return err
 	})
-	for _, e := range errands(after.cells, 1, nil) {
+	for _, e := range errands(after.cells, 1) {
 		add(e)
 	}
 	b.Logf("the floor of %d cells: %d databases, %d restarts", cells, len(scenarios), restarts)

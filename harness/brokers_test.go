@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -51,7 +52,8 @@ func TestKafka(t *testing.T) {
 	})
 	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
-		result, err := s.Run(t.Context(), find(t, "flush-cut-short").Target, Options{Out: t.TempDir(), Orders: 1, StopAtFirst: true})
+		o := Options{Out: t.TempDir(), Orders: 1, Faults: []faults.Kind{faults.Kill}, Points: `0/broker "publish" #1 before`, Replays: 1, StopAtFirst: true}
+		result, err := s.Run(t.Context(), find(t, "flush-cut-short").Target, o)
 		if err != nil || !slices.Contains(report.CaughtBy(result), properties.NoLostEvent) {
 			t.Errorf("%s, %v, caught by %v: %v", result.Verdict, err, report.CaughtBy(result), result.Why)
 		}

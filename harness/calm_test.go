@@ -16,8 +16,8 @@ type undecided struct {
 	n     int
 }
 
-func (j *undecided) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline) (trial.Outcome, error) {
-	out, err := j.executor.Run(ctx, s, b)
+func (j *undecided) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+	out, err := j.executor.Run(ctx, s, b, m)
 	if j.n++; j.n <= j.times && err == nil {
 		last := len(out.History) - 1
 		problem := properties.Event{Seq: last + 1, At: out.History[last].At, Kind: properties.KindProblem, Problem: "the machine was busy"}

@@ -1,121 +1,109 @@
 package harness
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-const (
-	// chainLength is how many cells a chain visits if nothing else is asked for:
-	// by then the making of the database and the starts of the processes cost
-	// little for each.
-	chainLength = 16
-	// chainBreaks is how often a chain is begun again without the cell that broke
-	// it, before the rest is visited one by one.
-	chainBreaks = 2
-	// kindBreaks is how often cells of one kind may break chains: some targets
-	// need long to recover from some faults, and each such cell would cost a chain.
-	kindBreaks = 2
-)
+// chainLength is how many cells a chain visits if nothing else is asked for: by then the making of
+// the database and the starts of the processes cost little for each.
+const chainLength = 32
 
-// errand is what one job does at a time: one cell in a trial of its own, or
-// cells of one run that share a trial as a chain.
-type errand []search.Cell
-
-// errands orders the work: first the cells that need a trial of their own, among
-// them those named by alone, likeliest first, then the others in chains of at
-// most so many. What a chain visits has been visited with the first order of a
-// run, when everything was new.
-func errands(cells []search.Cell, length int, alone map[string]bool) []errand {
-	var single, chains []errand
-	open := map[string]int{} // by run: the chain that takes more
-	for _, c := range cells {
-		if c.Segment == nil || length < 2 || alone[c.String()] {
-			single = append(single, errand{c})
-			continue
-		}
-		at, known := open[c.Run]
-		if !known || len(chains[at]) == length {
-			at = len(chains)
-			open[c.Run] = at
-			chains = append(chains, nil)
-		}
-		chains[at] = append(chains[at], c)
+// chain strikes one standing system with the cells of an errand, one after another. They count when its
+// whole history is a pass. A cell that found nothing to strike, or that a violation or a doubt points to,
+// is visited alone, and the others of a chain that is no pass go to another one.
+func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
+	r := w.run
+	v, struck, taken, err := w.stand(ctx, worker, e)
+	rest := w.agenda.Rest(e)
+	if err != nil {
+		return fmt.Errorf("%s: %w", chainName(e.Cells), err)
 	}
-	return append(single, chains...)
+	passed := v.judgement.Verdict == properties.Pass && v.fired()
+	blamed, known := v.blamed(struck)
+	if !passed {
+		r.options.Log.Debug("chain broke", "segments", v.segments, "why", v.whyUnfired(), "reasons", v.reasons())
+	}
+	var again []search.Cell
+	visited := 0
+	for i, c := range e.Cells {
+		switch {
+		case !taken[i] || known && i == blamed:
+		case !slices.Contains(struck, i):
+			r.options.Log.Debug("nothing to strike in a chain", "cell", c.String())
+			again = append(again, search.Alone(c)...)
+		case passed:
+			visited++
+			w.tell(c, report.Exercised, "", nil)
+		default:
+			again = append(again, c)
+		}
+	}
+	r.findings.lock(func() { r.findings.trials += max(0, visited-1) })
+	if again = append(again, rest...); !passed && !known {
+		again = search.Alone(again...)
+	}
+	var suspect *search.Cell
+	if known {
+		if suspect = &e.Cells[blamed]; !passed {
+			w.agenda.Broke(*suspect)
+		}
+	}
+	w.agenda.Add(0, again...)
+	return w.explain(ctx, worker, v, chainName(e.Cells), suspect)
 }
 
-// chained is what a chain came to.
-type chained struct {
-	// visited are the cells that the chain has shown to be as they should.
-	visited []search.Cell
-	// rest are the cells to be visited in trials of their own.
-	rest []search.Cell
-	// failed is the trial of the chain when it showed a violation, and blamed the
-	// cell of the rest that it points to, if to one. If that cell does not violate
-	// the same by itself, the violation takes the chain.
-	failed *visit
-	blamed *search.Cell
-	// suspect is the first chain that did not drain, up to where it stood. Nothing
-	// is proven then: a chain does not wait for proof.
-	suspect *scenario.Scenario
+// stand executes the chain of an errand, without the cells that are no longer worth it, or that
+// another job has taken over. Struck is as of [search.Links.Struck]; taken are the cells that were played.
+func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v visit, struck []int, taken map[int]bool, err error) {
+	r, links := w.run, search.Chain(e.Cells)
+	var of *properties.Baseline
+	r.findings.lock(func() { of = links.Baseline(r.baselines[workloadOf(e.Cells[0].Scenario)]) })
+	r.baseOn(links.Scenario, of)
+	taken = map[int]bool{}
+	v, err = r.execute(ctx, worker, links.Scenario, trial.Manner{Wanted: func(segment int) bool {
+		// An order in peace goes with the cell before it, but for the last. A trial that is repeated asks again.
+		i, _ := lastCell(links.Cells, segment)
+		if _, asked := taken[i]; !asked {
+			taken[i] = w.agenda.Claim(e, i) && w.worth(e.Cells[i])
+		}
+		return taken[i] || segment == len(links.Cells)-1
+	}})
+	r.baseOn(v.scenario, of)
+	return v, links.Struck(v.scenario), taken, err
 }
 
-// visitChain visits cells in one trial. It passes for all of them or for none:
-// where a segment does not drain, or the history is not a pass, the cell to
-// blame is taken out and the others begin again.
-func (r *run) visitChain(ctx context.Context, worker int, cells []search.Cell) (out chained, err error) {
-	cells, out.rest = r.breaks.part(cells)
-	for breaks := 0; len(cells) > 1 && breaks <= chainBreaks; breaks++ {
-		links := search.Chain(cells)
-		s := links.Scenario
-		var of *properties.Baseline
-		r.findings.lock(func() { of = r.baselines[workloadOf(cells[0].Scenario)] })
-		r.baseOn(s, links.Baseline(of))
-		v, err := r.try(ctx, worker, s)
-		if err != nil {
-			return out, err
+// explain visits the cell alone that a chain points to. A violation that was seen is not let go: where no
+// trial has shown it by then, it is told with the chain. So is a target that is not what it must be.
+func (w *walk) explain(ctx context.Context, worker int, chain visit, name string, suspect *search.Cell) (err error) {
+	r := w.run
+	if chain.violates() { // the next trial takes the logs away
+		var lost error
+		if chain.logs, lost = r.session.keepLogs(chain.logs); lost != nil {
+			r.options.Log.Warn("the logs of a violation are lost", "error", lost)
 		}
-		if v.judgement.Verdict == properties.Pass && v.fired() && !v.violates() {
-			out.visited = cells
-			return out, nil
-		}
-		r.options.Log.Debug("chain broke", "segments", v.segments, "of", len(s.Segments), "verdict", v.judgement.Verdict, "why", v.whyUnfired(), "reasons", v.reasons())
-		if v.violates() {
-			// What comes next takes the logs away. If they cannot be kept, the violation
-			// is told without.
-			if v.logs, err = r.session.keepLogs(v.logs); err != nil {
-				r.options.Log.Warn("the logs of a violation are lost", "error", err)
-			}
-			out.failed = &v
-			if i, known := v.blamed(links.Cells); known {
-				r.breaks.note(cells[i])
-				out.blamed = &cells[i]
-			}
-			break
-		}
-		if v.trouble != nil {
-			break
-		}
-		if out.suspect == nil && v.judgement.Verdict != properties.Pass && v.segments > 0 && v.segments <= len(s.Segments) {
-			s.Segments = s.Segments[:v.segments]
-			out.suspect = &s
-		}
-		blamed, known := v.blamed(links.Cells)
-		if !known {
-			break
-		}
-		r.breaks.note(cells[blamed])
-		out.rest = append(out.rest, cells[blamed])
-		cells = append(append([]search.Cell(nil), cells[:blamed]...), cells[blamed+1:]...)
 	}
-	out.rest = append(out.rest, cells...)
-	return out, nil
+	if suspect != nil && w.worth(*suspect) {
+		_, err = w.alone(ctx, worker, *suspect)
+	}
+	news := chain.misbehaved
+	r.findings.lock(func() {
+		for _, p := range chain.judgement.Results {
+			news = news || len(p.Violations) > 0 && r.findings.verdict[p.Property] != properties.Fail
+		}
+	})
+	if news {
+		err = cmp.Or(err, r.take(ctx, worker, chain, name))
+	}
+	return cmp.Or(err, r.stop())
 }
 
 // violates reports whether the trial violates any property, also one that the
@@ -139,6 +127,9 @@ func (v visit) blamed(cells []int) (int, bool) {
 			}
 		}
 	}
+	if v.trouble != nil || v.segments > len(cells) {
+		return 0, false
+	}
 	// The first segment of the trial has no cell.
 	return lastCell(cells, v.segments-1)
 }
@@ -156,45 +147,3 @@ func lastCell(cells []int, segment int) (int, bool) {
 
 // chainName says where a violation was seen that takes a whole chain.
 func chainName(cells []search.Cell) string { return cells[0].Run + ", in a chain" }
-
-// breaks counts, by the fault and the role that it strikes, the chains that
-// cells have broken. The zero value is ready, for all jobs together.
-type breaks struct {
-	mu    sync.Mutex
-	by    map[string]int
-	ended bool
-}
-
-func kindOfBreak(c search.Cell) string {
-	return string(c.Fault.Do) + " " + c.Fault.At.Link.Role + " " + string(c.Fault.Then.Restart)
-}
-
-func (b *breaks) note(c search.Cell) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.by == nil {
-		b.by = map[string]int{}
-	}
-	b.by[kindOfBreak(c)]++
-}
-
-// end lets nothing be chained any more.
-func (b *breaks) end() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.ended = true
-}
-
-// part tells apart what a chain may visit and what is better visited alone.
-func (b *breaks) part(cells []search.Cell) (chain, alone []search.Cell) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, c := range cells {
-		if !b.ended && b.by[kindOfBreak(c)] < kindBreaks {
-			chain = append(chain, c)
-		} else {
-			alone = append(alone, c)
-		}
-	}
-	return chain, alone
-}

@@ -49,6 +49,7 @@ func TestALossThatTakesAChainIsFound(t *testing.T) {
 	schema(startsSchema)(&target)
 	result, err := s.Run(t.Context(), target, Options{
 		Out: t.TempDir(), Orders: 4, Faults: []faults.Kind{faults.Kill}, Points: `relay.0/broker "publish"`, Depth: DepthSingle, Seed: 1,
+		StopAtFirst: true, Replays: 1,
 	})
 	if err != nil {
 		t.Fatal(err)

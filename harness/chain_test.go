@@ -1,11 +1,12 @@
 package harness
 
 import (
+	"os"
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -34,16 +35,67 @@ func chainOf(t *testing.T, r *run, points string) []search.Cell {
 	return chain
 }
 
-func TestAChainVisitsItsCells(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, reference(t))
-	cells := chainOf(t, r, "relay.0")
-	out, err := r.visitChain(t.Context(), 0, cells)
-	if err != nil {
+// walked is what became of cells, and how many trials with faults that took.
+type walked struct {
+	by            map[report.Status]int
+	alone, chains int
+}
+
+func walkOver(t *testing.T, r *run, cells []search.Cell) walked {
+	t.Helper()
+	got := walked{by: map[report.Status]int{}}
+	trouble(r, func(s scenario.Scenario, _ int) bool {
+		if len(s.Faults) > 0 {
+			got.alone++
+		} else if len(s.AllFaults()) > 0 {
+			got.chains++
+		}
+		return false
+	})
+	r.coverage = newCoverage()
+	for _, c := range cells {
+		r.coverage.plan(c)
+	}
+	if err := r.newWalk(cells, &seconds{}).visit(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if len(out.visited) != len(cells) || len(out.rest) > 0 || out.failed != nil {
-		t.Errorf("visited %d of %d, left %v", len(out.visited), len(cells), out.rest)
+	for _, c := range r.coverage.cells {
+		got.by[c.Status]++
+	}
+	return got
+}
+
+// A cell that finds nothing to strike in a chain costs the others nothing, and is no pass by that chain.
+func TestAChainVisitsTheCellsThatStrike(t *testing.T) {
+	r := prepared(t, borrow(t), reference(t))
+	cells := chainOf(t, r, "relay.0/broker")
+	cells[1].Segment.Faults[0].At.N = 7
+	if got := walkOver(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
+		t.Errorf("of %d cells: %+v, want one chain, and one cell alone", len(cells), got)
+	}
+}
+
+// A violation is told with the cell that shows it alone, and with the chain where none does.
+func TestAChainsViolationIsNeverLetGo(t *testing.T) {
+	t.Parallel()
+	for name, hidden := range map[string]bool{"shown alone": false, "only in the chain": true} {
+		t.Run(name, func(t *testing.T) {
+			r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
+			cells := chainOf(t, r, `app.0/postgres "commit"`)
+			r.options.StopAtFirst, r.options.Replays = true, 1
+			for i := range cells {
+				if hidden {
+					cells[i].Scenario.Faults = parse(t, faulted(oneOrder, at(`app.0/postgres "connect" #1 before`, "cut"))).Faults
+				}
+			}
+			got := walkOver(t, r, cells)
+			if len(r.findings.list) != 1 || r.findings.verdict[properties.NoGhostEvent] != properties.Fail || (got.by[report.Violated] == 0) != hidden {
+				t.Fatalf("%d findings, %v, %+v", len(r.findings.list), r.findings.verdict, got)
+			}
+			if kept, err := os.ReadDir(r.findings.list[0].base + logsEnd); err != nil || len(kept) == 0 {
+				t.Errorf("the logs are gone: %v", err)
+			}
+		})
 	}
 }
 
@@ -122,21 +174,5 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 	}
 	if !strings.Contains(string(again), "segments:") {
 		t.Errorf("the file lost its segments:\n%s", again)
-	}
-}
-
-// Cells of a kind that has broken chains twice are not put into chains again.
-func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
-	kill, cut := cellAt(t, "stepwise", `relay.0/broker "publish" #2 unanswered`, faults.Fault{Do: faults.Kill}), cellAt(t, "stepwise", `relay.0/broker "publish" #2 before`, faults.Fault{Do: faults.Cut})
-	var b breaks
-	for i := range kindBreaks {
-		if chain, alone := b.part([]search.Cell{kill, cut}); len(chain) != 2 || len(alone) != 0 {
-			t.Errorf("after %d breaks: %d in the chain, %d alone", i, len(chain), len(alone))
-		}
-		b.note(kill)
-	}
-	chain, alone := b.part([]search.Cell{kill, cut})
-	if len(chain) != 1 || len(alone) != 1 || alone[0].Fault.Do != faults.Kill {
-		t.Errorf("%v in the chain, %v alone", chain, alone)
 	}
 }

@@ -63,24 +63,23 @@ func TestTheDoctorSeesADaemon(t *testing.T) {
 	t.Errorf("nothing is wrong with the relay: %+v", out.Steps)
 }
 
-// A chain that was to prove something, and whose target turned out not to be what it
-// must be, leaves the run unknown.
-func TestAMisbehavedProofIsTold(t *testing.T) {
+// A chain whose target turned out not to be what it must be leaves the run unknown, though its cells pass alone.
+func TestAMisbehavedChainIsTold(t *testing.T) {
 	r := prepared(t, borrow(t), reference(t))
 	cells := chainOf(t, r, "relay.0/broker")
 	r.jobs = []executor{misbehaving{r.jobs[0]}}
-	w := &walk{run: r, phase: "sweep"}
-	if err := w.prove(t.Context(), 0, cells, parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 before`, "kill")))); err != nil {
-		t.Fatal(err)
-	}
+	walkOver(t, r, cells[:2])
 	if r.findings.undecided != 1 {
 		t.Error("it is not told")
 	}
 }
 
-// misbehaving is a job whose target is never what it must be.
+// misbehaving is a job whose target is not what it must be in any chain.
 type misbehaving struct{ executor }
 
-func (misbehaving) Run(context.Context, scenario.Scenario, *properties.Baseline) (trial.Outcome, error) {
+func (j misbehaving) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+	if len(s.Segments) == 0 {
+		return j.executor.Run(ctx, s, b, m)
+	}
 	return trial.Outcome{}, &trial.TargetError{Stage: trial.StageExit, Instance: "relay.0", What: "left a process behind"}
 }

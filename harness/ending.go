@@ -1,7 +1,7 @@
 package harness
 
 // confirmed reports whether a violation of a claimed property failed again in
-// every replay, and is written down as well as it can be.
+// a replay, and is written down as well as it can be.
 func (f *findings) confirmed() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -16,10 +16,10 @@ func (f *findings) ended(x *finding) bool {
 	return f.ends != nil && f.ends != x
 }
 
-// note looks whether a finding is the first that comes back in every replay. The
+// note looks whether a finding is the first that has come back in a replay. The
 // caller holds the lock.
 func (f *findings) note(x *finding) {
-	if f.ends == nil && f.claimed[x.property] && x.always() {
+	if f.ends == nil && f.claimed[x.property] && x.replayed && x.violation.Reproduced.Failed > 0 {
 		f.ends = x
 	}
 }

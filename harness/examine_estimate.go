@@ -25,18 +25,11 @@ type Estimate struct {
 // trial of its own takes what a recorded one took and another start of what is killed;
 // a chain takes one start, and for each cell an order, and a start.
 func estimate(r *run, pace diagnosis.Pace) *Estimate {
-	o := search.Options{Faults: r.options.Faults, Points: r.options.Points}
-	var cells []search.Cell
-	for _, rec := range r.recordings {
-		some, _ := search.Cells(rec, o)
-		cells = append(cells, some...)
+	cells, err := r.plan()
+	if r.coverage = nil; err != nil {
+		return nil
 	}
-	search.Likeliest(cells)
-	alone := map[string]bool{}
-	for _, c := range r.firsts(cells) {
-		alone[c.String()] = true
-	}
-	list := errands(cells, r.options.Chain, alone)
+	list := errands(r.newSeconds(cells).apart(cells), r.options.Chain)
 	start := time.Duration(0)
 	for _, d := range pace.Starts {
 		start = max(start, d)
@@ -45,7 +38,7 @@ func estimate(r *run, pace diagnosis.Pace) *Estimate {
 	for _, e := range list {
 		total += pace.Trial
 		if len(e) == 1 {
-			total += start
+			total += start + e[0].Fault.For + e[0].Fault.Later
 			continue
 		}
 		total += time.Duration(len(e)) * (pace.Order*3/2 + start)
@@ -54,4 +47,16 @@ func estimate(r *run, pace diagnosis.Pace) *Estimate {
 	e.Least = total / time.Duration(e.Jobs)
 	e.Most = total / time.Duration(max(1, min(e.Jobs, runtime.NumCPU())))
 	return e
+}
+
+// errand is the cells that share a trial.
+type errand []search.Cell
+
+// errands divides cells as a sweep does in which no chain breaks and none is slow.
+func errands(cells []search.Cell, length int) (list []errand) {
+	agenda := search.NewAgenda(cells, length)
+	for e := agenda.Next(); e != nil; e = agenda.Next() {
+		list = append(list, e.Cells)
+	}
+	return list
 }

@@ -66,35 +66,3 @@ func TestAViolationThatTakesNoFaultIsShownOnce(t *testing.T) {
 		t.Errorf("it is shown %d times more, and was seen in %d trials", n, shown.Cells)
 	}
 }
-
-// The trial of a chain is reported when those of its cells have been tried, which
-// take its logs away.
-func TestAFailedChainKeepsItsLogs(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, find(t, "send-inside-transaction").Target)
-	out, err := r.visitChain(t.Context(), 0, chainOf(t, r, `app.0/postgres "commit"`))
-	if err != nil || out.failed == nil {
-		t.Fatalf("the chain of a target that makes ghosts did not fail: %v", err)
-	}
-	if _, err := r.try(t.Context(), 0, parse(t, oneOrder)); err != nil {
-		t.Fatal(err)
-	}
-	if kept, err := os.ReadDir(out.failed.logs); err != nil || len(kept) == 0 {
-		t.Errorf("the logs are gone: %v", err)
-	}
-}
-
-// A chain that does not drain proves nothing, and is kept up to where it stood: it
-// is looked into when none of its cells fails by itself.
-func TestAChainThatDoesNotDrainIsSuspect(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, find(t, "mark-before-publish").Target)
-	out, err := r.visitChain(t.Context(), 0, chainOf(t, r, `relay.0/postgres "commit"`))
-	if err != nil || out.suspect == nil {
-		t.Fatalf("no chain is suspect: %v", err)
-	}
-	v, err := r.try(t.Context(), 0, *out.suspect)
-	if err != nil || v.judgement.Verdict != properties.Fail {
-		t.Errorf("the suspect chain is %s, want the loss proven: %v", v.judgement.Verdict, err)
-	}
-}

@@ -24,8 +24,7 @@ func (r *run) glance(ctx context.Context) error {
 	}
 	cells := r.share(all)
 	cells = cells[:min(len(cells), glanced)]
-	w := &walk{run: r, phase: "sweep", total: len(cells), after: func(search.Cell, visit) {}}
-	if err := w.visit(ctx, errands(cells, 1, nil)); err != nil || r.stopped() {
+	if err := r.newWalk(search.Alone(cells...), &seconds{}).visit(ctx); err != nil || r.stopped() {
 		return err
 	}
 	r.coverage = nil

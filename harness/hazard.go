@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -35,19 +34,9 @@ func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []sear
 	return cells
 }
 
-// recordedHazards strikes the first hazard of the recorded runs.
-func (r *run) recordedHazards(ctx context.Context) error {
-	for _, rec := range r.recordings {
-		if cells := r.hazard(rec, properties.Judge(rec.History)); len(cells) > 0 {
-			return r.recoveries(ctx, cells)
-		}
-	}
-	return nil
-}
-
-// strikeHazard strikes what the trial of a cell has shown, before the job visits any other.
-func (r *run) strikeHazard(ctx context.Context, worker int, c search.Cell, v visit) error {
-	cells := r.hazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.history}, v.judgement)
-	_, err := r.recoveryWalk(cells).each(ctx, worker, cells)
-	return err
+// strikeHazard has what a trial has shown struck before any other cell, and reports whether there is anything.
+func (w *walk) strikeHazard(rec search.Recording, j properties.Judgement) bool {
+	cells := w.run.hazard(rec, j)
+	w.run.findings.lock(func() { w.addSeconds(0, cells) })
+	return len(cells) > 0
 }

@@ -19,13 +19,13 @@ const DefaultOut = ".outboxtest"
 
 // Options say how to run; the zero value sweeps with everything at its default.
 type Options struct {
-	// Jobs is the number of stacks that execute trials side by side; 0 means two
-	// for each processor, because a trial waits more than it computes, and at
-	// most eight; and 1 when Postgres or the broker is given by URL.
+	// Jobs is the number of stacks that execute trials side by side. With 0 a run begins with two for
+	// each processor, at most eight, and on Linux adds more while processors are idle and memory is
+	// free; it has one when Postgres or the broker is given by URL.
 	Jobs int
 	// Orders is the number of orders of a recorded run; 0 means 3.
 	Orders int
-	// Faults are the kinds of fault that are swept; nil means kill, cut and hold.
+	// Faults are the kinds of fault that are swept; nil means all but hang.
 	Faults []faults.Kind
 	// Points keeps the cells whose point contains this text.
 	Points string
@@ -37,8 +37,8 @@ type Options struct {
 	// fault-free run; 0 means none. Exploring has a time of its own.
 	Budget time.Duration
 	// Chain is how many cells share a trial at most, one after another on the same
-	// processes; 0 means 16. With 1 every cell has a trial of its own. Cells of a
-	// run's first order always have.
+	// processes; 0 means 32. With 1 every cell has a trial of its own. Cells that need
+	// empty tables always have.
 	Chain int
 	// Shard is the part of the cells, and of the random scenarios, that this run
 	// takes; the zero value takes all.
@@ -51,8 +51,7 @@ type Options struct {
 	Seed uint64
 	// SkipSweep leaves the cells out: only the fault-free runs, and Explore.
 	SkipSweep bool
-	// StopAtFirst ends the run at the first violation that every replay
-	// reproduces.
+	// StopAtFirst ends the run at the first violation that a replay reproduces.
 	StopAtFirst bool
 	// Replays is how often a violation's scenario is replayed before it is
 	// reported; 0 means three times until one of the property has failed in all
@@ -84,6 +83,7 @@ type Options struct {
 	Log *slog.Logger
 
 	everything bool
+	adaptive   bool // Jobs is only the number to begin with
 }
 
 // Progress is how far a run has come.
@@ -136,7 +136,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	byURL := isURL(o.Postgres) || isURL(o.Broker)
 	if o.Jobs == 0 {
-		o.Jobs = min(2*runtime.NumCPU(), 8)
+		o.Jobs, o.adaptive = min(2*runtime.NumCPU(), 8), !byURL
 		if byURL {
 			o.Jobs = 1
 		}

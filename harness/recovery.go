@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -12,10 +11,6 @@ import (
 // recoveryBound is the number of second faults that are tried after one first
 // fault.
 const recoveryBound = 16
-
-// recovery is the phase of the second faults. Its cells come from a trial with
-// a fault, not from a recorded run, and the same recovery may not come again.
-const recovery = "recovery"
 
 // The depths of a sweep.
 const (
@@ -81,15 +76,12 @@ func (s *seconds) after(c search.Cell, v visit) {
 	})
 }
 
-// recoveries visits the cells of second faults.
-func (r *run) recoveries(ctx context.Context, cells []search.Cell) error {
-	for _, c := range cells {
-		r.coverage.plan(c)
+// apart gives the first faults among the cells trials of their own, and returns the cells.
+func (s *seconds) apart(cells []search.Cell) []search.Cell {
+	for i, c := range cells {
+		if s.firsts[c.String()] {
+			cells[i].Segment = nil
+		}
 	}
-	search.Likeliest(cells)
-	return r.recoveryWalk(cells).visit(ctx, errands(cells, 1, nil))
-}
-
-func (r *run) recoveryWalk(cells []search.Cell) *walk {
-	return &walk{run: r, phase: recovery, total: len(cells), after: func(search.Cell, visit) {}}
+	return cells
 }

@@ -92,13 +92,13 @@ func (r *run) steady(x *finding) (always bool) {
 	return always
 }
 
-// inVain says why nothing would be gained: the run ends at another violation, or
-// its time is spent; empty where something would.
+// inVain says why nothing would be gained: the run ends at another violation, or at this one, whose
+// schedule takes minutes to find, or its time is spent; empty where something would.
 func (r *run) inVain(x *finding) string {
 	switch {
 	case r.budget.spent():
 		return report.ReasonBudget
-	case r.options.StopAtFirst && r.findings.ended(x):
+	case r.options.StopAtFirst && (r.findings.ended(x) || r.findings.ended(nil) && !r.steady(x)):
 		return report.ReasonStopped
 	}
 	return ""

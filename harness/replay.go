@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -97,9 +98,6 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	if err != nil {
 		return Replayed{}, err
 	}
-	for _, j := range jobs {
-		j.ProveSegments() // there is no other trial to find out what a chain lost
-	}
 	r := &run{session: s, target: target, options: o, jobs: jobs, findings: newFindings()}
 	var calm visit
 	if len(sc.AllFaults()) > 0 {
@@ -112,10 +110,10 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 		}
 	}
 	out := Replayed{Judgement: properties.Judgement{Verdict: properties.Pass}}
-	err = search.Each(ctx, len(jobs), upTo(times), func(ctx context.Context, worker, _ int) error {
+	err = each(ctx, r, upTo(times), func(ctx context.Context, worker, _ int) error {
 		v, err := r.try(ctx, worker, sc)
 		if err == nil && v.trouble == nil && !v.fired() && v.judgement.Verdict == properties.UnknownResult {
-			v, err = r.tryAsRecorded(ctx, worker, sc)
+			v, err = r.execute(ctx, worker, sc, trial.Manner{AsRecorded: true})
 		}
 		if err != nil {
 			return err
@@ -130,7 +128,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 		return nil
 	})
 	out.without(calm)
-	return out, err
+	return out, cmp.Or(err, r.crew.dismiss())
 }
 
 // without has the judgement be that of the scenario without its faults where that fails and

@@ -74,7 +74,7 @@ func (r *run) ended() string {
 }
 
 func (r *run) environment() report.Environment {
-	e := report.Environment{Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(), Jobs: len(r.jobs)}
+	e := report.Environment{Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(), Jobs: len(r.jobs) + r.crew.were}
 	if len(r.session.stacks) > 0 {
 		st := r.session.stacks[0]
 		e.Postgres, e.Broker = st.Postgres.Version(), st.Broker.Title()+" "+st.Broker.Version()

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -75,7 +74,7 @@ type run struct {
 	target   targets.Target
 	options  Options
 	jobs     []executor
-	busy     [maxJobs]sync.Mutex // of each job; see each
+	crew     crew
 	findings *findings
 
 	begin       time.Time
@@ -86,7 +85,6 @@ type run struct {
 	ackWait     time.Duration // the longest that the recorded runs showed
 	earned      bool
 	coverage    *coverage // nil until the cells are known
-	breaks      breaks
 	calms       calms
 	hazards     int // that were struck; under the findings' lock
 	digest      string
@@ -96,7 +94,8 @@ type run struct {
 	came Progress
 }
 
-func (r *run) everything(ctx context.Context) error {
+func (r *run) everything(ctx context.Context) (err error) {
+	defer func() { err = cmp.Or(err, r.crew.dismiss()) }()
 	if r.options.StopAtFirst && !r.options.SkipSweep {
 		if err := r.glance(ctx); err != nil || r.stopped() {
 			return err

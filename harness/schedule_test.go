@@ -31,7 +31,7 @@ func TestAnExchangeByChanceIsNotApplicable(t *testing.T) {
 	}
 	r.coverage = newCoverage()
 	r.coverage.plan(cells[0])
-	w := &walk{run: r, phase: "sweep", total: 1, after: func(search.Cell, visit) {}}
+	w := r.newWalk(nil, &seconds{})
 	if _, err := w.alone(t.Context(), 0, cells[0]); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/stack"
@@ -35,16 +34,5 @@ func (s *Session) serve(ctx context.Context, target targets.Target) error {
 		return &InputError{fmt.Sprintf("%s speaks to %s, and --broker gives %s: give the URL of the former, or have the manifest's broker.kind say %s",
 			target.Name, kind, own.Title(), own.Kind())}
 	}
-	errs := make([]error, len(s.stacks))
-	var wg sync.WaitGroup
-	for i, st := range s.stacks {
-		wg.Go(func() { errs[i] = st.Use(ctx, kind) })
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return atOnce(len(s.stacks), func(i int) error { return s.stacks[i].Use(ctx, kind) })
 }

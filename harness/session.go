@@ -1,18 +1,24 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/machine"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/stack/natsbroker"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -24,9 +30,13 @@ type Session struct {
 	options Options
 	guard   *proc.Guard
 	stacks  []*stack.Stack
-	dir     string
-	exe     string
-	ports   *trial.Ports
+	// startStack starts one more, with a broker of a kind; of the options' kind if that is empty.
+	startStack func(ctx context.Context, kind string) (*stack.Stack, error)
+	// room takes the machine's room for one more job; nil where their number is fixed.
+	room  func() bool
+	dir   string
+	exe   string
+	ports *trial.Ports
 	// containers are for roles that run in some, on the engine.
 	containers *trial.Containers
 	engine     roleEngine
@@ -78,38 +88,56 @@ func open(ctx context.Context, o Options, exe string) (s *Session, err error) {
 
 func (s *Session) startStacks(ctx context.Context) error {
 	runID := strings.ToLower(rand.Text()[:8])
-	where, kind := s.options.brokerFrom()
-	s.stacks = make([]*stack.Stack, s.options.Jobs)
-	errs := make([]error, s.options.Jobs)
+	where, asked := s.options.brokerFrom()
 	var seed *stack.Seed
-	seeded := s.dir + "/seed"
 	if s.options.Jobs > 1 {
-		seed = stack.NewSeed(seeded)
+		seed = stack.NewSeed(s.dir + "/seed")
 	}
-	var wg sync.WaitGroup
-	for i := range s.stacks {
-		wg.Go(func() {
-			s.stacks[i], errs[i] = stack.Start(ctx, stack.Options{
-				Postgres: s.options.Postgres, PostgresBin: s.options.PostgresBin, Seed: seed, Broker: where, Kind: kind,
-				Engine:        func(ctx context.Context) (*engine.Engine, error) { return s.engine.connect(ctx, s.options, s.guard) },
-				PostgresImage: s.options.PostgresImage, BrokerImage: s.options.BrokerImage,
-				BrokerLater: where == stack.Container && kind == "",
-				Dir:         fmt.Sprintf("%s/job-%d", s.dir, i),
-				Guard:       s.guard, Role: s.self, Log: s.options.Log,
-				RunID: fmt.Sprintf("%s%d", runID, i),
-			})
+	var started atomic.Int64
+	s.startStack = func(ctx context.Context, kind string) (*stack.Stack, error) {
+		i, kind := started.Add(1)-1, cmp.Or(kind, asked)
+		return stack.Start(ctx, stack.Options{
+			Postgres: s.options.Postgres, PostgresBin: s.options.PostgresBin, Seed: seed, Broker: where, Kind: kind,
+			Engine:        func(ctx context.Context) (*engine.Engine, error) { return s.engine.connect(ctx, s.options, s.guard) },
+			PostgresImage: s.options.PostgresImage, BrokerImage: s.options.BrokerImage,
+			BrokerLater: where == stack.Container && kind == "",
+			Dir:         fmt.Sprintf("%s/job-%d", s.dir, i),
+			Guard:       s.guard, Role: s.self, Log: s.options.Log,
+			RunID: fmt.Sprintf("%s%d", runID, i),
 		})
 	}
+	// Elsewhere containers run in a machine that the gauge does not see, and few servers get shared memory.
+	if s.options.adaptive && runtime.GOOS == "linux" {
+		s.room = machine.NewGauge(s.dir).Take
+	}
+	s.stacks = make([]*stack.Stack, s.options.Jobs)
+	return atOnce(len(s.stacks), func(i int) (err error) {
+		s.stacks[i], err = s.startStack(ctx, "")
+		return err
+	})
+}
+
+func (s *Session) hasRoom() bool { return s.room != nil && s.room() }
+
+// atOnce does n things side by side, and returns the error of the first that has one.
+func atOnce(n int, do func(i int) error) error {
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { errs[i] = do(i) })
+	}
 	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
+	return cmp.Or(errs...)
+}
+
+// closeStacks closes the stacks that did start.
+func closeStacks(stacks []*stack.Stack) error {
+	return atOnce(len(stacks), func(i int) error {
+		if stacks[i] == nil {
+			return nil
 		}
-	}
-	if err := os.RemoveAll(seeded); err != nil {
-		return fmt.Errorf("remove what the servers began with: %w", err)
-	}
-	return nil
+		return stacks[i].Close()
+	})
 }
 
 // Close drops what the session made and ends what it started. It can be called
@@ -118,14 +146,8 @@ func (s *Session) Close() error {
 	if s.part {
 		return nil
 	}
-	var errs []error
-	for i, st := range s.stacks {
-		if st != nil {
-			errs = append(errs, st.Close())
-			s.stacks[i] = nil
-		}
-	}
-	errs = append(errs, s.engine.close())
+	errs := []error{closeStacks(s.stacks), s.engine.close()}
+	clear(s.stacks)
 	if s.guard != nil {
 		errs = append(errs, s.guard.Close())
 		s.guard = nil
@@ -141,7 +163,12 @@ func (s *Session) Close() error {
 
 // self is how to start our own binary again as a role.
 func (s *Session) self(role string) (argv, env []string) {
-	return []string{s.exe}, []string{roles.Variable + "=" + role, roles.NoProcesses}
+	env = []string{roles.Variable + "=" + role, roles.NoProcesses}
+	if role == roles.Consumer || role == roles.SQLApp || role == natsbroker.Role {
+		// Dozens of these run at once and do little: more threads only look for work. A target's roles keep theirs.
+		env = append(env, "GOMAXPROCS=1", "GOGC=400")
+	}
+	return []string{s.exe}, env
 }
 
 // jobs prepares one job a stack for a target.
@@ -150,24 +177,18 @@ func (s *Session) jobs(ctx context.Context, target targets.Target) ([]executor, 
 		return nil, err
 	}
 	jobs := make([]executor, len(s.stacks))
-	errs := make([]error, len(s.stacks))
-	var wg sync.WaitGroup
-	for i, st := range s.stacks {
-		wg.Go(func() {
-			jobs[i], errs[i] = trial.NewJob(ctx, trial.Config{
-				Target: target, Stack: st, Guard: s.guard, Self: s.self,
-				Dir: fmt.Sprintf("%s/logs-%d", s.dir, i), Files: fmt.Sprintf("%s/files-%d", s.dir, i),
-				Ports: s.ports, Containers: s.containers, Unreadable: unreadable(target.Manifest), Log: s.options.Log,
-			})
-		})
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	return jobs, nil
+	return jobs, atOnce(len(jobs), func(i int) (err error) {
+		jobs[i], err = s.job(ctx, target, s.stacks[i])
+		return err
+	})
+}
+
+func (s *Session) job(ctx context.Context, target targets.Target, st *stack.Stack) (*trial.Job, error) {
+	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
+	return trial.NewJob(ctx, trial.Config{
+		Target: target, Stack: st, Guard: s.guard, Self: s.self, Dir: s.dir + "/logs-" + number, Files: s.dir + "/files-" + number,
+		Ports: s.ports, Containers: s.containers, Unreadable: unreadable(target.Manifest), Log: s.options.Log,
+	})
 }
 
 func isURL(text string) bool { return strings.Contains(text, "://") }

@@ -31,7 +31,7 @@ func (s *Session) parts(n int) ([]*Session, error) {
 		from, to := i*len(s.stacks)/n, (i+1)*len(s.stacks)/n
 		parts[i] = &Session{
 			options: s.options, guard: s.guard, stacks: s.stacks[from:to:to], dir: dir, exe: s.exe,
-			ports: s.ports, containers: s.containers, builds: s.builds, part: true,
+			ports: s.ports, containers: s.containers, builds: s.builds, startStack: s.startStack, room: s.room, part: true,
 		}
 	}
 	return parts, nil

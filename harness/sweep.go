@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -24,8 +25,7 @@ const kafkaCommits = 5 * time.Second
 const beforeSlow = 32
 
 // sweep visits the cells of the recorded runs, and strikes a second time where the first
-// fault left something to recover from: before the chains, which visit again with later
-// orders what the first one has shown, so that a short budget has time for it.
+// fault left something to recover from.
 func (r *run) sweep(ctx context.Context) error {
 	all, err := r.plan()
 	if err != nil {
@@ -34,33 +34,14 @@ func (r *run) sweep(ctx context.Context) error {
 	if len(all) == 0 {
 		return &InputError{fmt.Sprintf("no cell of the recorded runs matches --faults %v --points %q", r.options.Faults, r.options.Points)}
 	}
-	cells := r.share(all)
-	if err := r.recordedHazards(ctx); err != nil || r.stopped() {
-		return err
-	}
 	seconds := r.newSeconds(all)
-	w := &walk{run: r, phase: "sweep", total: len(cells), after: seconds.after}
-	var first, chains, last []errand
-	for _, e := range errands(cells, r.options.Chain, seconds.firsts) {
-		switch {
-		case e[0].Last:
-			last = append(last, e)
-		case len(e) > 1 || len(chains) > 0:
-			chains = append(chains, e)
-		default:
-			first = append(first, e)
+	w := r.newWalk(seconds.apart(r.share(all)), seconds)
+	for _, rec := range r.recordings {
+		if w.strikeHazard(rec, properties.Judge(rec.History)) {
+			break
 		}
 	}
-	if err := w.visit(ctx, first); err != nil || r.stopped() {
-		return err
-	}
-	if err := r.recoveries(ctx, seconds.cells); err != nil || r.stopped() {
-		return err
-	}
-	for i, e := range last {
-		chains = slices.Insert(chains, min(2*i, len(chains)), e)
-	}
-	return w.visit(ctx, chains)
+	return w.visit(ctx)
 }
 
 // plan derives the cells of the recorded runs, likeliest first, and begins the
@@ -72,7 +53,10 @@ func (r *run) plan() ([]search.Cell, error) {
 		o.CommitEvery = kafkaCommits
 	}
 	o.Leases, o.PlayedApp = r.leases(), len(r.target.App.SQL) > 0
-	var slow, cells []search.Cell
+	if r.options.Chain > 1 {
+		o.Warm = search.WarmOf(r.recordings)
+	}
+	var slow, last, cells []search.Cell
 	for _, rec := range r.recordings {
 		r.coverage.record(rec)
 		atWork := search.AtWork(rec, o)
@@ -81,7 +65,14 @@ func (r *run) plan() ([]search.Cell, error) {
 		}
 		late := slices.Concat(search.Outage(rec, o), search.Slowly(rec, o), search.LongTransaction(rec, o), atWork)
 		some, left := search.Cells(rec, o)
-		slow, cells = append(slow, late...), append(cells, some...)
+		cells = append(cells, some...)
+		for _, c := range late {
+			if c.Last {
+				last = append(last, c)
+			} else {
+				slow = append(slow, c)
+			}
+		}
 		for _, c := range append(late, some...) {
 			r.coverage.plan(c)
 		}
@@ -90,6 +81,9 @@ func (r *run) plan() ([]search.Cell, error) {
 		}
 	}
 	search.Likeliest(cells)
+	// A cell that fails in a chain is proven twice, and the likeliest fail too often for that.
+	copy(cells, search.Alone(cells[:min(glanced, len(cells))]...))
+	cells = slices.Insert(cells, min(max(beforeSlow, len(cells)/2), len(cells)), last...)
 	cells = slices.Insert(cells, min(beforeSlow, len(cells)), slow...)
 	var err error
 	r.digest, err = planDigest(r.target, r.options)
@@ -160,7 +154,7 @@ func (r *run) tryUntilFired(ctx context.Context, worker int, c search.Cell) (vis
 		}
 		r.options.Log.Debug("trial repeated", "cell", c.String(), "verdict", v.judgement.Verdict, "why", v.reasons())
 		if !v.fired() {
-			try = func() (visit, error) { return r.tryAsRecorded(ctx, worker, c.Scenario) }
+			try = func() (visit, error) { return r.execute(ctx, worker, c.Scenario, trial.Manner{AsRecorded: true}) }
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -19,17 +20,10 @@ const tries = 3
 
 // executor executes scenarios, one after another: a *[trial.Job].
 type executor interface {
-	Run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (trial.Outcome, error)
-	RunAgain(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (trial.Outcome, error)
-	RunPatiently(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (trial.Outcome, error)
-	RunAsRecorded(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (trial.Outcome, error)
-	ProveSegments()
+	Run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m trial.Manner) (trial.Outcome, error)
 }
 
-// execution is one of the ways in which an executor executes a scenario.
-type execution func(context.Context, scenario.Scenario, *properties.Baseline) (trial.Outcome, error)
-
-// try executes a scenario and judges it. In a faulted trial a target that
+// execute executes a scenario and judges it. In a faulted trial a target that
 // misbehaves is no error: the history says what was seen, and the judgement is
 // unknown.
 //
@@ -40,49 +34,47 @@ type execution func(context.Context, scenario.Scenario, *properties.Baseline) (t
 //
 // What a consumer made of a repeat that the broker was told to deliver sooner is looked at once
 // more with a repeat that comes when it is due.
-func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
-	v, err := r.insist(ctx, worker, s, r.jobs[worker].Run)
-	if err != nil || !v.hasty() {
-		return v, err
-	}
-	r.options.Log.Debug("trial repeated with the consumers' own time for an acknowledgement", "why", v.reasons())
-	return r.insist(ctx, worker, s, r.jobs[worker].RunPatiently)
-}
-
-// tryAgain is try for a violation that is proven, to see whether it comes back: it takes a
-// fifth of the time where it does. The history is not one to be written down.
-func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
-	return r.insist(ctx, worker, s, r.jobs[worker].RunAgain)
-}
-
-// tryAsRecorded is try for a scenario whose faults found nothing to strike: in a stepwise run the
-// relays look for orders before there is one, which puts the same messages on the wire each time.
-func (r *run) tryAsRecorded(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
-	return r.insist(ctx, worker, s, r.jobs[worker].RunAsRecorded)
-}
-
-// insist executes a scenario until it could be carried out, and not too often.
-func (r *run) insist(ctx context.Context, worker int, s scenario.Scenario, execute execution) (visit, error) {
-	for i := 1; ; i++ {
-		v, err := r.once(ctx, s, execute)
-		if err != nil || v.trouble == nil {
+func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (v visit, err error) {
+	for troubles := 0; troubles < tries; {
+		switch v, err = r.once(ctx, worker, s, m); {
+		case err != nil:
 			return v, err
-		}
-		r.options.Log.Warn("a trial could not be carried out", "faults", whence("trial", v), "try", i, "error", v.trouble)
-		if i == tries {
-			return v, r.alive(ctx, worker, v)
+		case v.trouble != nil:
+			troubles++
+			r.options.Log.Warn("a trial could not be carried out", "faults", whence("trial", v), "try", troubles, "error", v.trouble)
+		case v.hasty() && !m.Patient:
+			m.Patient = true
+			r.options.Log.Debug("trial repeated with the consumers' own time for an acknowledgement", "why", v.reasons())
+		default:
+			return v, nil
 		}
 	}
+	return v, r.alive(ctx, worker, v)
+}
+
+// try executes a scenario so that what it violates is proven.
+func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
+	return r.execute(ctx, worker, s, trial.Manner{})
+}
+
+// tryAgain executes the scenario of a violation that is proven, to see whether it comes back.
+func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
+	return r.execute(ctx, worker, s, trial.Manner{Again: true})
 }
 
 // once executes a scenario once.
-func (r *run) once(ctx context.Context, s scenario.Scenario, execute execution) (visit, error) {
-	out, err := execute(ctx, s, r.baseline(s))
+func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (visit, error) {
+	begin := time.Now()
+	out, err := r.job(worker).Run(ctx, s, r.baseline(s), m)
 	r.findings.lock(func() {
 		r.findings.trials++
 		r.tellAgain()
 	})
 	v := visit{scenario: s, history: out.History, judgement: properties.Judge(out.History), logs: out.Logs, seen: out.Seen, unreadable: out.Unreadable, segments: out.Segments}
+	if m.Wanted != nil && out.History != nil {
+		v.scenario = out.Played
+	}
+	r.options.Log.Debug("trial", "job", worker, "took", time.Since(begin), "segments", len(v.scenario.Segments), "verdict", v.judgement.Verdict, "last", whence(string(s.Pace), v))
 	if err == nil {
 		return v, nil
 	}
@@ -107,7 +99,7 @@ func (r *run) once(ctx context.Context, s scenario.Scenario, execute execution) 
 // an error.
 func (r *run) alive(ctx context.Context, worker int, v visit) error {
 	if len(v.scenario.AllFaults()) > 0 {
-		calm, err := r.once(ctx, v.scenario.Calm(), r.jobs[worker].Run)
+		calm, err := r.once(ctx, worker, v.scenario.Calm(), trial.Manner{})
 		if ctx.Err() != nil {
 			return err
 		}

@@ -28,21 +28,13 @@ type troubled struct {
 	hits int
 }
 
-func (j *troubled) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline) (trial.Outcome, error) {
-	return j.unless(ctx, s, b, j.executor.Run)
-}
-
-func (j *troubled) RunAgain(ctx context.Context, s scenario.Scenario, b *properties.Baseline) (trial.Outcome, error) {
-	return j.unless(ctx, s, b, j.executor.RunAgain)
-}
-
-func (j *troubled) unless(ctx context.Context, s scenario.Scenario, b *properties.Baseline, execute execution) (trial.Outcome, error) {
+func (j *troubled) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
 	j.n++
 	if j.hit(s, j.n) {
 		j.hits++
 		return trial.Outcome{}, errServer
 	}
-	return execute(ctx, s, b)
+	return j.executor.Run(ctx, s, b, m)
 }
 
 // trouble lets a run's only job have trouble.
@@ -227,17 +219,12 @@ func TestTroubleInAChain(t *testing.T) {
 	r := prepared(t, borrow(t), reference(t))
 	cells := chainOf(t, r, "relay.0/broker")
 	trouble(r, func(s scenario.Scenario, _ int) bool { return len(s.Segments) > 0 && len(s.AllFaults()) > 0 })
-	out, err := r.visitChain(t.Context(), 0, cells)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(out.visited) > 0 || len(out.rest) != len(cells) || out.suspect != nil {
-		t.Errorf("visited %d, left %d of %d, suspect %v", len(out.visited), len(out.rest), len(cells), out.suspect)
+	if got := walkOver(t, r, cells); got.alone != len(cells) || got.by[report.Exercised] != len(cells) {
+		t.Errorf("of %d cells: %+v, want each exercised alone", len(cells), got)
 	}
 }
 
-// A random scenario with trouble, and a chain that was to prove something, leave
-// the run unknown.
+// A random scenario with trouble leaves the run unknown.
 func TestTroubleIsNeverAPass(t *testing.T) {
 	r := killsOfPublish(t, reference(t))
 	r.options.SkipSweep, r.options.ExploreTrials, r.options.Seed = true, 2, 1
@@ -248,14 +235,5 @@ func TestTroubleIsNeverAPass(t *testing.T) {
 	}
 	if result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, "\n"), errServer.Error()) {
 		t.Errorf("the verdict is %s: %v", result.Verdict, result.Why)
-	}
-	before := len(r.findings.other.told())
-	w := &walk{run: r, phase: "sweep", after: nil}
-	suspect := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #7 before`, "kill")))
-	if err := w.prove(t.Context(), 0, chainOf(t, prepared(t, r.session, reference(t)), "relay.0/broker"), suspect); err != nil {
-		t.Fatal(err)
-	}
-	if told := r.findings.other.told(); len(told) == before && !strings.Contains(strings.Join(told, "\n"), "more like this") {
-		t.Errorf("nothing says that the proof failed: %v", told)
 	}
 }

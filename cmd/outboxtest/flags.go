@@ -32,7 +32,7 @@ type flags struct {
 // servers adds the flags of the commands that run trials.
 func (f *flags) servers(cmd *cobra.Command) {
 	set := cmd.Flags()
-	set.IntVar(&f.jobs, "jobs", 0, "run `N` trials side by side, from 1, each on servers of its own (default: two a processor, at most 8; 1 with servers by URL)")
+	set.IntVar(&f.jobs, "jobs", 0, "run `N` trials side by side, from 1, each on servers of its own (default: as many as the machine carries; 1 with servers by URL)")
 	set.StringVar(&f.postgres, "postgres", "auto", "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
 	set.StringVar(&f.postgresBin, "postgres-bin", "", "use the PostgreSQL binaries in `DIR` (default: those on the PATH, then the newest in the usual places)")
 	set.StringVar(&f.broker, "broker", "auto", "`WHERE` the broker comes from: auto, local or container, for one of the kind that the manifest names; a kind, to run on that one instead: "+strings.Join(manifest.BrokerKinds(), ", ")+" (container:rabbitmq); or a URL: nats://, amqp://, kafka://, sqs://")
@@ -58,7 +58,7 @@ func (f *flags) viewers(cmd *cobra.Command) {
 // options checks the flags and makes options of them.
 func (f *flags) options(a *app, cmd *cobra.Command) (harness.Options, error) {
 	if f.jobs < 0 || f.jobs == 0 && cmd.Flags().Changed("jobs") {
-		return harness.Options{}, badInput("--jobs %d: give a number from 1, or leave it out for two a processor", f.jobs)
+		return harness.Options{}, badInput("--jobs %d: give a number from 1, or leave it out for as many as the machine carries", f.jobs)
 	}
 	if err := where("--postgres", f.postgres, []string{"auto", "local", "container", "embedded"}, []string{"postgres", "postgresql"}); err != nil {
 		return harness.Options{}, err

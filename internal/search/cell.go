@@ -21,6 +21,8 @@ type Cell struct {
 	Rank int
 	// Last: the cell mostly waits, and one like it comes early. It is visited beside the chains, which mostly compute.
 	Last bool
+	// Second: a trial with a fault showed the cell, not a recorded run, and the same recovery may not come again.
+	Second bool
 	// Segment is how a chain visits the cell; nil when only a trial of its own
 	// does.
 	Segment *scenario.Segment
@@ -67,6 +69,7 @@ const (
 	ReasonStart         = "setting a session up: the same as in the stepwise run"
 	ReasonRelays        = "an exchange of the app or the consumer, with more relays: the same as with one"
 	ReasonBeforeOverlap = "before transactions overlap: the same as when orders follow each other"
+	ReasonSame          = "the same step of another order, or the same message once more: a cell that is visited meets the same state"
 	ReasonSchedule      = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 	ReasonRecovery      = "a second fault during a recovery that took another course, three times"
 	ReasonConvicted     = "the same point and fault, with another order, is convicted already"
@@ -75,7 +78,7 @@ const (
 
 // Reasons lists the reasons, in the order of the docs.
 func Reasons() []string {
-	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNext, ReasonBeside, ReasonStart, ReasonRelays, ReasonBeforeOverlap, ReasonSchedule, ReasonRecovery, ReasonConvicted}
+	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNext, ReasonBeside, ReasonStart, ReasonRelays, ReasonBeforeOverlap, ReasonSame, ReasonSchedule, ReasonRecovery, ReasonConvicted}
 }
 
 // Options say which cells are wanted.
@@ -93,6 +96,8 @@ type Options struct {
 	CommitEvery time.Duration
 	// Leases is how long an instance of each role may keep its work from the others.
 	Leases map[string]time.Duration
+	// Warm is what a standing system does for an order; nil leaves the cells of a first order to trials of their own.
+	Warm Warm
 	// PlayedApp: the harness plays the app.
 	PlayedApp bool
 	// Everything visits also what the rules leave out; for the tests of the rules.

@@ -35,7 +35,7 @@ func newDeriver(rec Recording, o Options) *deriver {
 // Cells derives the cells of a recorded run, likeliest first, and those that
 // were left out and why.
 func Cells(rec Recording, o Options) ([]Cell, []Omitted) {
-	if rec.Run.Name == RunCrossed || rec.Run.Name == RunRivals {
+	if rec.Run.Name == RunCrossed || rec.Run.Name == RunRivals || rec.Run.Name == RunWarm {
 		return nil, nil
 	}
 	d := newDeriver(rec, o)
@@ -43,7 +43,7 @@ func Cells(rec Recording, o Options) ([]Cell, []Omitted) {
 		d.mingled()
 		return d.cells, nil
 	}
-	begun := overlapBegins(rec)
+	begun, same := overlapBegins(rec), d.sameStates()
 	for i, e := range d.all {
 		switch {
 		case startsAsStepwise(rec.Run.Name, e):
@@ -52,6 +52,8 @@ func Cells(rec Recording, o Options) ([]Cell, []Omitted) {
 			d.elsewhere = ReasonRelays
 		case e.sent < begun:
 			d.elsewhere = ReasonBeforeOverlap
+		case same[i]:
+			d.elsewhere = ReasonSame
 		default:
 			d.elsewhere = ""
 		}
@@ -83,7 +85,9 @@ func (d *deriver) add(f faults.Fault, rank int) {
 	if !d.options.names(f) {
 		return
 	}
-	if d.elsewhere != "" && !d.options.Everything {
+	// A relay that starts beside the open transaction of a dead process is met nowhere else.
+	lingers := d.elsewhere == ReasonSame && f.Then.Restart != "" && f.At.N == 1
+	if d.elsewhere != "" && !lingers && !d.options.Everything {
 		d.skip(f, d.elsewhere)
 		return
 	}

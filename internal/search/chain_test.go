@@ -1,6 +1,7 @@
 package search
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -53,7 +54,7 @@ func TestSegmentsCountFromTheirStep(t *testing.T) {
 		}
 	}
 	for was := range chainable {
-		if strings.Contains(was, "#1") || strings.Contains(was, `"begin"`) || strings.Contains(was, `"connect"`) {
+		if strings.Contains(was, "#1") || strings.Contains(was, `"connect"`) {
 			t.Errorf("%s is in a chain: what comes first, and what sets up, is visited when everything is new", was)
 		}
 	}
@@ -97,7 +98,7 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 		if s.Faults[0].String() != cells[cell].Segment.Faults[0].String() {
 			t.Errorf("segment %d has %v, its cell is %s", i+1, s.Faults, cells[cell])
 		}
-		broken := cells[cell].Fault.Do != faults.Kill && cells[cell].Fault.At.Moment == faults.After
+		broken := cells[cell].Fault.Do != faults.Kill
 		if broken && links.Cells[i+1] >= 0 {
 			t.Errorf("%s: the client learns of it at the next order, which belongs to another cell", cells[cell])
 		}
@@ -114,5 +115,48 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 	b := links.Baseline(&properties.Baseline{Events: map[string]int{"o1": 1, "o2": 2}})
 	if len(b.Events) != len(placed) {
 		t.Errorf("the baseline is of %d orders, the chain has %d", len(b.Events), len(placed))
+	}
+}
+
+func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
+	rec := twoSteps()
+	warm := WarmOf([]Recording{rec})
+	delete(warm, sharing{"relay", faults.Postgres, "select outbox"}) // as if only a start asked for it
+	cells, left := Cells(rec, Options{Warm: warm})
+	got := map[string]string{}
+	for _, c := range cells {
+		if got[c.Fault.String()] = "alone"; c.Segment != nil {
+			got[c.Fault.String()] = fmt.Sprint("chained with orders: ", len(c.Segment.Workload))
+		}
+	}
+	for _, l := range left {
+		got[l.Fault.String()] = l.Reason
+	}
+	for cell, want := range map[string]string{
+		`cut at relay.0/broker "publish" #1 before`:            "chained with orders: 2",
+		`cut at relay.0/broker "publish" #2 before`:            ReasonSame,
+		`kill at relay.0/broker "publish" #1 unanswered`:       "alone",
+		`kill at relay.0/broker "publish" #2 unanswered`:       "chained with orders: 1",
+		`kill at app.0/postgres "insert outbox" #1 unanswered`: "chained with orders: 2",
+		`cut at app.0/postgres "connect" #1 before`:            "alone",
+		`cut at relay.0/postgres "select outbox" #1 before`:    "alone",
+		`cut at relay.0/postgres "select outbox" #2 before`:    "chained with orders: 1",
+	} {
+		if got[cell] != want {
+			t.Errorf("%s: %s, want %s", cell, got[cell], want)
+		}
+	}
+}
+
+func TestAMessageThatIsRepeatedAddsNoCells(t *testing.T) {
+	for times, want := range map[int]int{3: 3, 1000: repeatsMost + 1} {
+		tape := newTape("relay")
+		for n := 1; n <= times; n++ {
+			tape.exchange("relay.0/broker", 1, n, "publish", n, "", true)
+		}
+		cells, _ := Cells(Recording{Run: Run{Name: RunStepwise}, History: tape.events}, Options{Faults: []faults.Kind{faults.Cut}})
+		if len(cells) != 3*want || !slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.N == times }) {
+			t.Errorf("%d publishes have %d cells, want those of %d, the last among them", times, len(cells), want)
+		}
 	}
 }

@@ -30,6 +30,8 @@ type exchange struct {
 	// sent and done are the places in the run's order: when the request (or the
 	// message) passed, and when the reply did; equal for one-way and push.
 	sent, done int
+	// kept is where the last exchange of its name was done: a number that was given back is taken again.
+	kept int
 	// blind: only the reply tells this label, so it has no moment before.
 	blind bool
 	// inTransaction: some Postgres connection of the instance has an open
@@ -82,7 +84,7 @@ type conversation struct {
 // what comes when the slots are waited for: no fault strikes there any more.
 func exchanges(history []properties.Event) []exchange {
 	var list []exchange
-	seen := map[name]bool{}
+	seen := map[name]int{} // places in the list
 	open := map[conversation]*properties.Wire{}
 	sentAt := map[conversation]int{}
 	idleSeen := map[sharing]bool{} // what one replica polls for, all do
@@ -103,7 +105,7 @@ func exchanges(history []properties.Event) []exchange {
 			continue
 		}
 		key := conversation{w.Conn, w.Exchange}
-		x := exchange{link: link, label: w.Label, n: w.N, among: counts.see(link, w), conn: w.Conn, sent: at, done: at}
+		x := exchange{link: link, label: w.Label, n: w.N, among: counts.see(link, w), conn: w.Conn, sent: at, done: at, kept: at}
 		switch w.What {
 		case properties.WireRequest:
 			open[key], sentAt[key] = w, at
@@ -138,12 +140,13 @@ func exchanges(history []properties.Event) []exchange {
 		}
 		x.inTransaction, x.open = len(inTx[link.Instance]) > 0, inTx[link.Instance][w.Conn]
 		k := name{link, x.label, x.n}
-		if seen[k] {
+		if first, again := seen[k]; again {
 			// The same name again (a begin whose transaction turned out idle):
 			// the point fires at the first.
+			list[first].kept = at
 			continue
 		}
-		seen[k] = true
+		seen[k] = len(list)
 		list = append(list, x)
 	}
 	for i, x := range list {

@@ -37,10 +37,9 @@ const (
 	openMost = 70 * time.Second
 	// delayMost is how much longer it is at most where a consumer's retry is delayed by the broker.
 	delayMost = 5 * time.Minute
-	// segmentLeast is the shortest time that a segment, or a step without any
-	// fault, gets to drain, so that a busy machine neither breaks chains nor
-	// records a run in another order; no verdict comes of it.
-	segmentLeast = 3 * time.Second
+	// stepLeast is the shortest time that a step without any fault gets to drain, so that a
+	// busy machine does not record a run in another order; no verdict comes of it.
+	stepLeast = 3 * time.Second
 	// stepHurt is how long the workload waits between two steps while a fault
 	// is in force.
 	stepHurt = 100 * time.Millisecond
@@ -97,14 +96,13 @@ func (t *trial) newDrain(before occasion) *drain {
 type occasion uint8
 
 const (
-	// atTheEnd: whatever is missing has to be proven to be.
+	// atTheEnd, of a trial or of a segment: whatever is missing has to be proven to be.
 	atTheEnd occasion = iota
 	// betweenSteps ends early: when the promise has been spent once, or when a
 	// fault is in force.
 	betweenSteps
-	// betweenSegments ends when the promise has been spent once: what is missing
-	// then is looked into by a trial of its own, unless the job is to prove it here.
-	betweenSegments
+	// inALook ends when the promise has been spent once: nothing is judged by it.
+	inALook
 )
 
 // settle is one wait. Complete tells that it ended with everything there and
@@ -146,7 +144,7 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 		if err == nil && done && d.late() {
 			continue // what it was decided on is of before the harness stood still
 		}
-		if err == nil && done && (before == atTheEnd || d.proving()) {
+		if err == nil && done && before == atTheEnd {
 			done, err = t.disarm(healedAt)
 		}
 		if err != nil || done {
@@ -158,7 +156,7 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 		} else if hurt.IsZero() {
 			hurt = t.rec.clock()
 		}
-		if before != atTheEnd && !d.proving() {
+		if before != atTheEnd {
 			if d.spent(out) || before == betweenSteps && (t.course.rushes() || !hurt.IsZero() && d.since(hurt) > stepHurt) {
 				out.Basis = properties.BasisNone
 				return out, false, nil
@@ -173,15 +171,8 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 // spent reports whether a wait that others follow has had its time.
 func (d *drain) spent(out properties.Drain) bool {
 	t, promise := d.t, d.t.promise()
-	if d.before == betweenSegments || !t.faulted() {
-		promise.Time = max(promise.Time, segmentLeast)
-	}
-	if d.before == betweenSegments && t.faulted() && !t.unfired() {
-		if missing, unapplied := d.ledgers.outstanding(t.job.consumers()); missing+unapplied == 0 {
-			// What is left is for a role to come back, which complete bounds: a client
-			// that joins a group of consumers may take longer than any promise.
-			return false
-		}
+	if d.before == inALook || !t.faulted() {
+		promise.Time = max(promise.Time, stepLeast)
 	}
 	spent := out.Time > promise.Time && (out.Polls >= promise.Polls || out.Time > 3*promise.Time)
 	return spent && (t.look == nil || t.long(d.taken()))
@@ -196,22 +187,12 @@ func (t *trial) awaitDrain(ctx context.Context) error {
 	case t.look != nil && t.look.over: // there is nothing to wait for
 		return nil
 	case t.look != nil:
-		return t.newDrain(betweenSegments).conclude(ctx)
+		return t.newDrain(inALook).conclude(ctx)
 	case t.broken != "":
 		t.rec.add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.broken}})
 		return nil
 	}
 	return t.newDrain(atTheEnd).conclude(ctx)
-}
-
-// proving reports whether what is missing is to be proven to be, though other
-// segments follow.
-func (d *drain) proving() bool {
-	if d.before != betweenSegments || !d.t.job.proving {
-		return false
-	}
-	missing, unapplied := d.ledgers.outstanding(d.t.job.consumers())
-	return missing+unapplied > 0
 }
 
 // conclude settles, and records how that ended.

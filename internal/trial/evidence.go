@@ -47,9 +47,6 @@ func (d *drain) complete(out *properties.Drain, healthy bool) bool {
 	if d.ledgers.pending != nil {
 		settled = d.t.relaysInFlight() == 0 && *d.ledgers.pending == 0
 	}
-	if d.before == betweenSegments && d.t.unfired() {
-		return false // a chain that goes on without its fault has shown nothing
-	}
 	if d.before != betweenSteps && !spent && d.t.unfired() {
 		return false // an idle poll may be what a fault waits for
 	}
@@ -92,12 +89,12 @@ func (d *drain) lossProven(out properties.Drain, healthy bool) properties.Basis 
 	}
 	if !d.zeroSince.IsZero() {
 		long := promiseTimes * promise.Time
-		if zero := d.since(d.zeroSince); zero >= long || d.t.again && zero >= promise.Time && tally.idle-d.zeroIdle >= promise.Polls {
+		if zero := d.since(d.zeroSince); zero >= long || d.t.Again && zero >= promise.Time && tally.idle-d.zeroIdle >= promise.Polls {
 			return properties.BasisPendingZero
 		}
 	}
 	long := max(promiseTimes*promise.Time, awayTimes*d.t.outage())
-	if !d.t.again && d.since(tally.lastDial) < long {
+	if !d.t.Again && d.since(tally.lastDial) < long {
 		long = max(long, dialingLeast)
 	}
 	// The last two read the whole history.

@@ -56,19 +56,11 @@ type Job struct {
 
 	trials   int
 	lastLogs string
-	// proving: what is missing at the end of any segment is proven to be.
-	proving bool
 	// committer is how the app was last seen to commit an order, and a COMMIT until then.
 	committer committer
 	// looking is set while a trial only looks.
 	looking *look
 }
-
-// ProveSegments has the trials that follow wait at the end of each segment for a
-// proof of what is missing, as they do at the end of the last, so that a chain is
-// judged though it does not come to its end. Else a segment that does not drain
-// within the promise ends the trial without evidence.
-func (j *Job) ProveSegments() { j.proving = true }
 
 // NewJob makes the target's schema in a template database and is then ready for
 // trials. What the target builds is built by then, see [Build].
@@ -120,7 +112,7 @@ func (t *trial) proof() promise {
 
 // toProve is how much this trial waits of the time that a proof takes.
 func (t *trial) toProve(long time.Duration) time.Duration {
-	if t.again {
+	if t.Again {
 		return long / sooner
 	}
 	return long

@@ -43,6 +43,7 @@ type ledgers struct {
 	// effects and at are the recorder's count and the time of the last reading.
 	effects int
 	at      time.Time
+	stirred time.Time // when that count last changed
 	orders  *orders
 	// each is how many event ids an order has; 0 where one is enough.
 	each int
@@ -57,11 +58,14 @@ func newLedgers(t *trial) *ledgers {
 
 // refresh takes a reading if the wire showed anything that may have changed a
 // ledger since the last one, or if that is a while ago: not everything that
-// happens is seen on a link.
+// happens is seen on a link. The longer nothing has happened, the longer is that while: many
+// trials at once wait for a lease to run out.
 func (l *ledgers) refresh(ctx context.Context) error {
-	const stale = 50 * time.Millisecond
+	const staleLeast, staleMost = 50 * time.Millisecond, 500 * time.Millisecond
 	effects := l.t.rec.effectsSoFar()
-	if effects == l.effects && time.Since(l.at) < stale {
+	if effects != l.effects {
+		l.stirred = time.Now()
+	} else if time.Since(l.at) < min(max(staleLeast, time.Since(l.stirred)/4), staleMost) {
 		return nil
 	}
 	if err := l.read(ctx); err != nil {

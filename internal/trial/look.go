@@ -78,7 +78,7 @@ func (j *Job) Look(ctx context.Context, s scenario.Scenario, told func(history [
 	l := &look{told: told}
 	j.looking = l
 	defer func() { j.looking = nil }()
-	out, err := j.Run(ctx, s, nil)
+	out, err := j.Run(ctx, s, nil, Manner{})
 	return out, l.so(), err
 }
 

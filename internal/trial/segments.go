@@ -19,20 +19,25 @@ func (t *trial) play(ctx context.Context) error {
 	}
 	all := t.scenario.All()
 	for i, s := range all {
-		if err := t.playSegment(ctx, i, s); err != nil {
+		if i > 0 && t.Wanted != nil && !t.Wanted(i-1) {
+			continue
+		}
+		at := len(t.played)
+		t.played = append(t.played, s)
+		if err := t.playSegment(ctx, at, s); err != nil || i == len(all)-1 {
 			return err
 		}
-		if i == len(all)-1 {
-			break
-		}
-		d := t.newDrain(betweenSegments)
+		d := t.newDrain(atTheEnd)
 		ended, complete, err := d.settle(ctx)
 		if err != nil {
 			return err
 		}
-		if !complete || t.unfired() {
-			t.broken = fmt.Sprintf("segment %d %s, and what follows was left out", i, t.whyBroken(ended))
-			if d.proving() && ended.Basis != properties.BasisNone {
+		if t.Wanted != nil && len(s.Faults) == 1 && t.board.Withdraw() {
+			t.played[at].Faults = nil
+		}
+		if drained := complete && ended.Restless == ""; !drained || t.unfired() {
+			t.broken = fmt.Sprintf("segment %d %s, and what follows was left out", at, t.whyBroken(ended))
+			if !drained && ended.Basis != properties.BasisNone {
 				d.record(ended)
 				t.proven = true
 			}
@@ -41,6 +46,14 @@ func (t *trial) play(ctx context.Context) error {
 		t.segments++
 	}
 	return nil
+}
+
+// judged is the scenario that the history is held against.
+func (t *trial) judged() scenario.Scenario {
+	if t.Wanted == nil || len(t.played) == 0 {
+		return t.scenario
+	}
+	return t.scenario.Made(t.played)
 }
 
 // whyBroken says why a segment did not come to its end.
@@ -145,7 +158,7 @@ func (t *trial) disarm(hurt time.Time) (quiet bool, err error) {
 // instead, and those of segments that were not reached.
 func (t *trial) reportUnfired() {
 	armed := t.board.Faults()
-	for i, f := range t.scenario.AllFaults() {
+	for i, f := range t.judged().AllFaults() {
 		why := t.broken
 		if i < len(armed) {
 			if armed[i].Fired() {

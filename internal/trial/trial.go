@@ -22,6 +22,8 @@ import (
 // Outcome is what one trial left.
 type Outcome struct {
 	History []properties.Event
+	// Played is the scenario, without what [Manner.Wanted] left out.
+	Played scenario.Scenario
 	// Logs is the folder with the log of each instance; the job removes it at
 	// the next trial, so whoever wants to keep it copies it.
 	Logs string
@@ -66,13 +68,11 @@ func (e *TargetError) Role() string {
 
 // trial is one execution of one scenario.
 type trial struct {
+	Manner
 	job      *Job
 	look     *look // nil in a trial that is to be judged
 	scenario scenario.Scenario
 	ctx      context.Context
-	again    bool          // it asks whether a violation that is proven comes back
-	patient  bool          // what is not acknowledged comes again when it is due, not sooner
-	awaits   bool          // the relays' first look comes before the first order, faults or not
 	later    time.Duration // that of the baseline
 	// hastened is the longest of the consumers' waits that were shortened.
 	hastened time.Duration
@@ -94,12 +94,13 @@ type trial struct {
 
 	instances map[faults.Instance]*instance
 	order     []*instance // in the order of their start
-	segments  int         // drained, with all their faults struck
-	drained   bool        // the last segment
-	broken    string      // why segments were left out
-	proven    bool        // what is missing before them is proven to be
-	atProxy   []string    // the orders whose commits were to be kept at the proxy
-	missed    string      // the order whose commit was to be kept back in an overlap, and was not
+	played    []scenario.Segment
+	segments  int      // drained, with all their faults struck
+	drained   bool     // the last segment
+	broken    string   // why segments were left out
+	proven    bool     // what is missing before them is proven to be
+	atProxy   []string // the orders whose commits were to be kept at the proxy
+	missed    string   // the order whose commit was to be kept back in an overlap, and was not
 	rests     map[faults.Instance]*rest
 	// unreadable: without any fault it has shown that nothing can be judged by it.
 	unreadable bool
@@ -114,51 +115,25 @@ type trial struct {
 // error says that the trial could not be carried out: a *[TargetError] when the
 // target is to blame. Nothing of the trial is left when Run returns, except the
 // folder with the logs.
-func (j *Job) Run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (Outcome, error) {
-	return j.run(ctx, s, baseline, func(*trial) {})
-}
-
-// RunAgain is Run for a violation that a trial has proven already, to see whether it
-// comes back: what is missing passes for lost after a fifth of the time that a proof
-// takes. No verdict of the target's may come of it, nor may its history be shown.
-func (j *Job) RunAgain(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (Outcome, error) {
-	return j.run(ctx, s, baseline, func(t *trial) { t.again = true })
-}
-
-// RunPatiently is Run, but leaves the broker all the time until it delivers again that the
-// consumers ask for. [Run] shortens that to a second, which proves no violation.
-func (j *Job) RunPatiently(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (Outcome, error) {
-	return j.run(ctx, s, baseline, func(t *trial) { t.patient = true })
-}
-
-// RunAsRecorded is Run, but the first order comes when the relays have looked for one, as in a
-// recorded run. That is for a fault which found nothing to strike: what a relay takes up as it
-// starts, it may do by other messages than what comes later.
-func (j *Job) RunAsRecorded(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline) (Outcome, error) {
-	return j.run(ctx, s, baseline, func(t *trial) { t.awaits = true })
-}
-
-// run executes a scenario, and once more where its overlap did not take place because the app
-// commits by another request than was thought: only the trial shows that.
-func (j *Job) run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, as func(*trial)) (Outcome, error) {
-	out, again, err := j.once(ctx, s, baseline, as)
+func (j *Job) Run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m Manner) (Outcome, error) {
+	out, again, err := j.once(ctx, s, baseline, m)
+	// The overlap did not take place, because the app commits by another request than was thought.
 	if again && err == nil {
-		out, _, err = j.once(ctx, s, baseline, as)
+		out, _, err = j.once(ctx, s, baseline, m)
 	}
 	return out, err
 }
 
-func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, as func(*trial)) (out Outcome, again bool, err error) {
+func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m Manner) (out Outcome, again bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := &trial{
-		job: j, look: j.looking, scenario: s, ctx: ctx,
+		Manner: m, job: j, look: j.looking, scenario: s, ctx: ctx,
 		rec:       newRecorder(j.reader, j.target.Relay.InApp, time.Now),
 		instances: map[faults.Instance]*instance{}, rests: map[faults.Instance]*rest{},
 		firings: make(chan wire.Firing, 64),
 		exits:   make(chan *instance, 64),
 	}
-	as(t)
 	if t.rec.look = t.look; t.look == nil && j.unreadable != nil && !t.faulted() {
 		t.rec.look = &look{}
 	}
@@ -192,6 +167,7 @@ func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *propertie
 	t.board = t.newBoard()
 	err = t.execute(ctx, baseline)
 	again = err == nil && t.learnCommitter()
+	out.Played = t.judged()
 	out.History, out.Segments, out.Seen, out.Unreadable = t.finish(), t.segments, t.rec.look.so(), t.unreadable
 	return out, again, err
 }
@@ -287,10 +263,9 @@ func (t *trial) stopper(stopWarden func()) func() error {
 
 // open writes the head of the history.
 func (t *trial) open(baseline *properties.Baseline) {
-	placed, aborted := t.scenario.Orders()
 	target := t.job.target
 	head := &properties.Trial{
-		Version: properties.Version, Target: target.Name, Orders: placed, Aborts: aborted,
+		Version: properties.Version, Target: target.Name,
 		Consumers: t.job.consumers(), Claims: target.Claims,
 		Promise:    properties.Promise(t.proof()),
 		OrderTable: orderTable(target.Committed), Pending: target.Pending != "", Roles: t.job.roles(),
@@ -299,10 +274,17 @@ func (t *trial) open(baseline *properties.Baseline) {
 	if baseline != nil {
 		t.ledgers.each, t.later = baseline.Each, baseline.Later
 	}
-	for _, f := range t.scenario.AllFaults() {
+	describe(head, t.scenario)
+	t.rec.add(properties.Event{Kind: properties.KindTrial, Trial: head})
+}
+
+// describe writes a scenario's orders and faults into the head of its history.
+func describe(head *properties.Trial, s scenario.Scenario) {
+	head.Orders, head.Aborts = s.Orders()
+	head.Faults = nil
+	for _, f := range s.AllFaults() {
 		head.Faults = append(head.Faults, f.String())
 	}
-	t.rec.add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }
 
 // finish closes the history: orders named by a row's own id get their token,
@@ -313,6 +295,7 @@ func (t *trial) finish() []properties.Event {
 	}
 	t.rec.add(properties.Event{Kind: properties.KindEnd})
 	events, _ := t.rec.history()
+	describe(events[0].Trial, t.judged())
 	for _, e := range events {
 		t.ledgers.settle(e)
 	}

@@ -43,7 +43,7 @@ func (d *drain) idle() bool {
 	tally, promise := d.t.rec.tally(), d.t.promise()
 	silence := min(d.since(tally.lastAny), d.waited())
 	return !tally.never && d.t.relaysInFlight() == 0 &&
-		(tally.idleSinceWork >= promise.Polls || silence > max(segmentLeast, promise.Time))
+		(tally.idleSinceWork >= promise.Polls || silence > max(stepLeast, promise.Time))
 }
 
 // named is the history so far, with the orders' tokens where the events of the log name them

@@ -110,7 +110,7 @@ func TestNoStallSpendsThePromise(t *testing.T) {
 				c := &clock{at: time.Unix(0, 0), step: 600 * time.Millisecond, still: time.Minute, stop: stop}
 				ledgers := test.ledgers
 				d := waiting(t, c, &ledgers, test.drain)
-				d.t.again = test.again
+				d.t.Again = test.again
 				if err := d.conclude(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -141,33 +141,6 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 		drained, _ := ended(t, d.rec)
 		if drained.Basis != properties.BasisNone || drained.Why == "" {
 			t.Errorf("standing still every %d readings: %s: %s", every, drained.Basis, drained.Why)
-		}
-	}
-}
-
-// A chain is not given up for a consumer that takes its time to come back to the broker,
-// as one that joins its group again does, when nothing else is left.
-func TestAChainWaitsForWhoComesBack(t *testing.T) {
-	applied := []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}}
-	for name, test := range map[string]struct {
-		applied []properties.Effect
-		before  occasion
-		spent   bool
-	}{
-		"everything is there":  {applied, betweenSegments, false},
-		"an effect is missing": {nil, betweenSegments, true},
-		"between two steps":    {applied, betweenSteps, true},
-	} {
-		d := waiting(t, &clock{at: time.Unix(0, 0), step: time.Millisecond}, &ledgers{
-			committed: []properties.Row{{Order: "o1"}},
-			log:       []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
-			applied:   test.applied,
-		}, targets.Drain{Polls: 1, Seconds: 0.1})
-		d.t.job.target.Consumer = &targets.Consumer{Names: []string{"kitchen"}}
-		d.t.scenario.Faults = []faults.Fault{{}}
-		d.before = test.before
-		if spent := d.spent(properties.Drain{Polls: 100, Time: time.Minute}); spent != test.spent {
-			t.Errorf("%s: spent %t, want %t", name, spent, test.spent)
 		}
 	}
 }

@@ -66,3 +66,16 @@ func (b *Board) settled(p faults.Point) int {
 	}
 	return n
 }
+
+// Withdraw forgets the last fault, and reports whether it could: the fault was disarmed, and has
+// left no trace. The next fault gets its index.
+func (b *Board) Withdraw() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	last := len(b.faults) - 1
+	if last < 0 || b.faults[last].state != StateDisarmed || len(b.faults[last].fault.Drop) > 0 {
+		return false
+	}
+	b.faults = b.faults[:last]
+	return true
+}

@@ -1,0 +1,233 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// stretch is the part of a recorded run that belongs to one step of its
+// workload, or of a batch to all of them: from the call on, until the next
+// step's.
+type stretch struct {
+	from, until int // places in the history
+	workload    []scenario.Step
+	// first: the processes and the tables are as new.
+	first bool
+}
+
+// stretches cuts a recorded run at its calls.
+func stretches(rec Recording) []stretch {
+	calls := map[string]int{}
+	for at, e := range rec.History {
+		if e.Call != nil {
+			if _, known := calls[e.Call.Order]; !known {
+				calls[e.Call.Order] = at
+			}
+		}
+	}
+	var list []stretch
+	for _, step := range rec.Run.Scenario.Workload {
+		at, called := calls[firstOrder(step)]
+		if !called {
+			return nil
+		}
+		if n := len(list); n > 0 {
+			if rec.Run.Scenario.Pace == scenario.Batch {
+				list[0].workload = append(list[0].workload, step)
+				continue
+			}
+			list[n-1].until = at
+		}
+		list = append(list, stretch{from: at, until: len(rec.History), workload: []scenario.Step{step}})
+	}
+	if len(list) > 0 && rec.Run.Scenario.Pace != scenario.Batch {
+		list[0].first = true
+	}
+	return list
+}
+
+// overlapBegins is the place in the history of an overlap run at which its
+// transactions begin to overlap; 0 in any other run.
+func overlapBegins(rec Recording) int {
+	if rec.Run.Name != RunOverlap {
+		return 0
+	}
+	all := stretches(rec)
+	for i, step := range rec.Run.Scenario.Workload {
+		if len(step.Overlap) > 0 && i < len(all) {
+			return all[i].from
+		}
+	}
+	return 0
+}
+
+func firstOrder(step scenario.Step) string {
+	switch {
+	case step.Place != nil:
+		return step.Place.Order
+	case step.Abort != nil:
+		return step.Abort.Order
+	}
+	return firstOrder(step.Apart()[0])
+}
+
+// segments gives the cells that a chain can visit their segment: the step whose exchange is struck,
+// with the occurrences counted from its call. A standing system does not know which order of a run
+// a segment stands for, so of the cells with the same segment one is visited.
+func (d *deriver) segments() {
+	all, visited := stretches(d.rec), map[string]bool{}
+	var cells []Cell
+	for _, c := range d.cells {
+		if c.Segment = d.segment(all, c.Fault); c.Segment != nil && d.options.Warm != nil && !d.options.Everything {
+			step := c.Segment.Workload[0]
+			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
+			if visited[state] {
+				delete(d.seen, c.Fault.String())
+				d.skip(c.Fault, ReasonSame)
+				continue
+			}
+			visited[state] = true
+		}
+		cells = append(cells, c)
+	}
+	d.cells = cells
+}
+
+func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
+	if f.Until != nil {
+		return nil
+	}
+	points := append([]faults.Point{*f.At}, f.Drop...)
+	var in *stretch
+	for i := range points {
+		e, found := d.find(points[i])
+		s := stretchOf(all, e)
+		if !found || s == nil || in != nil && s != in || !d.recurs(e, *s) {
+			return nil
+		}
+		in = s
+		before, sure := d.before(e, s.from)
+		if points[i].N -= before; !sure || points[i].N < 1 {
+			return nil
+		}
+	}
+	if in.first && d.needsEmpty(f) {
+		return nil
+	}
+	f.At, f.Drop = &points[0], points[1:]
+	if len(f.Drop) == 0 {
+		f.Drop = nil
+	}
+	segment := &scenario.Segment{Pace: d.rec.Run.Scenario.Pace, Workload: in.workload, Faults: []faults.Fault{f}}
+	// The next order comes while a relay that was struck is away, as it does in a trial of its own.
+	steps := d.rec.Run.Scenario.Workload
+	if in.first && f.At.Link.Role != "consumer" {
+		segment.Workload = steps[:2+slices.IndexFunc(steps[1:], func(s scenario.Step) bool { return s.Abort == nil })]
+	}
+	return segment
+}
+
+// needsEmpty reports whether a fault at the first order may show what it shows at no other: a relay or
+// a consumer that dies before it has ever stored a position may begin at the end when it is back.
+func (d *deriver) needsEmpty(f faults.Fault) bool {
+	plain := f.Do == faults.Kill && len(f.Drop) == 0 && f.Then.Restart == ""
+	return plain && d.rec.Run.Name == RunStepwise && (f.At.Link.Role != "app" || publisherOf(d.rec.History) == "app")
+}
+
+// recurs reports whether an exchange comes again when a system that has been running is given the same step.
+func (d *deriver) recurs(e exchange, s stretch) bool {
+	switch {
+	case d.rec.Run.Scenario.Pace == scenario.Batch && e.link.Role == "relay":
+		return !streams(d.all) || !setup(e.label) // the relays start anew, but only their first start makes a slot
+	case setup(e.label) && e.label != "begin":
+		return false
+	case !s.first:
+		return true
+	}
+	// With more of a kind at the first order than at others, it is not known which are of the start.
+	kind := sharing{e.link.Role, e.link.Server, e.label}
+	return d.options.Warm[kind] > 0 && (e.idle() || d.options.Warm[kind] == countIn(d.all, s)[kind])
+}
+
+// Warm counts the exchanges of an order that is not the first of its processes, by role, server and label.
+type Warm map[sharing]int
+
+// WarmOf reads that off the second order of a recorded run; nil when none has one.
+func WarmOf(recordings []Recording) Warm {
+	for _, rec := range recordings {
+		if rec.Run.Name != RunStepwise && rec.Run.Name != RunWarm {
+			continue
+		}
+		for _, s := range stretches(rec) {
+			if !s.first && s.workload[0].Place != nil {
+				return countIn(exchanges(rec.History), s)
+			}
+		}
+	}
+	return nil
+}
+
+func countIn(all []exchange, s stretch) Warm {
+	n := Warm{}
+	for _, e := range all {
+		if e.sent >= s.from && e.sent < s.until {
+			n[sharing{e.link.Role, e.link.Server, e.label}]++
+		}
+	}
+	return n
+}
+
+// find returns the exchange that a point names.
+func (d *deriver) find(p faults.Point) (exchange, bool) {
+	for _, e := range d.all {
+		n := e.n
+		if p.Link.Index == faults.Any {
+			n = e.among
+		}
+		if p.Link.Matches(e.link) && e.label == p.Label && n == p.N {
+			return e, true
+		}
+	}
+	return exchange{}, false
+}
+
+// Shows reports whether the run has the exchanges of all the fault's points.
+func (rec Recording) Shows(f faults.Fault) bool {
+	d := newDeriver(rec, Options{})
+	for _, p := range append([]faults.Point{*f.At}, f.Drop...) {
+		if _, found := d.find(p); !found {
+			return false
+		}
+	}
+	return true
+}
+
+// stretchOf returns the stretch that the whole of an exchange is in.
+func stretchOf(all []stretch, e exchange) *stretch {
+	for i := range all {
+		if e.sent >= all[i].from && e.done < all[i].until {
+			return &all[i]
+		}
+	}
+	return nil
+}
+
+// before counts the occurrences of the exchange's name before a place of the
+// history. It is not sure when one of them was under way there.
+func (d *deriver) before(e exchange, at int) (n int, sure bool) {
+	for _, x := range d.all {
+		if x.link.Server != e.link.Server || x.label != e.label || x.link.Instance != e.link.Instance && !(d.shared[e.link.Role] && x.link.Role == e.link.Role) {
+			continue
+		}
+		switch {
+		case x.kept < at:
+			n++
+		case x.sent < at && x.done >= at:
+			return 0, false
+		}
+	}
+	return n, true
+}
