@@ -82,7 +82,8 @@ func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v visit
 }
 
 // explain visits the cell alone that a chain points to. A violation that was seen is not let go: where no
-// trial has shown it by then, it is told with the chain. So is a target that is not what it must be.
+// trial has shown it by then, it is told with the chain. So is a target that is not what it must be, and a
+// doubt that the budget leaves no time to clear.
 func (w *walk) explain(ctx context.Context, worker int, chain visit, name string, suspect *search.Cell) (err error) {
 	r := w.run
 	if chain.violates() { // the next trial takes the logs away
@@ -91,10 +92,10 @@ func (w *walk) explain(ctx context.Context, worker int, chain visit, name string
 			r.options.Log.Warn("the logs of a violation are lost", "error", lost)
 		}
 	}
+	news := chain.misbehaved || chain.judgement.Verdict == properties.UnknownResult && r.budget.spent()
 	if suspect != nil && w.worth(*suspect) {
 		_, err = w.alone(ctx, worker, *suspect)
 	}
-	news := chain.misbehaved
 	r.findings.lock(func() {
 		for _, p := range chain.judgement.Results {
 			news = news || len(p.Violations) > 0 && r.findings.verdict[p.Property] != properties.Fail

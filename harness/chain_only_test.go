@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -9,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -64,5 +66,45 @@ func TestALossThatTakesAChainIsFound(t *testing.T) {
 	}
 	if result.Verdict != properties.Fail {
 		t.Errorf("the verdict is %s", result.Verdict)
+	}
+}
+
+// beginAtTheEnd passes over what is there when it is back and finds no position of an earlier life.
+func beginAtTheEnd(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	begun := false
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		if !begun {
+			_, err := conn.Exec(ctx, `DELETE FROM outbox WHERE EXISTS (SELECT FROM starts) AND NOT EXISTS (SELECT FROM outbox WHERE published_at IS NOT NULL);
+				INSERT INTO starts DEFAULT VALUES`)
+			begun = err == nil
+			return false, err
+		}
+		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`)
+		if err != nil {
+			return false, err
+		}
+		return publishAndMark(ctx, conn, &broker, rows)
+	})
+}
+
+// The other way round: a standing system hides this loss, and the cell that is kept out of chains shows it.
+func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
+	s := borrow(t)
+	target := variation(t, "relay-begins-at-the-end")
+	schema(startsSchema)(&target)
+	r := prepared(t, s, target)
+	if err := r.recordFirst(t.Context(), 1); err != nil {
+		t.Fatal(err)
+	}
+	cells, _ := search.Cells(r.recordings[0], search.Options{Faults: []faults.Kind{faults.Kill}, Points: `relay.0/postgres "select outbox" #`, Warm: search.WarmOf(r.recordings)})
+	alone := slices.DeleteFunc(slices.Clone(cells), func(c search.Cell) bool { return c.Segment != nil })
+	chained := slices.DeleteFunc(cells, func(c search.Cell) bool { return c.Segment == nil })
+	if len(chained) == 0 || convicts(t, r, []search.Cell{{Fault: chained[0].Fault, Scenario: search.Chain(chained).Scenario}}) {
+		t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
+	}
+	if !convicts(t, r, alone) {
+		t.Error("the cells with trials of their own do not show the loss")
 	}
 }

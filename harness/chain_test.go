@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -174,5 +175,18 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 	}
 	if !strings.Contains(string(again), "segments:") {
 		t.Errorf("the file lost its segments:\n%s", again)
+	}
+}
+
+// With time left, the cells of a chain without a verdict get one alone. Without, the run is not clean.
+func TestADoubtOfAChainOutlastsTheBudget(t *testing.T) {
+	t.Parallel()
+	doubt := visit{judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
+	doubt.scenario.Segments = make([]scenario.Segment, 3)
+	for whole, want := range map[time.Duration]int{time.Hour: 0, time.Second: 1} {
+		r := &run{findings: newFindings(), budget: newBudget(whole, time.Now().Add(-time.Minute))}
+		if err := r.newWalk(nil, &seconds{}).explain(t.Context(), 0, doubt, "stepwise", nil); err != nil || len(r.findings.other.told()) != want {
+			t.Errorf("with a budget of %v it tells %v, %v", whole, r.findings.other.told(), err)
+		}
 	}
 }

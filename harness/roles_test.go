@@ -43,6 +43,7 @@ func variations() []targets.Target {
 		{"app-degrades-after-a-broken-start", targets.RoleApp, degradeAfterBrokenStart},
 		{"relay-skips-after-a-broken-poll", targets.RoleRelay, skipAfterBrokenPoll},
 		{"relay-loses-after-many-starts", targets.RoleRelay, loseAfterManyStarts},
+		{"relay-begins-at-the-end", targets.RoleRelay, beginAtTheEnd},
 		{"relay-looks-back", targets.RoleRelay, lookBack},
 		{"relay-has-a-half", targets.RoleRelay, publishPart(2)},
 		{"relay-has-a-third", targets.RoleRelay, publishPart(3)},
