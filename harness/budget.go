@@ -23,6 +23,6 @@ func (b budget) spent() bool { return !b.end.IsZero() && !time.Now().Before(b.en
 
 // spentOnRecording says that the fault-free runs left no time for a cell.
 func (b budget) spentOnRecording(took time.Duration) string {
-	return fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and without them no cell is known; give more with --budget, or fewer orders with --orders",
+	return fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and without them no cell is known; give more with --budget",
 		b.whole, took.Seconds())
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 )
 
@@ -13,7 +14,7 @@ const glanced = 5
 // glance visits the likeliest cells of the first fault-free run before the others are recorded,
 // for a run that stops at its first violation: to record them all takes more trials than most
 // convictions. Without one, the sweep visits these cells again, with all that the other runs have
-// shown: how many events an order has, for one.
+// shown: how many events an order has, for one. Where the budget leaves no time for that, this visit counts.
 func (r *run) glance(ctx context.Context) error {
 	if err := r.recordFirst(ctx, 1); err != nil || r.stopped() || !r.earned {
 		return err
@@ -26,6 +27,11 @@ func (r *run) glance(ctx context.Context) error {
 	cells = cells[:min(len(cells), glanced)]
 	if err := r.newWalk(search.Alone(cells...), &seconds{}).visit(ctx); err != nil || r.stopped() {
 		return err
+	}
+	for _, c := range cells {
+		if told := r.coverage.cells[c.String()]; told.Status == report.Exercised && told.Reason == "" {
+			r.glanced = append(r.glanced, c.String())
+		}
 	}
 	r.coverage = nil
 	return nil

@@ -3,7 +3,9 @@ package harness
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -39,5 +41,20 @@ func TestALikelyCellConvictsBeforeTheOtherRunsAreRecorded(t *testing.T) {
 				t.Errorf("the glance has left cells out: %+v", result.Points)
 			}
 		})
+	}
+}
+
+func TestAGlanceCountsWhenTheBudgetEndsBehindIt(t *testing.T) {
+	r := killsOfPublish(t, reference(t))
+	r.options.StopAtFirst = true
+	trouble(r, func(s scenario.Scenario, _ int) bool {
+		if s.Pace == scenario.Batch {
+			r.budget = newBudget(time.Nanosecond, r.begin)
+		}
+		return false
+	})
+	result, err := r.whole(t.Context())
+	if err != nil || result.Points.Exercised != len(r.glanced) || len(r.glanced) == 0 || len(result.Why) > 0 {
+		t.Errorf("%+v after a glance at %v: %v, %v", result.Points, r.glanced, result.Why, err)
 	}
 }

@@ -85,6 +85,7 @@ type run struct {
 	ackWait     time.Duration // the longest that the recorded runs showed
 	earned      bool
 	coverage    *coverage // nil until the cells are known
+	glanced     []string  // the cells that passed at a glance
 	calms       calms
 	hazards     int // that were struck; under the findings' lock
 	digest      string
@@ -110,7 +111,7 @@ func (r *run) everything(ctx context.Context) (err error) {
 		return nil
 	}
 	if !r.options.SkipSweep {
-		if r.budget.spent() {
+		if r.budget.spent() && len(r.glanced) == 0 {
 			r.findings.other.add("", r.budget.spentOnRecording(time.Since(r.begin)))
 		}
 		if err := r.sweep(ctx); err != nil || r.stopped() {

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -64,6 +65,8 @@ func (w *walk) errand(ctx context.Context, worker int, e *search.Errand) (tried 
 // worth reports whether a cell is still to be visited, and else records why it is not.
 func (w *walk) worth(c search.Cell) bool {
 	switch r := w.run; {
+	case r.budget.spent() && slices.Contains(r.glanced, c.String()):
+		w.tell(c, report.Exercised, "", nil)
 	case r.budget.spent():
 		// No progress: nothing is done about it.
 		r.findings.lock(func() { r.coverage.set(c, report.NotTried, report.ReasonBudget) })

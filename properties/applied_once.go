@@ -160,6 +160,10 @@ func (ix *index) identified(f *finding) []identified {
 	var ids []identified
 	at := map[string]int{}
 	for _, l := range ix.log {
+		if l.EventID == "" && l.Unread != "" {
+			f.unknown("the log holds messages that the manifest's event rules cannot read")
+			continue
+		}
 		if l.EventID == "" {
 			f.unknown("the log holds events without an id: the manifest's id rule does not find it")
 			continue

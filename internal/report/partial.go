@@ -46,5 +46,8 @@ func Partial(r Result) string {
 	if EndedByBudget(r) {
 		return fmt.Sprintf("counts as a pass, by --partial-ok: all that is missing had no turn within the budget: %s", with(r.NotTried, ReasonBudget))
 	}
+	if r.Points.Exercised == 0 {
+		return "does not count as a pass in spite of --partial-ok: no cell was exercised"
+	}
 	return "does not count as a pass in spite of --partial-ok: more is missing than cells that had no turn within the budget"
 }
