@@ -20,6 +20,8 @@ REPLAYS ?= 20
 MUTANTS ?=
 # How many trials `make flat` runs.
 FLAT ?= 2000
+# What `make bench-sweeps` sweeps: Go, Python, Node, Java.
+SWEEPS ?= polling docs/examples/outboxes/lease/manifest.yaml targets/thirdparty/node-outbox/outbox.yaml targets/thirdparty/transaction-outbox/outbox.yaml
 # Flags of outboxtest run for `make third-party`.
 THIRDPARTY ?= --orders 1
 
@@ -100,6 +102,12 @@ bench: ## the benchmarks of speed, as ratios: docs/benchmarks.md says what they 
 	@echo '== The sweep against the number of orders'
 	go test -run '^$$' -bench Growth -benchtime 1x -timeout 1h ./harness
 	@echo '== Trials to the first violation: make bench-search, which takes longer than all of this'
+
+.PHONY: bench-sweeps
+bench-sweeps: build ## seconds and processor seconds of a whole sweep, for each of SWEEPS
+	@set -e; for target in $(SWEEPS); do \
+		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" 2>/dev/null | sed -n 1p' "$$target"; \
+	done
 
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times
