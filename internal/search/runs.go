@@ -40,8 +40,6 @@ const (
 	// RunCrossed and RunRivals have no cells: what they show needs no fault.
 	RunCrossed = "crossed"
 	RunRivals  = "rivals"
-	// RunWarm has no cells either. It shows a second order where the stepwise run has none: see [Warm].
-	RunWarm = "warm"
 	// RunTogether has cells where the requests were seen to meet in a transaction.
 	RunTogether = "together"
 )
@@ -54,7 +52,7 @@ const meetings = 3
 // be asked for it: stepwise with one relay, if one can do the work of all, and with as
 // many as the manifest asks for; batch; and, if two apps may run at once, one whose
 // transactions overlap, one where they get their numbers crosswise, and one where they
-// are of one customer, and may be after the same row or number. Then comes one that asks
+// are of one customer, and may be after the same row or number. Last comes one that asks
 // one app for two orders at once: it may have them share what is not to be shared.
 func Runs(s Shape) []Run {
 	fewer := s.Relays > 1 && !s.Partitioned
@@ -89,9 +87,6 @@ func Runs(s Shape) []Run {
 			work = append(work, scenario.Step{Together: []scenario.Step{first(i), place(i + 1)}, After: after})
 		}
 		runs = append(runs, Run{RunTogether, scenario.Scenario{Target: s.Target, Workload: work}})
-	}
-	if s.Orders == 1 {
-		runs = append(runs, Run{RunWarm, scenario.Scenario{Target: s.Target, Replicas: one, Workload: workload(Shape{Orders: 2, Aborts: s.Aborts})}})
 	}
 	return runs
 }

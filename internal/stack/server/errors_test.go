@@ -1,6 +1,9 @@
 package server
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestRedactURL(t *testing.T) {
 	for in, want := range map[string]string{
@@ -14,5 +17,12 @@ func TestRedactURL(t *testing.T) {
 		if got := RedactURL(in); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestTheLastLinesOfAStackTraceAreItsCause(t *testing.T) {
+	const cause = "Caused by: java.net.BindException: Address already in use"
+	if got := LastLines(cause + strings.Repeat("\n\tat sun.nio.ch.Net.bind(Net.java:555)", 7) + "\n\t... 18 more\n"); got != cause {
+		t.Errorf("got %q", got)
 	}
 }

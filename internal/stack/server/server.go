@@ -5,6 +5,7 @@ package server
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,8 +49,10 @@ type Options struct {
 	RunID string
 }
 
-// LastLines is the end of an output, for an error.
+// LastLines is the end of an output, for an error. The frames of Java's stack traces are left out:
+// they would hide the cause, by which a port that was taken is known.
 func LastLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
+	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "\tat ") || strings.HasPrefix(l, "\t... ") })
 	return strings.Join(lines[max(0, len(lines)-6):], "\n")
 }
