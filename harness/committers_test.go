@@ -141,3 +141,13 @@ func TestAnOverlapThatHeldAnotherCommitIsRepeated(t *testing.T) {
 		t.Errorf("%s, want a pass with the second commit held: %s", v.judgement.Verdict, v.told())
 	}
 }
+
+// The order that begins first has a lock on the table in which the other one's commit is to be kept back.
+func TestOrdersCrossWhoseCommitIsKeptBackInTheServer(t *testing.T) {
+	s := borrow(t)
+	target := scripted(t, "BEGIN", "LOCK orders, outbox IN ROW EXCLUSIVE MODE", insertOrder, insertEvent+"; COMMIT")
+	sc := parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n")
+	if v := attempt(t, s, target, sc, 1)[0]; v.judgement.Verdict != properties.Pass {
+		t.Errorf("%s: %s", v.judgement.Verdict, v.told())
+	}
+}

@@ -33,6 +33,12 @@ func (t *trial) overlap(ctx context.Context, pace scenario.Pace, step scenario.S
 	t.introduce(ctx, t.instances[lateApp], late, limit)
 	t.introduce(ctx, t.instances[earlyApp], early, limit)
 
+	// A hold in the server locks a table for a moment, so it comes before either order has a lock there.
+	hold, err := t.holdCommit(ctx, lateApp, late.Order)
+	if err != nil {
+		return err
+	}
+	defer hold.Release()
 	var gate *wire.NextHold
 	var earlyAnswered <-chan struct{}
 	next := ""
@@ -47,11 +53,6 @@ func (t *trial) overlap(ctx context.Context, pace scenario.Pace, step scenario.S
 			return err
 		}
 	}
-	hold, err := t.holdCommit(ctx, lateApp, late.Order)
-	if err != nil {
-		return err
-	}
-	defer hold.Release()
 	lateAnswered := t.callAside(ctx, lateApp, opPlace, late)
 	if gate != nil {
 		if err := t.overtake(ctx, gate, lateApp, earlyApp, hold.Held(), lateAnswered, 0); err != nil {
