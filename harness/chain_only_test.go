@@ -69,16 +69,16 @@ func TestALossThatTakesAChainIsFound(t *testing.T) {
 	}
 }
 
-// beginAtTheEnd passes over what is there when it is back and finds no position of an earlier life.
+// beginAtTheEnd passes over what is there when it has connected again and finds no position from before.
 func beginAtTheEnd(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
-	begun := false
+	var session *pgx.Conn
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		if !begun {
+		if conn != session {
 			_, err := conn.Exec(ctx, `DELETE FROM outbox WHERE EXISTS (SELECT FROM starts) AND NOT EXISTS (SELECT FROM outbox WHERE published_at IS NOT NULL);
 				INSERT INTO starts DEFAULT VALUES`)
-			begun = err == nil
+			session = conn
 			return false, err
 		}
 		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`)
@@ -98,13 +98,15 @@ func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
 	if err := r.recordFirst(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
-	cells, _ := search.Cells(r.recordings[0], search.Options{Faults: []faults.Kind{faults.Kill}, Points: `relay.0/postgres "select outbox" #`, Warm: search.WarmOf(r.recordings)})
-	alone := slices.DeleteFunc(slices.Clone(cells), func(c search.Cell) bool { return c.Segment != nil })
-	chained := slices.DeleteFunc(cells, func(c search.Cell) bool { return c.Segment == nil })
-	if len(chained) == 0 || convicts(t, r, []search.Cell{{Fault: chained[0].Fault, Scenario: search.Chain(chained).Scenario}}) {
-		t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
-	}
-	if !convicts(t, r, alone) {
-		t.Error("the cells with trials of their own do not show the loss")
+	for _, kind := range []faults.Kind{faults.Kill, faults.Cut} {
+		cells, _ := search.Cells(r.recordings[0], search.Options{Faults: []faults.Kind{kind}, Points: `relay.0/postgres "select outbox" #`, Chained: true})
+		alone := slices.DeleteFunc(slices.Clone(cells), func(c search.Cell) bool { return c.Segment != nil })
+		chained := slices.DeleteFunc(cells, func(c search.Cell) bool { return c.Segment == nil })
+		if len(chained) == 0 || convicts(t, r, []search.Cell{{Fault: chained[0].Fault, Scenario: search.Chain(chained).Scenario}}) {
+			t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
+		}
+		if !convicts(t, r, alone) {
+			t.Errorf("no %s in a trial of its own shows the loss", kind)
+		}
 	}
 }

@@ -55,8 +55,8 @@ var hidden = []hiding{
 	{search.ReasonBeforeOverlap, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, `app.0/postgres "commit" #1`, func(c search.Cell) bool {
 		return c.Run == search.RunOverlap
 	}},
-	{search.ReasonSame, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 2, `app.0/postgres "commit"`, func(c search.Cell) bool {
-		return c.Run == search.RunStepwise && c.Fault.At.N == 2 && c.Fault.Do == faults.Cut
+	{search.ReasonSame, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c search.Cell) bool {
+		return c.Run == search.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
 	}},
 }
 
@@ -110,7 +110,7 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 func (r *run) cells(points string) (visited, left []search.Cell) {
 	seen := map[string]bool{}
 	for _, rec := range r.recordings {
-		some, _ := search.Cells(rec, search.Options{Points: points, Warm: search.WarmOf(r.recordings)})
+		some, _ := search.Cells(rec, search.Options{Points: points, Chained: true})
 		for _, c := range some {
 			seen[c.String()] = true
 		}

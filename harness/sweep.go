@@ -53,9 +53,7 @@ func (r *run) plan() ([]search.Cell, error) {
 		o.CommitEvery = kafkaCommits
 	}
 	o.Leases, o.PlayedApp = r.leases(), len(r.target.App.SQL) > 0
-	if r.options.Chain > 1 {
-		o.Warm = search.WarmOf(r.recordings)
-	}
+	o.Chained = r.options.Chain > 1
 	var slow, last, cells []search.Cell
 	for _, rec := range r.recordings {
 		r.coverage.record(rec)

@@ -96,8 +96,8 @@ type Options struct {
 	CommitEvery time.Duration
 	// Leases is how long an instance of each role may keep its work from the others.
 	Leases map[string]time.Duration
-	// Warm is what a standing system does for an order; nil leaves the cells of a first order to trials of their own.
-	Warm Warm
+	// Chained: the cells that have a segment are visited in chains.
+	Chained bool
 	// PlayedApp: the harness plays the app.
 	PlayedApp bool
 	// Everything visits also what the rules leave out; for the tests of the rules.

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// twoSteps is a stepwise run of two orders; the app connects with the first.
-func twoSteps() Recording {
+func twoSteps() Recording { return stepByStep(2) }
+
+// stepByStep is a stepwise run of so many orders; the app connects with the first.
+func stepByStep(orders int) Recording {
 	t := newTape("app", "relay")
 	call := func(order string) {
 		t.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order, Instance: "app.0"}})
@@ -27,10 +28,12 @@ func twoSteps() Recording {
 	t.exchange("app.0/postgres", 3, 1, "connect", 1, "", false)
 	t.exchange("app.0/postgres", 3, 2, "insert outbox", 1, "commit", true)
 	relay(1, 1)
-	call("o2")
-	t.exchange("app.0/postgres", 3, 3, "insert outbox", 2, "commit", true)
-	relay(10, 2)
-	return Recording{Run: Run{Name: "stepwise", Scenario: scenario.Scenario{Target: "t", Workload: []scenario.Step{place(1), place(2)}}}, History: t.events}
+	for n := 2; n <= orders; n++ {
+		call(order(n).Order)
+		t.exchange("app.0/postgres", 3, n+1, "insert outbox", n, "commit", true)
+		relay(10*(n-1), n)
+	}
+	return Recording{Run: Run{Name: "stepwise", Scenario: scenario.Scenario{Target: "t", Workload: workload(Shape{Orders: orders})}}, History: t.events}
 }
 
 func TestSegmentsCountFromTheirStep(t *testing.T) {
@@ -119,28 +122,23 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 }
 
 func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
-	rec := twoSteps()
-	warm := WarmOf([]Recording{rec})
-	delete(warm, sharing{"relay", faults.Postgres, "select outbox"}) // as if only a start asked for it
-	cells, left := Cells(rec, Options{Warm: warm})
+	cells, left := Cells(stepByStep(3), Options{Chained: true})
 	got := map[string]string{}
 	for _, c := range cells {
 		if got[c.Fault.String()] = "alone"; c.Segment != nil {
-			got[c.Fault.String()] = fmt.Sprint("chained with orders: ", len(c.Segment.Workload))
+			got[c.Fault.String()] = "chained"
 		}
 	}
 	for _, l := range left {
 		got[l.Fault.String()] = l.Reason
 	}
 	for cell, want := range map[string]string{
-		`cut at relay.0/broker "publish" #1 before`:            "chained with orders: 2",
-		`cut at relay.0/broker "publish" #2 before`:            ReasonSame,
-		`kill at relay.0/broker "publish" #1 unanswered`:       "alone",
-		`kill at relay.0/broker "publish" #2 unanswered`:       "chained with orders: 1",
-		`kill at app.0/postgres "insert outbox" #1 unanswered`: "chained with orders: 2",
+		`cut at relay.0/broker "publish" #1 before`:            "alone",
+		`cut at relay.0/broker "publish" #2 before`:            "chained",
+		`cut at relay.0/broker "publish" #3 before`:            ReasonSame,
+		`kill at app.0/postgres "insert outbox" #1 unanswered`: "alone",
 		`cut at app.0/postgres "connect" #1 before`:            "alone",
-		`cut at relay.0/postgres "select outbox" #1 before`:    "alone",
-		`cut at relay.0/postgres "select outbox" #2 before`:    "chained with orders: 1",
+		`cut at relay.0/postgres "begin" #2 before`:            "chained",
 	} {
 		if got[cell] != want {
 			t.Errorf("%s: %s, want %s", cell, got[cell], want)

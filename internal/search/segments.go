@@ -2,7 +2,6 @@ package search
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -77,11 +76,14 @@ func firstOrder(step scenario.Step) string {
 // segments gives the cells that a chain can visit their segment: the step whose exchange is struck,
 // with the occurrences counted from its call. A standing system does not know which order of a run
 // a segment stands for, so of the cells with the same segment one is visited.
+//
+// The first order has none. Any fault there meets empty tables and a new customer, and the wire does not
+// show whether the code that recovers depends on that.
 func (d *deriver) segments() {
 	all, visited := stretches(d.rec), map[string]bool{}
 	var cells []Cell
 	for _, c := range d.cells {
-		if c.Segment = d.segment(all, c.Fault); c.Segment != nil && d.options.Warm != nil && !d.options.Everything {
+		if c.Segment = d.segment(all, c.Fault); c.Segment != nil && d.options.Chained && !d.options.Everything {
 			step := c.Segment.Workload[0]
 			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
 			if visited[state] {
@@ -105,7 +107,7 @@ func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
 	for i := range points {
 		e, found := d.find(points[i])
 		s := stretchOf(all, e)
-		if !found || s == nil || in != nil && s != in || !d.recurs(e, *s) {
+		if !found || s == nil || s.first || in != nil && s != in || !d.recurs(e) {
 			return nil
 		}
 		in = s
@@ -114,70 +116,18 @@ func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
 			return nil
 		}
 	}
-	if in.first && d.needsEmpty(f) {
-		return nil
-	}
 	f.At, f.Drop = &points[0], points[1:]
 	if len(f.Drop) == 0 {
 		f.Drop = nil
 	}
-	segment := &scenario.Segment{Pace: d.rec.Run.Scenario.Pace, Workload: in.workload, Faults: []faults.Fault{f}}
-	// The next order comes while a relay that was struck is away, as it does in a trial of its own.
-	steps := d.rec.Run.Scenario.Workload
-	if in.first && f.At.Link.Role != "consumer" {
-		segment.Workload = steps[:2+slices.IndexFunc(steps[1:], func(s scenario.Step) bool { return s.Abort == nil })]
-	}
-	return segment
-}
-
-// needsEmpty reports whether a fault at the first order may show what it shows at no other: a relay or
-// a consumer that dies before it has ever stored a position may begin at the end when it is back.
-func (d *deriver) needsEmpty(f faults.Fault) bool {
-	plain := f.Do == faults.Kill && len(f.Drop) == 0 && f.Then.Restart == ""
-	return plain && d.rec.Run.Name == RunStepwise && (f.At.Link.Role != "app" || publisherOf(d.rec.History) == "app")
+	return &scenario.Segment{Pace: d.rec.Run.Scenario.Pace, Workload: in.workload, Faults: []faults.Fault{f}}
 }
 
 // recurs reports whether an exchange comes again when a system that has been running is given the same step.
-func (d *deriver) recurs(e exchange, s stretch) bool {
-	switch {
-	case d.rec.Run.Scenario.Pace == scenario.Batch && e.link.Role == "relay":
-		return !streams(d.all) || !setup(e.label) // the relays start anew, but only their first start makes a slot
-	case setup(e.label) && e.label != "begin":
-		return false
-	case !s.first:
-		return true
-	}
-	// With more of a kind at the first order than at others, it is not known which are of the start.
-	kind := sharing{e.link.Role, e.link.Server, e.label}
-	return d.options.Warm[kind] > 0 && (e.idle() || d.options.Warm[kind] == countIn(d.all, s)[kind])
-}
-
-// Warm counts the exchanges of an order that is not the first of its processes, by role, server and label.
-type Warm map[sharing]int
-
-// WarmOf reads that off the second order of a recorded run; nil when none has one.
-func WarmOf(recordings []Recording) Warm {
-	for _, rec := range recordings {
-		if rec.Run.Name != RunStepwise && rec.Run.Name != RunWarm {
-			continue
-		}
-		for _, s := range stretches(rec) {
-			if !s.first && s.workload[0].Place != nil {
-				return countIn(exchanges(rec.History), s)
-			}
-		}
-	}
-	return nil
-}
-
-func countIn(all []exchange, s stretch) Warm {
-	n := Warm{}
-	for _, e := range all {
-		if e.sent >= s.from && e.sent < s.until {
-			n[sharing{e.link.Role, e.link.Server, e.label}]++
-		}
-	}
-	return n
+// The relays of a batch start anew, but only their first start makes a slot.
+func (d *deriver) recurs(e exchange) bool {
+	restarts := d.rec.Run.Scenario.Pace == scenario.Batch && e.link.Role == "relay" && !streams(d.all)
+	return restarts || e.label == "begin" || !setup(e.label)
 }
 
 // find returns the exchange that a point names.
