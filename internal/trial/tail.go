@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 )
 
 // tailShown is how much of the end of a log a person is shown, in bytes.
 const tailShown = 2000
+
+// deepFrames finds the frames of a stack trace behind its first three, which would push the error out of sight.
+var deepFrames = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
 
 // tail is the end of the instance's log, for an error that a person reads.
 func (in *instance) tail() string {
@@ -34,7 +38,7 @@ func shown(name string, text []byte) string {
 	if len(text) == 0 {
 		return "its log is empty"
 	}
-	if len(text) > tailShown {
+	if text = deepFrames.ReplaceAll(text, []byte("$1\t...\n")); len(text) > tailShown {
 		text = text[len(text)-tailShown:]
 		if _, whole, ok := bytes.Cut(text, []byte("\n")); ok {
 			text = whole
