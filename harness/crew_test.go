@@ -53,7 +53,6 @@ func TestOnlyIdleJobsAreBorrowed(t *testing.T) {
 
 // meeting is a job whose replays wait for those of the others.
 type meeting struct {
-	executor
 	all *sync.WaitGroup
 }
 
