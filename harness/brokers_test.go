@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -52,10 +52,13 @@ func TestKafka(t *testing.T) {
 	})
 	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
-		o := Options{Out: t.TempDir(), Orders: 1, Faults: []faults.Kind{faults.Kill}, Points: `0/broker "publish" #1 before`, Replays: 1, StopAtFirst: true}
-		result, err := s.Run(t.Context(), find(t, "flush-cut-short").Target, o)
-		if err != nil || !slices.Contains(report.CaughtBy(result), properties.NoLostEvent) {
-			t.Errorf("%s, %v, caught by %v: %v", result.Verdict, err, report.CaughtBy(result), result.Why)
+		r := prepared(t, s, find(t, "flush-cut-short").Target)
+		r.options.Orders = 1
+		if err := r.recordFirst(t.Context(), 1); err != nil {
+			t.Fatal(err)
+		}
+		if !convicts(t, r, search.Slowly(r.recordings[0], search.Options{})) {
+			t.Error("no kill behind a slow publish convicts it")
 		}
 	})
 }

@@ -35,9 +35,9 @@ func main() {
 	}
 }
 
-// replay kills the reference's relay before its first publish, of which nothing may be lost.
+// replay kills whichever relay of the reference comes to the first publish, of which nothing may be lost.
 func replay(ctx context.Context) (err error) {
-	fault, err := faults.ParseFault(`kill at relay.0/broker "publish" #1 before`)
+	fault, err := faults.ParseFault(`kill at relay.*/broker "publish" #1 before`)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func testCommits(t *testing.T, p *Postgres) {
 	}
 	do(`DROP TABLE IF EXISTS orders; CREATE TABLE orders (ref text); CREATE TABLE "out.box" (ref text);
 		CREATE FUNCTION place(ref text) RETURNS void LANGUAGE sql AS 'INSERT INTO "out.box" VALUES (ref); INSERT INTO orders VALUES (ref)'`)
-	do("ALTER DATABASE " + db.Name + " SET timezone = 'Asia/Kolkata'")
+	do("ALTER DATABASE " + db.Name + " SET timezone = '<+0530>-05:30'") // an image may have no names of zones
 	began := time.Now()
 	if err := db.WatchCommits(t.Context()); err != nil {
 		t.Fatal(err)
