@@ -23,11 +23,12 @@ import (
 // One stack for all that can share it: a start costs a second.
 func TestStack(t *testing.T) {
 	g, start := startGuard(t)
-	before := segments(t)
 	s := startStack(t, Options{Guard: g, Role: start})
 	if err := s.Postgres.Template(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
+	data := s.Postgres.own.(*cluster).data
+	first := segmentOf(t, data)
 	t.Run("databases", func(t *testing.T) { testDatabases(t, s.Postgres) })
 	t.Run("backends", func(t *testing.T) { testBackends(t, s.Postgres) })
 	t.Run("slots and prepared transactions", func(t *testing.T) { testLeftovers(t, s.Postgres) })
@@ -42,25 +43,18 @@ func TestStack(t *testing.T) {
 	if err := s.Check(); err != nil {
 		t.Error(err)
 	}
+	last := segmentOf(t, data)
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	if after := segments(t); !slices.Equal(before, after) {
-		t.Errorf("shared memory before %v, after %v", before, after)
+	if left := segments(t); slices.Contains(left, first) || slices.Contains(left, last) {
+		t.Errorf("of the server's shared memory %s (killed) and %s (closed) some is left: %v", first, last, left)
 	}
 }
 
-// segments are the numbers of the System V shared memory segments whose makers
-// are gone: other servers of this machine may come and go meanwhile.
+// segments are the numbers of the machine's System V shared memory segments. Those of other
+// tests' servers come and go, so a test looks only for its own.
 func segments(t *testing.T) []string {
-	t.Helper()
-	return segmentsOf(t, func(maker string) bool {
-		_, err := os.Stat("/proc/" + maker)
-		return err != nil
-	})
-}
-
-func segmentsOf(t *testing.T, match func(maker string) bool) []string {
 	t.Helper()
 	text, err := os.ReadFile("/proc/sysvipc/shm")
 	if errors.Is(err, os.ErrNotExist) {
@@ -71,7 +65,7 @@ func segmentsOf(t *testing.T, match func(maker string) bool) []string {
 	}
 	var ids []string
 	for line := range strings.Lines(string(text)) {
-		if fields := strings.Fields(line); len(fields) > 5 && fields[0] != "key" && match(fields[4]) {
+		if fields := strings.Fields(line); len(fields) > 5 && fields[0] != "key" {
 			ids = append(ids, fields[1])
 		}
 	}
@@ -330,7 +324,7 @@ func testNothingIsLeft(t *testing.T, s *Stack) {
 		_, err := js.Stream(context.Background(), made.Stream)
 		return err != nil
 	})
-	if all := segmentsOf(t, func(string) bool { return true }); slices.Contains(all, segment) {
+	if slices.Contains(segments(t), segment) {
 		t.Errorf("the shared memory %s is left", segment)
 	}
 }
