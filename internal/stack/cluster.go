@@ -1,19 +1,15 @@
 package stack
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -22,8 +18,6 @@ import (
 )
 
 const (
-	// portTries is how often a port that somebody took first is replaced.
-	portTries = 8
 	// stopPatience bounds an orderly stop; then the server is killed.
 	stopPatience = 5 * time.Second
 	// postgresLog is the name of an own server's log in the stack's folder.
@@ -32,6 +26,7 @@ const (
 
 // cluster is a Postgres of our own: its data, and its process while one runs.
 type cluster struct {
+	server.Child
 	bin      binaries
 	dir      string // ours: logs
 	data     string // the server's user's
@@ -40,12 +35,8 @@ type cluster struct {
 	settings map[string]string
 	maxLog   int64
 	guard    *proc.Guard
-	log      *slog.Logger
 	release  func() // takes back the guard's order to remove the memory segment
-
-	mu      sync.Mutex
-	port    int
-	process *proc.Process
+	port     int
 }
 
 // serverSettings are those of an own server. What is not named is at its default,
@@ -107,119 +98,49 @@ func serverEnvironment() []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "TZ=UTC"}
 }
 
-// start starts the server, on its port or, the first time, on a free one, and
-// returns when it takes connections.
+// start starts the server for the first time.
 func (c *cluster) start(ctx context.Context) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.process != nil && !c.process.State().Exited {
-		return errors.New("start postgres: it is running")
-	}
-	if c.port != 0 {
-		_, err := c.startOn(ctx, c.port)
-		return err
-	}
-	for try := 1; ; try++ {
-		port, err := server.FreePort()
-		if err != nil {
-			return err
-		}
-		taken, err := c.startOn(ctx, port)
-		if err == nil {
-			c.port = port
-			return nil
-		}
-		if !taken || try == portTries {
-			return err
-		}
-		c.log.Debug("somebody took the port of postgres, trying another", "port", port)
-	}
+	return server.OnFreePorts(ctx, 1, func(ports []int) error {
+		c.port = ports[0]
+		return c.Restart(ctx)
+	})
 }
 
-// startOn says besides whether somebody else has the port.
-func (c *cluster) startOn(ctx context.Context, port int) (taken bool, err error) {
-	argv := []string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(port)}
+// Restart is that of [server.Own]: the server takes connections after its recovery.
+func (c *cluster) Restart(ctx context.Context) error {
+	argv := []string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(c.port)}
 	settings := serverSettings()
 	maps.Copy(settings, c.settings)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		argv = append(argv, "-c", name+"="+settings[name])
 	}
-	p, err := proc.Start(ctx, proc.Spec{
+	return c.Start(ctx, proc.Spec{
 		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: c.logFile(), MaxLog: c.maxLog,
 		User: c.user, Guard: c.guard, Secrets: []string{c.password},
 		// Its backends are in sessions of their own, without their environment.
 		Tree: true,
+	}, func(ctx context.Context, p *proc.Process) error {
+		return server.Await(ctx, p, func() error { return c.ready(p.Pid()) })
 	})
-	if err != nil {
-		return false, err
-	}
-	if err := c.awaitReady(ctx, p); err != nil {
-		err = errors.Join(err, p.Kill())
-		said := p.Tail()
-		return strings.Contains(said, "could not bind") || strings.Contains(said, "could not create any TCP/IP sockets"),
-			fmt.Errorf("%w: %s", err, server.LastLines(said))
-	}
-	c.process = p
-	return false, nil
 }
 
-// awaitReady reads the status that Postgres keeps in the eighth line of
+// ready reads the status that Postgres keeps in the eighth line of
 // postmaster.pid (src/include/utils/pidfile.h). The first line tells whether the
 // file is of this process or left by one that was killed.
-func (c *cluster) awaitReady(ctx context.Context, p *proc.Process) error {
-	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
-	defer cancel()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid")); err == nil {
-			lines := bytes.Split(text, []byte("\n"))
-			if len(lines) >= 8 && string(lines[0]) == strconv.Itoa(p.Pid()) && string(bytes.TrimSpace(lines[7])) == "ready" {
-				return nil
-			}
-		}
-		select {
-		case <-tick.C:
-		case <-p.Done():
-			return fmt.Errorf("start postgres: it %s", p.State())
-		case <-ctx.Done():
-			return fmt.Errorf("start postgres: it does not get ready: %w", ctx.Err())
-		}
-	}
-}
-
-func (c *cluster) logFile() string { return filepath.Join(c.dir, postgresLog) }
-
-func (c *cluster) addr() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(c.port))
-}
-
-func (c *cluster) running() *proc.Process {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.process
-}
-
-// Kill is that of [server.Own]: with all its backends.
-func (c *cluster) Kill() error { return c.running().Kill() }
-
-// Restart is that of [server.Own]: it takes connections after recovery.
-func (c *cluster) Restart(ctx context.Context) error { return c.start(ctx) }
-
-// Check is that of [server.Own].
-func (c *cluster) Check() error {
-	if state := c.running().State(); state.Exited {
-		return fmt.Errorf("postgres %s: %s", state, server.LastLines(c.running().Tail()))
+func (c *cluster) ready(pid int) error {
+	text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid"))
+	if lines := strings.Split(string(text), "\n"); len(lines) < 8 || lines[0] != strconv.Itoa(pid) || strings.TrimSpace(lines[7]) != "ready" {
+		return cmp.Or(err, errors.New("postmaster.pid does not say that it is"))
 	}
 	return nil
 }
 
+func (c *cluster) logFile() string { return filepath.Join(c.dir, postgresLog) }
+
 // Close ends the server for good: an immediate stop, because its data goes too,
 // but by its own hand, because a killed one leaves its segment of shared memory.
 func (c *cluster) Close() error {
-	p := c.running()
+	p := c.Process()
 	var errs []error
 	if p != nil {
 		if err := p.Signal(syscall.SIGQUIT); err == nil {

@@ -95,8 +95,8 @@ func standIn(ctx context.Context) error {
 		return err
 	}
 	err = json.NewEncoder(os.Stdout).Encode(traces{
-		Dir: own.Dir(), Data: own.Postgres.own.(*cluster).data, Database: db.Name, Stream: stream.Name(),
-		PID: own.Postgres.own.(*cluster).running().Pid(), Broker: own.Broker.Addr(),
+		Dir: own.Dir(), Data: own.Postgres.Started.(*cluster).data, Database: db.Name, Stream: stream.Name(),
+		PID: own.Postgres.Started.(*cluster).Process().Pid(), Broker: own.Broker.Addr(),
 	})
 	if err != nil {
 		return err

@@ -158,11 +158,13 @@ func testTaken(t *testing.T, s *Stack) {
 	if err := s.Postgres.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	port := l.Addr().(*net.TCPAddr).Port
-	taken, err := s.Postgres.own.(*cluster).startOn(t.Context(), port)
-	if !taken || err == nil || !strings.Contains(err.Error(), "in use") {
-		t.Errorf("postgres: taken %v, %v", taken, err)
+	c := s.Postgres.Started.(*cluster)
+	port := c.port
+	c.port = l.Addr().(*net.TCPAddr).Port
+	if err := c.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "already in use") {
+		t.Errorf("postgres does not say that its port is taken: %v", err)
 	}
+	c.port = port
 	if err := errors.Join(l.Close(), s.Postgres.Restart(context.Background())); err != nil {
 		t.Error(err)
 	}

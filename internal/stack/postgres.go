@@ -25,13 +25,13 @@ import (
 
 // Postgres is the job's Postgres server.
 type Postgres struct {
+	server.Life
 	config  *pgx.ConnConfig // to the administrative database
 	url     string          // the same as a URL, for the guard
 	version string
 	major   int
-	own     server.Own // a cluster or a container; nil for a server given by URL
-	image   string     // of the container; empty where there is none
-	logFile string     // of an own server
+	image   string // of the container; empty where there is none
+	logFile string // of an own server
 	guard   *proc.Guard
 	log     *slog.Logger
 	runID   string
@@ -135,7 +135,7 @@ func (p *Postgres) startCluster(ctx context.Context, s *Stack, bin binaries) err
 	o := s.options
 	c := &cluster{
 		bin: bin, dir: s.dir, password: rand.Text(), settings: o.PostgresSettings, maxLog: o.MaxLog,
-		guard: o.Guard, log: o.Log,
+		guard: o.Guard,
 	}
 	if o.Seed != nil {
 		c.password = o.Seed.password
@@ -146,7 +146,7 @@ func (p *Postgres) startCluster(ctx context.Context, s *Stack, bin binaries) err
 	if err := c.start(ctx); err != nil {
 		return errors.Join(err, c.Close())
 	}
-	return p.owns(c, c.addr(), c.password)
+	return p.owns(c, server.Loopback(c.port), c.password)
 }
 
 // owns takes over a server that runs.
@@ -156,7 +156,7 @@ func (p *Postgres) owns(o server.Own, addr, password string) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("read our own URL: %w", err), o.Close())
 	}
-	p.own, p.config, p.url = o, own(config), address
+	p.Started, p.config, p.url = o, own(config), address
 	return nil
 }
 
@@ -211,48 +211,16 @@ func (p *Postgres) Version() string { return p.version }
 // Credentials are the user and password of every database.
 func (p *Postgres) Credentials() (user, password string) { return p.config.User, p.config.Password }
 
-// Own says whether the stack started the server, so that Kill and Restart work.
-func (p *Postgres) Own() bool { return p.own != nil }
-
 // Image is that of the container which an own server runs in; empty where it runs on
 // this machine itself.
 func (p *Postgres) Image() string { return p.image }
 
 // Log is the path of an own server's log; empty for one given by URL.
 func (p *Postgres) Log() string {
-	if p.own == nil {
+	if !p.Own() {
 		return ""
 	}
 	return p.logFile
-}
-
-// Kill sends SIGKILL to an own server with all its backends and returns when
-// they are dead. The error wraps server.ErrNotOurs for a server given by URL.
-func (p *Postgres) Kill() error {
-	if p.own == nil {
-		return fmt.Errorf("kill Postgres at %s: %w", p.Addr(), server.ErrNotOurs)
-	}
-	return p.own.Kill()
-}
-
-// Restart starts an own server again on its port and data, killing it first if
-// it runs, and returns when it takes connections: after recovery.
-func (p *Postgres) Restart(ctx context.Context) error {
-	if err := p.Kill(); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	if err := p.own.Restart(ctx); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	return nil
-}
-
-// check says whether an own server runs.
-func (p *Postgres) check() error {
-	if p.own == nil {
-		return nil
-	}
-	return p.own.Check()
 }
 
 // name is a name that nobody else has on this server.
@@ -269,15 +237,12 @@ func (p *Postgres) close() error {
 	p.template = nil
 	p.mu.Unlock()
 	if old != nil {
-		errs = append(errs, old.close(p.own == nil))
+		errs = append(errs, old.close(!p.Own()))
 	}
-	p.closeElsewhere(p.own == nil)
-	errs = append(errs, p.dropper.close(p.own == nil))
+	p.closeElsewhere(!p.Own())
+	errs = append(errs, p.dropper.close(!p.Own()))
 	for _, a := range []*admin{p.watch, p.make, p.drop} {
 		a.close()
 	}
-	if p.own != nil {
-		errs = append(errs, p.own.Close())
-	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, p.End())...)
 }

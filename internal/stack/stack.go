@@ -207,9 +207,9 @@ func (s *Stack) Close() error {
 // Check returns an error when an own server is not running.
 func (s *Stack) Check() error {
 	if s.Broker == nil {
-		return errors.Join(s.Postgres.check(), errors.New("there is no broker: its start failed"))
+		return errors.Join(s.Postgres.Check(), errors.New("there is no broker: its start failed"))
 	}
-	return errors.Join(s.Postgres.check(), s.Broker.Check())
+	return errors.Join(s.Postgres.Check(), s.Broker.Check())
 }
 
 func isURL(text string) bool { return strings.Contains(text, "://") }

@@ -27,7 +27,7 @@ func TestStack(t *testing.T) {
 	if err := s.Postgres.Template(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
-	data := s.Postgres.own.(*cluster).data
+	data := s.Postgres.Started.(*cluster).data
 	first := segmentOf(t, data)
 	t.Run("databases", func(t *testing.T) { testDatabases(t, s.Postgres) })
 	t.Run("backends", func(t *testing.T) { testBackends(t, s.Postgres) })
@@ -80,7 +80,7 @@ func testCrashes(t *testing.T, s *Stack) {
 	addr := s.Postgres.Addr()
 
 	busy := busyBackend(t, db)
-	pid := s.Postgres.own.(*cluster).running().Pid()
+	pid := s.Postgres.Started.(*cluster).Process().Pid()
 	if err := errors.Join(s.Postgres.Kill(), s.Broker.Kill()); err != nil {
 		t.Fatal(err)
 	}

@@ -166,7 +166,7 @@ func (t *template) close(drop bool) error {
 // register tells the guard about a database on a server that is not ours. On an
 // own one everything goes with the data.
 func (p *Postgres) register(name string) (release func(), err error) {
-	if p.own != nil {
+	if p.Own() {
 		return func() {}, nil
 	}
 	return server.UndoThing(p.guard, undoDropDatabase, server.Thing{URL: p.url, Name: name})

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 const (
@@ -24,13 +22,9 @@ const (
 // broker, and for its controller.
 type ports struct{ clients, brokers, controller int }
 
-func freePorts() (ports, error) {
-	free, err := server.FreePorts(3)
-	if err != nil {
-		return ports{}, err
-	}
-	return ports{clients: free[0], brokers: free[1], controller: free[2]}, nil
-}
+const portCount = 3
+
+func portsOf(free []int) ports { return ports{free[0], free[1], free[2]} }
 
 // format makes the storage and the configuration of a fresh broker. What makes a
 // folder Kafka's is meta.properties; the rest of what its own tool writes is the

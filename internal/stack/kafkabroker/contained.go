@@ -2,7 +2,6 @@ package kafkabroker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -31,11 +30,8 @@ var tagVersion = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 // image's script for that takes only some of it, and is passed by. Clients are told to
 // come to a port, so it has to be the same inside and out.
 func (k *Kafka) contain(ctx context.Context, o server.Options) error {
-	for try := 1; ; try++ {
-		p, err := freePorts()
-		if err != nil {
-			return err
-		}
+	return server.OnFreePorts(ctx, portCount, func(free []int) error {
+		p := portsOf(free)
 		c, err := server.Contain(ctx, o.Engine, engine.Spec{
 			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clients: p.clients},
 			Entrypoint: []string{"sh", "-c", containedScript, propertiesIn(containedDir)}, Command: []string{},
@@ -46,18 +42,15 @@ func (k *Kafka) contain(ctx context.Context, o server.Options) error {
 			},
 			Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog,
 		}, func(ctx context.Context, c *engine.Container) error { return serves(ctx, c.Addr(p.clients)) })
-		if errors.Is(err, engine.ErrPortTaken) && try < starts {
-			continue
-		}
 		if err != nil {
 			return err
 		}
-		k.own, k.addr, k.version = c, c.Container().Addr(p.clients), unknownVersion
+		k.Started, k.addr, k.version = c, c.Container().Addr(p.clients), unknownVersion
 		if found := tagVersion.FindStringSubmatch(o.Image); found != nil {
 			k.version = found[1]
 		}
 		return nil
-	}
+	})
 }
 
 // serves says whether a broker answers, as a part of its own cluster.

@@ -68,11 +68,11 @@ func (s *Stream) drop(ctx context.Context) error {
 	}
 	var ours []string
 	for name, t := range there {
-		if s.takes(name) || s.k.own != nil && !s.before[t.ID] {
+		if s.takes(name) || s.k.Own() && !s.before[t.ID] {
 			ours = append(ours, name)
 		}
 	}
-	if s.k.own != nil {
+	if s.k.Own() {
 		if err := dropGroups(ctx, client); err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 // A group that is only forming does not say yet which, and counts as one that reads all
 // of an own broker's.
 func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarked []broker.Place, reads bool) {
-	forming := len(g.topics) == 0 && len(g.members) > 0 && s.k.own != nil
+	forming := len(g.topics) == 0 && len(g.members) > 0 && s.k.Own()
 	taken := map[partition]int64{}
 	fresh := map[partition]string{} // the topics' names, of those without an offset
 	for _, t := range topics {

@@ -43,13 +43,13 @@ const (
 
 // Kafka is the job's broker.
 type Kafka struct {
+	server.Life
 	addr    string
 	version string
 	guard   *proc.Guard
 	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
-	own     life // nil for a broker given by URL
 
 	mu     sync.Mutex
 	client *kgo.Client
@@ -83,13 +83,6 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	return k, nil
 }
 
-// life is that of an own broker: a process of this machine, or a container. Done is
-// closed when it has ended.
-type life interface {
-	server.Own
-	Done() <-chan struct{}
-}
-
 // find reads the URL of a broker given.
 func (k *Kafka) find(address string) error {
 	u, err := url.Parse(address)
@@ -115,7 +108,7 @@ func (k *Kafka) startHere(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	k.own, k.addr, k.version = c, c.addr(), kit.version
+	k.Started, k.addr, k.version = c, c.addr, kit.version
 	return nil
 }
 
@@ -150,13 +143,13 @@ func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err 
 			return brokers[0].NodeID, nil
 		case err == nil && len(brokers) > 1:
 			return 0, fmt.Errorf("it is one of %d brokers: give the URL of one that is alone", len(brokers))
-		case k.own == nil && err != nil:
+		case !k.Own() && err != nil:
 			return 0, err
 		}
 		select {
 		case <-ctx.Done():
 			return 0, errors.Join(ctx.Err(), err, k.Check())
-		case <-k.ended():
+		case <-k.Done():
 			return 0, k.Check()
 		case <-time.After(retryFirst):
 		}
@@ -169,14 +162,6 @@ func dial(addr string) (*kgo.Client, error) {
 		kgo.SeedBrokers(addr), kgo.ClientID(server.Application), kgo.DisableClientMetrics(), kgo.MetadataMinAge(retryFirst),
 		kgo.RetryBackoffFn(func(tries int) time.Duration { return min(retryFirst<<min(tries, 10), retryMost) }),
 	)
-}
-
-// ended is closed when an own broker's process has ended.
-func (k *Kafka) ended() <-chan struct{} {
-	if k.own == nil {
-		return nil
-	}
-	return k.own.Done()
 }
 
 func (k *Kafka) disconnect() {
@@ -213,9 +198,6 @@ func (k *Kafka) Addr() string { return k.addr }
 // Version is that of an own broker; a given one does not tell it.
 func (k *Kafka) Version() string { return k.version }
 
-// Own says whether the stack started the broker, so that Kill and Restart work.
-func (k *Kafka) Own() bool { return k.own != nil }
-
 // Kind is [broker.Kafka].
 func (k *Kafka) Kind() string { return broker.Kafka }
 
@@ -231,46 +213,22 @@ func urlOf(addr string) string { return scheme + "://" + addr }
 // listeners of its own for what it says to itself. The error wraps server.ErrUnknown
 // for a broker given by URL.
 func (k *Kafka) Strangers(context.Context, []uint64) ([]string, error) {
-	if k.own == nil {
+	if !k.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", k.addr, server.ErrUnknown)
 	}
 	return server.Strangers(k.addr)
 }
 
-// Kill sends SIGKILL to an own broker and returns when it is dead. The error wraps
-// server.ErrNotOurs for one given by URL.
-func (k *Kafka) Kill() error {
-	if k.own == nil {
-		return fmt.Errorf("kill the broker at %s: %w", k.addr, server.ErrNotOurs)
-	}
-	return k.own.Kill()
-}
-
-// Restart starts an own broker again on its ports and data, killing it first if it
-// runs, and returns when it takes connections.
+// Restart is that of [server.Life], after which the harness connects again.
 func (k *Kafka) Restart(ctx context.Context) error {
-	if err := k.Kill(); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	if err := k.own.Restart(ctx); err != nil {
+	if err := k.Life.Restart(ctx); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	return k.connect(ctx)
 }
 
-// Check returns an error when an own broker is not running.
-func (k *Kafka) Check() error {
-	if k.own == nil {
-		return nil
-	}
-	return k.own.Check()
-}
-
-// Close ends an own broker, whose data goes with the stack.
+// Close ends an own server, whose data goes with the stack.
 func (k *Kafka) Close() error {
 	k.disconnect()
-	if k.own == nil {
-		return nil
-	}
-	return k.own.Close()
+	return k.End()
 }

@@ -90,7 +90,7 @@ func publish(t *testing.T, c *kgo.Client, records ...*kgo.Record) {
 func testCrash(t *testing.T, k *Kafka) {
 	s := freshStream(t, k)
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: s.Topic(), Value: []byte("m1")})
-	pid, addr := k.own.(*child).running().Pid(), k.Addr()
+	pid, addr := k.Started.(*child).Process().Pid(), k.Addr()
 	if err := k.Kill(); err != nil {
 		t.Fatal(err)
 	}

@@ -17,15 +17,15 @@ import (
 // Until that is there it turns clients away, for a second or more: too long for a relay
 // that holds locks, and a consumer's first message comes late.
 func (k *Kafka) ready(ctx context.Context) error {
-	if k.own == nil {
+	if !k.Own() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()
-	if err := insist(ctx, k.ended(), k.beginTransactions); err != nil {
+	if err := insist(ctx, k.Done(), k.beginTransactions); err != nil {
 		return fmt.Errorf("prepare the broker for transactions: %w", errors.Join(err, k.Check()))
 	}
-	if err := insist(ctx, k.ended(), k.beginGroups); err != nil {
+	if err := insist(ctx, k.Done(), k.beginGroups); err != nil {
 		return fmt.Errorf("prepare the broker for groups: %w", errors.Join(err, k.Check()))
 	}
 	return nil

@@ -43,7 +43,7 @@ func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, err
 	s := &Stream{k: k, topics: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
 	if !s.named {
 		s.topics = []string{server.Prefix + k.runID + "_" + strconv.FormatInt(k.serial.Add(1), 10)}
-		if k.own == nil {
+		if !k.Own() {
 			var err error
 			if s.release, err = server.UndoThing(k.guard, UndoDrop, server.Thing{URL: k.URL(), Name: s.topics[0]}); err != nil {
 				return nil, err
@@ -73,7 +73,7 @@ func (s *Stream) make(ctx context.Context) error {
 			s.before[t.ID] = true
 			continue
 		}
-		if s.k.own == nil {
+		if !s.k.Own() {
 			return fmt.Errorf("the topic %s is there already, on a broker given by URL", name)
 		}
 		stale = append(stale, name)
@@ -110,7 +110,7 @@ func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDeta
 	}
 	var found []kadm.TopicDetail
 	for _, t := range there.Sorted() {
-		own := s.k.own != nil && !s.named && !s.before[t.ID]
+		own := s.k.Own() && !s.named && !s.before[t.ID]
 		if t.Err == nil && (own || s.takes(t.Topic)) {
 			found = append(found, t)
 		}
@@ -169,7 +169,7 @@ func pause(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(lookPause):
+	case <-time.After(retryFirst):
 		return nil
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,11 +27,12 @@ func train(ctx context.Context, k kit, o server.Options, flag string) error {
 	if err != nil {
 		return fmt.Errorf("make a folder: %w", err)
 	}
-	c := &child{kit: k, dir: filepath.Join(dir, "kafka"), log: filepath.Join(dir, "log"), guard: o.Guard, flags: append(k.flags(), flag)}
-	if err := c.startFresh(ctx); err != nil {
+	o.Dir = dir
+	c, err := startChild(ctx, k, o, flag)
+	if err != nil {
 		return err
 	}
-	return errors.Join(exercise(ctx, c.addr()), java.End(ctx, c.running()), os.RemoveAll(dir))
+	return errors.Join(exercise(ctx, c.addr), java.End(ctx, c.Process()), os.RemoveAll(dir))
 }
 
 // exercise publishes and consumes, so that the classes for it are read.

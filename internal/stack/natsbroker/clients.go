@@ -33,7 +33,7 @@ const connectionsPage = 1024
 // Connections lists the clients of an own broker, all accounts together. The
 // error is server.ErrUnknown for a server given by URL: its list is for its operators.
 func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
-	if n.own == nil {
+	if !n.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", n.Addr(), server.ErrUnknown)
 	}
 	_, _, system := n.links()

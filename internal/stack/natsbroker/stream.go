@@ -42,7 +42,7 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 		s.subjects = []string{s.name + ".events"}
 	}
 	s.release = func() {}
-	if n.own == nil {
+	if !n.Own() {
 		var err error
 		if s.release, err = server.UndoThing(n.guard, UndoDrop, server.Thing{URL: n.address.String(), Name: s.name}); err != nil {
 			return nil, err

@@ -94,7 +94,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 
 // behind is how old the numbers of a quorum queue may be.
 func (r *RabbitMQ) behind() time.Duration {
-	if r.own != nil {
+	if r.Own() {
 		return ticksBehind * quorumTick
 	}
 	return 2 * foreignTick

@@ -47,7 +47,7 @@ func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	r.own = b
+	r.Started, r.trace = b, b.trace
 	return nil
 }
 
@@ -58,11 +58,8 @@ func (b box) config(traced []string) engine.File {
 	return engine.File{Text: []byte(configuration(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}
 }
 
-func (b box) start(ctx context.Context, _ *api, traced []string) error {
-	if err := b.Container().Put(ctx, containedConfig, b.config(traced)); err != nil {
-		return err
-	}
-	return b.Restart(ctx)
+func (b box) trace(ctx context.Context, vhosts []string) error {
+	return b.Container().Put(ctx, containedConfig, b.config(vhosts))
 }
 
 // greets waits until a server answers the protocol's header, which it does when it is

@@ -118,17 +118,17 @@ func testGuarded(t *testing.T, g *proc.Guard) {
 
 // testSecrets looks into what the tests before have filled.
 func testSecrets(t *testing.T, r *RabbitMQ) {
-	text, err := os.ReadFile(r.own.(*child).log)
+	text, err := os.ReadFile(r.Started.(*child).log)
 	if err != nil || len(text) == 0 {
 		t.Fatalf("the log: %d bytes, %v", len(text), err)
 	}
-	for _, secret := range []string{r.own.(*child).password, r.own.(*child).cookie} {
+	for _, secret := range []string{r.Started.(*child).password, r.Started.(*child).cookie} {
 		if strings.Contains(string(text), secret) {
 			t.Error("the log holds a secret")
 		}
 	}
 	for _, name := range []string{configFile, cookieFile} {
-		if info, err := os.Stat(r.own.(*child).path(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
+		if info, err := os.Stat(r.Started.(*child).path(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s may be read by others: %v, %v", name, info, err)
 		}
 	}

@@ -3,19 +3,17 @@ package rabbitbroker
 import (
 	"net"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 // TestAPortIsTaken: a port that was free may be somebody else's by the time that the
 // server listens there, and that is no reason to give up.
 func TestAPortIsTaken(t *testing.T) {
-	for name, of := range map[string]func(*ports) *int{
-		"mapper":     func(p *ports) *int { return &p.mapper },
-		"clients":    func(p *ports) *int { return &p.amqp },
-		"management": func(p *ports) *int { return &p.management },
-	} {
+	for name, place := range map[string]int{"clients": 0, "management": 1, "mapper": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			stranger, err := net.Listen("tcp", loopback(0))
+			stranger, err := net.Listen("tcp", server.Loopback(0))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -23,17 +21,16 @@ func TestAPortIsTaken(t *testing.T) {
 			chosen := 0
 			o := options(t)
 			r := &RabbitMQ{log: o.Log}
-			err = r.startChild(t.Context(), o, func() (ports, error) {
-				p, err := freePorts()
+			err = r.startChild(t.Context(), o, func(free []int) ports {
 				if chosen++; chosen == 1 {
-					*of(&p) = stranger.Addr().(*net.TCPAddr).Port
+					free[place] = stranger.Addr().(*net.TCPAddr).Port
 				}
-				return p, err
+				return portsOf(free)
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := r.own.Close(); err != nil {
+			if err := r.Started.Close(); err != nil {
 				t.Error(err)
 			}
 			if chosen != 2 {

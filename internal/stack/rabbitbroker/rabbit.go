@@ -36,6 +36,7 @@ const (
 
 // RabbitMQ is the job's broker, a RabbitMQ server with its management plugin.
 type RabbitMQ struct {
+	server.Life
 	address *url.URL // with credentials, without a virtual host
 	api     *api
 	version string
@@ -43,7 +44,8 @@ type RabbitMQ struct {
 	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
-	own     life // nil for a server given by URL
+	// trace has an own server trace these virtual hosts from the first moment of its next start.
+	trace func(ctx context.Context, vhosts []string) error
 
 	// The work in the background: it ends with the context, and Close waits for it.
 	work    sync.WaitGroup
@@ -78,7 +80,7 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	case o.Engine != nil:
 		err = r.contain(ctx, o)
 	default:
-		err = r.startChild(ctx, o, freePorts)
+		err = r.startChild(ctx, o, portsOf)
 	}
 	if err != nil {
 		r.endWork()
@@ -89,17 +91,6 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	}
 	r.prepare()
 	return r, nil
-}
-
-// life is that of an own server: processes of this machine, or a container.
-type life interface {
-	// Kill, Check and Close are those of [server.Own].
-	Kill() error
-	Check() error
-	Close() error
-	// start starts it again on its ports and data, after a Kill, and returns when it takes
-	// connections. It traces the virtual hosts given before it takes any.
-	start(ctx context.Context, a *api, traced []string) error
 }
 
 // at says where an own server is, and its management API.
@@ -155,14 +146,11 @@ func (r *RabbitMQ) Addr() string { return r.address.Host }
 // URL is how to connect to the server itself, to its default virtual host.
 func (r *RabbitMQ) URL() string { return r.address.String() }
 
-// Own says whether the stack started the server, so that Kill and Restart work.
-func (r *RabbitMQ) Own() bool { return r.own != nil }
-
 // Strangers are the clients of an own server that are no sockets of this process,
 // see [server.Strangers]. RabbitMQ tells its clients no number by which they
 // could be recognised on the wire, so carried is not needed.
 func (r *RabbitMQ) Strangers(_ context.Context, _ []uint64) ([]string, error) {
-	if r.own == nil {
+	if !r.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", r.Addr(), server.ErrUnknown)
 	}
 	return server.Strangers(r.Addr())
@@ -172,10 +160,7 @@ func (r *RabbitMQ) Strangers(_ context.Context, _ []uint64) ([]string, error) {
 // that it had sent of the ledgers is read. The error wraps server.ErrNotOurs for
 // a server given by URL.
 func (r *RabbitMQ) Kill() error {
-	if r.own == nil {
-		return fmt.Errorf("kill the broker at %s: %w", r.Addr(), server.ErrNotOurs)
-	}
-	if err := r.own.Kill(); err != nil {
+	if err := r.Life.Kill(); err != nil {
 		return err
 	}
 	for _, v := range r.living() {
@@ -196,7 +181,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	for i, v := range living {
 		names[i] = v.name
 	}
-	if err := r.own.start(ctx, r.api, names); err != nil {
+	if err := errors.Join(r.trace(ctx, names), r.Life.Restart(ctx)); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	for _, v := range living {
@@ -220,14 +205,6 @@ func (r *RabbitMQ) living() []*vhost {
 	return list
 }
 
-// Check returns an error when an own server is not running.
-func (r *RabbitMQ) Check() error {
-	if r.own == nil {
-		return nil
-	}
-	return r.own.Check()
-}
-
 // closePatience bounds what is done on a server given by URL at the end.
 const closePatience = 10 * time.Second
 
@@ -242,15 +219,8 @@ func (r *RabbitMQ) Close() error {
 	r.endWork()
 	r.work.Wait()
 	defer r.api.close()
-	if r.own != nil {
-		err := r.own.Close()
-		for _, v := range r.living() {
-			v.observer.close()
-		}
-		return err
-	}
-	var err error
-	if spare != nil && spare.vhost != nil {
+	err := r.End()
+	if !r.Own() && spare != nil && spare.vhost != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), closePatience)
 		defer cancel()
 		err = spare.vhost.drop(ctx)

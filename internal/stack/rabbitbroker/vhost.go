@@ -89,7 +89,7 @@ func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
 func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 	v := &vhost{name: server.Prefix + r.runID + "_" + strconv.FormatInt(r.serial.Add(1), 10), r: r, release: func() {}}
 	v.observer = newObserver(v)
-	if r.own == nil {
+	if !r.Own() {
 		var err error
 		if v.release, err = server.UndoThing(r.guard, UndoDrop, server.Thing{URL: r.undoURL(), Name: v.name}); err != nil {
 			return nil, err
@@ -119,7 +119,7 @@ func (v *vhost) drop(ctx context.Context) error {
 	if !v.forget() {
 		return nil
 	}
-	if v.r.own != nil {
+	if v.r.Own() {
 		going := v.r.background(func(ctx context.Context) {
 			v.observer.close()
 			if err := v.r.api.dropVhost(ctx, v.name); err != nil {

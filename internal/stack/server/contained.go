@@ -10,19 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/engine"
 )
 
-// Own is a server that the stack started: processes of this machine, or a container.
-type Own interface {
-	// Kill sends SIGKILL and returns when it is dead. Killing a dead one does nothing.
-	Kill() error
-	// Restart starts it again on its port and data, after a Kill, and returns when it
-	// takes connections.
-	Restart(ctx context.Context) error
-	// Check returns an error when it is not running.
-	Check() error
-	// Close ends it for good.
-	Close() error
-}
-
 const (
 	// probePatience bounds one look whether it is ready, probePause is between two.
 	probePatience = 5 * time.Second

@@ -64,11 +64,11 @@ func train(ctx context.Context, k kit, o server.Options, flag string) error {
 	o.Log.Info("preparing the classes of ElasticMQ, once for all runs")
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()
-	c, err := startOnce(ctx, k, o, flag)
+	c, err := startChild(ctx, k, o, flag)
 	if err != nil {
 		return err
 	}
-	return java.End(ctx, c.process)
+	return java.End(ctx, c.Process())
 }
 
 // exercise sends and receives, so that Java has read the classes for it: the first clients

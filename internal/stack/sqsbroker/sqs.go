@@ -91,7 +91,7 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 		if s.child, err = startChild(ctx, kit, o); err != nil {
 			return nil, err
 		}
-		to = s.child.addr()
+		to = s.child.addr
 	} else {
 		u, err := url.Parse(o.URL)
 		if err != nil || u.Hostname() == "" || u.User != nil {
@@ -198,7 +198,7 @@ func (s *SQS) Restart(ctx context.Context) error {
 	if err := s.Kill(); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
-	if err := s.child.check(); err != nil {
+	if err := s.child.Check(); err != nil {
 		return fmt.Errorf("restart: what it held is lost: %w", err)
 	}
 	if err := s.door.open(ctx); err != nil {
@@ -212,7 +212,7 @@ func (s *SQS) Check() error {
 	if s.child == nil {
 		return nil
 	}
-	if err := s.child.check(); err != nil {
+	if err := s.child.Check(); err != nil {
 		return err
 	}
 	if !s.door.isOpen() {
@@ -231,7 +231,7 @@ func (s *SQS) Close() error {
 		s.client.close()
 	}
 	if s.child != nil {
-		errs = append(errs, s.child.process.Kill())
+		errs = append(errs, s.child.Kill())
 	}
 	return errors.Join(errs...)
 }

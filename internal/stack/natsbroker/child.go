@@ -1,0 +1,65 @@
+package natsbroker
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+// child is the process of an own broker.
+type child struct {
+	server.Child
+	config config
+	spec   proc.Spec
+}
+
+func (n *NATS) startChild(ctx context.Context, o server.Options) error {
+	if o.Role == nil {
+		return errors.New("start an own broker: Options.Role does not say how")
+	}
+	store := filepath.Join(o.Dir, "nats")
+	if err := os.Mkdir(store, 0o700); err != nil {
+		return fmt.Errorf("make the broker's folder: %w", err)
+	}
+	c := &child{config: newConfig(store)}
+	argv, env := o.Role(Role)
+	c.spec = proc.Spec{
+		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), Log: filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Guard: o.Guard,
+		Secrets: []string{c.config.Password, c.config.SystemPassword}, Stdin: true, Stdout: true,
+	}
+	if err := c.Restart(ctx); err != nil {
+		return err
+	}
+	n.owns(c, server.Loopback(c.config.Port), c.config)
+	return nil
+}
+
+// Restart is that of [server.Own]. The first start is on any port.
+func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.talk) }
+
+func (c *child) talk(ctx context.Context, p *proc.Process) error {
+	// A program that does not listen may have ended already: what it said tells more.
+	told := json.NewEncoder(p.Stdin()).Encode(c.config)
+	line, err := p.ReadLine(ctx)
+	if err != nil {
+		return errors.Join(fmt.Errorf("wait until it listens: %w", err), told)
+	}
+	var up ready
+	if err := json.Unmarshal([]byte(line.Text), &up); err != nil {
+		return fmt.Errorf("it said %.80q instead of being ready: the program does not call natsbroker.Main", line.Text)
+	}
+	if told != nil {
+		return fmt.Errorf("tell it its configuration: %w", told)
+	}
+	if up.Error != "" {
+		return errors.New(up.Error)
+	}
+	c.config.Port = up.Port
+	return nil
+}

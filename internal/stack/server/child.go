@@ -1,0 +1,86 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+)
+
+// Child is the process of an own server on this machine. A server that adds Restart to it is an [Own].
+type Child struct {
+	process atomic.Pointer[proc.Process]
+}
+
+// Ready waits until a process that was just started serves, or says why it does not.
+type Ready func(ctx context.Context, p *proc.Process) error
+
+// Start starts the process and waits until it is ready. After an error it does not run.
+func (c *Child) Start(ctx context.Context, spec proc.Spec, ready Ready) error {
+	ctx, cancel := context.WithTimeout(ctx, StartPatience)
+	defer cancel()
+	p, err := proc.Start(ctx, spec)
+	if err != nil {
+		return err
+	}
+	if err := ready(ctx, p); err != nil {
+		err = errors.Join(err, p.Kill())
+		return fmt.Errorf("start %s: %w: %s", spec.Name, err, LastLines(p.Tail()))
+	}
+	c.process.Store(p)
+	return nil
+}
+
+// Await asks again and again, until probe returns no error or the process has ended.
+func Await(ctx context.Context, p *proc.Process, probe func() error) error {
+	for {
+		err := probe()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-p.Done():
+			return fmt.Errorf("it %s", p.State())
+		case <-ctx.Done():
+			return fmt.Errorf("it does not get ready: %w: %w", ctx.Err(), err)
+		case <-time.After(probePause):
+		}
+	}
+}
+
+// Listens is ready when an address takes connections.
+func Listens(addr string) Ready {
+	return func(ctx context.Context, p *proc.Process) error {
+		return Await(ctx, p, func() error {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
+	}
+}
+
+// Process is the one that got ready last; nil before.
+func (c *Child) Process() *proc.Process { return c.process.Load() }
+
+// Kill is that of [Own].
+func (c *Child) Kill() error { return c.Process().Kill() }
+
+// Done is that of [Own].
+func (c *Child) Done() <-chan struct{} { return c.Process().Done() }
+
+// Check is that of [Own].
+func (c *Child) Check() error {
+	if p := c.Process(); p.State().Exited {
+		return fmt.Errorf("%s %s: %s", p.Name(), p.State(), LastLines(p.Tail()))
+	}
+	return nil
+}
+
+// Close is that of [Own]. The server's data goes too, so an orderly stop gains nothing.
+func (c *Child) Close() error { return c.Kill() }
