@@ -29,7 +29,12 @@ type exchange struct {
 	conn  int
 	// sent and done are the places in the run's order: when the request (or the
 	// message) passed, and when the reply did; equal for one-way and push.
+	// Done is -1 where no reply came.
 	sent, done int
+	// came is where the request came to the proxy: before sent, if it was held.
+	came int
+	// had is the moment that it came to: unanswered where the reply was withheld, empty where there was none.
+	had faults.Moment
 	// kept is where the last exchange of its name was done: a number that was given back is taken again.
 	kept int
 	// blind: only the reply tells this label, so it has no moment before.
@@ -45,6 +50,9 @@ type exchange struct {
 }
 
 func (e exchange) idle() bool { return !e.committed && strings.HasSuffix(e.label, " idle") }
+
+// holdable reports whether a hold can keep the exchange back by its name.
+func (e exchange) holdable() bool { return e.shape != push && !e.blind }
 
 // moments lists the exchange's moments in their order.
 func (e exchange) moments() []faults.Moment {
@@ -79,80 +87,76 @@ type conversation struct {
 	exchange uint64
 }
 
-// exchanges lists the exchanges of a history, each once, in the order in which
-// they were sent. Links of roles that the harness plays itself are left out, and
-// what comes when the slots are waited for: no fault strikes there any more.
-func exchanges(history []properties.Event) []exchange {
-	var list []exchange
-	seen := map[name]int{} // places in the list
-	open := map[conversation]*properties.Wire{}
-	sentAt := map[conversation]int{}
-	idleSeen := map[sharing]bool{} // what one replica polls for, all do
-	inTx := map[faults.Instance]map[int]bool{}
-	own := ownRoles(history)
-	counts := newNumbers()
-	committed := committing(history)
+// read lists all that went over the connections of the target's own roles, in the order in which it came
+// to the proxies. What comes when the slots are waited for is left out: no fault strikes there any more.
+func read(history []properties.Event) (list []exchange) {
+	places := map[conversation]int{} // in the list
+	own, counts, committed := ownRoles(history), newNumbers(), committing(history)
 	for at, e := range history {
 		if e.Ledger != nil && e.Ledger.Name == properties.LedgerSlots {
 			break
 		}
 		w := e.Wire
-		if w == nil {
+		if w == nil || w.Label == "" || w.N == 0 {
 			continue
 		}
 		link, err := faults.ParseLink(w.Link)
 		if err != nil || !own[link.Role] {
 			continue
 		}
-		key := conversation{w.Conn, w.Exchange}
-		x := exchange{link: link, label: w.Label, n: w.N, among: counts.see(link, w), conn: w.Conn, sent: at, done: at, kept: at}
-		switch w.What {
+		key, among := conversation{w.Conn, w.Exchange}, counts.see(link, w)
+		if _, known := places[key]; !known {
+			places[key] = len(list)
+			list = append(list, exchange{link: link, label: w.Label, n: w.N, among: among, conn: w.Conn, came: at, sent: at, done: -1})
+		}
+		switch x := &list[places[key]]; w.What {
 		case properties.WireRequest:
-			open[key], sentAt[key] = w, at
-			continue
-		case properties.WireReply:
-			request := open[key]
-			if request == nil {
-				continue
-			}
-			delete(open, key)
-			x.sent, x.write, x.ended = sentAt[key], w.Write, w.Ended != ""
-			if x.blind = request.Label != w.Label || request.N != w.N; x.blind && x.idle() {
-				idleSeen[sharing{link.Role, link.Server, strings.TrimSuffix(w.Label, " idle")}] = true
-			}
-			x.committed = committed[key]
-			x.ended = x.ended || x.committed
+			x.sent = at
 		case properties.WireOneWay:
-			x.shape = oneWay
+			x.shape, x.sent, x.done, x.had = oneWay, at, at, faults.After
 		case properties.WirePush:
-			x.shape = push
-		default:
-			continue
+			x.shape, x.sent, x.done, x.had = push, at, at, faults.After
+		case properties.WireAnswered, properties.WireReply:
+			x.blind = x.blind || x.label != w.Label || x.n != w.N
+			x.label, x.n, x.among, x.write, x.ended, x.committed = w.Label, w.N, among, w.Write, w.Ended != "", committed[key]
+			if x.done, x.had = at, faults.After; w.What == properties.WireAnswered {
+				x.had = faults.Unanswered
+			}
 		}
-		if inTx[link.Instance] == nil {
-			inTx[link.Instance] = map[int]bool{}
+	}
+	return list
+}
+
+// exchanges lists those that came to their end, in that order, and each name once.
+func exchanges(history []properties.Event) (list []exchange) {
+	whole := slices.DeleteFunc(read(history), func(x exchange) bool { return x.had != faults.After })
+	slices.SortFunc(whole, func(a, b exchange) int { return a.done - b.done })
+	seen := map[name]int{}         // places in the list
+	idleSeen := map[sharing]bool{} // what one replica polls for, all do
+	inTx := map[faults.Instance]map[int]bool{}
+	for _, x := range whole {
+		if x.blind && strings.HasSuffix(x.label, " idle") {
+			idleSeen[sharing{x.link.Role, x.link.Server, strings.TrimSuffix(x.label, " idle")}] = true
 		}
-		switch {
-		case w.Ended != "":
-			delete(inTx[link.Instance], w.Conn)
-		case w.Label == "begin":
-			inTx[link.Instance][w.Conn] = true
+		if inTx[x.link.Instance] == nil {
+			inTx[x.link.Instance] = map[int]bool{}
 		}
-		x.inTransaction, x.open = len(inTx[link.Instance]) > 0, inTx[link.Instance][w.Conn]
-		k := name{link, x.label, x.n}
-		if first, again := seen[k]; again {
-			// The same name again (a begin whose transaction turned out idle):
-			// the point fires at the first.
-			list[first].kept = at
-			continue
+		open := inTx[x.link.Instance]
+		if x.ended {
+			delete(open, x.conn)
+		} else if x.label == "begin" {
+			open[x.conn] = true
 		}
-		seen[k] = len(list)
-		list = append(list, x)
+		x.inTransaction, x.open, x.ended = len(open) > 0, open[x.conn], x.ended || x.committed
+		// A name comes again where a begin's transaction turned out idle: the point fires at the first.
+		k := name{x.link, x.label, x.n}
+		if _, again := seen[k]; !again {
+			seen[k], list = len(list), append(list, x)
+		}
+		list[seen[k]].kept = x.done
 	}
 	for i, x := range list {
-		if idleSeen[sharing{x.link.Role, x.link.Server, x.label}] {
-			list[i].blind = true
-		}
+		list[i].blind = x.blind || idleSeen[sharing{x.link.Role, x.link.Server, x.label}]
 	}
 	return list
 }

@@ -22,7 +22,7 @@ func polledLater(history []properties.Event, s scenario.Scenario) []scenario.Sce
 		}
 		asked, idle := strings.CutSuffix(f.At.Label, " idle")
 		first := faults.Point{Link: f.At.Link, Label: asked, N: 1, Moment: faults.Before}
-		if !idle || !foundFirst(history[commit.at:], f.At.Link, asked) {
+		if !idle || !foundFirst(history, commit.at, f.At.Link, asked) {
 			continue
 		}
 		s.Faults = append(s.Faults[:len(s.Faults):len(s.Faults)], faults.Fault{At: &first, Do: faults.Hold, Until: commit.after})
@@ -31,15 +31,11 @@ func polledLater(history []properties.Event, s scenario.Scenario) []scenario.Sce
 	return nil
 }
 
-// foundFirst reports whether the first poll on the link that came to an end found something.
-func foundFirst(history []properties.Event, on faults.Link, label string) bool {
-	for _, e := range history {
-		if e.Wire == nil || e.Wire.What != properties.WireReply && e.Wire.What != properties.WireAnswered {
-			continue
-		}
-		link, err := faults.ParseLink(e.Wire.Link)
-		if err == nil && on.Matches(link) && strings.TrimSuffix(e.Wire.Label, " idle") == label {
-			return e.Wire.Label == label && e.Wire.N == 1
+// foundFirst reports whether the first poll on the link that ended behind a place of the history found something.
+func foundFirst(history []properties.Event, from int, on faults.Link, label string) bool {
+	for _, e := range read(history) {
+		if e.done >= from && on.Matches(e.link) && strings.TrimSuffix(e.label, " idle") == label {
+			return e.label == label && e.n == 1
 		}
 	}
 	return false

@@ -125,59 +125,19 @@ func onTheClock(s scenario.Scenario) bool {
 	return slices.ContainsFunc(s.Faults, func(f faults.Fault) bool { return f.At == nil })
 }
 
-// passage is an exchange whose place in the order of things may matter, and the
-// moment at which it had passed.
-type passage struct {
-	exchange
-	had faults.Moment
-}
-
 // matters lists the exchanges that change something or find something, those
 // included whose reply never reached the client.
-func matters(history []properties.Event) (list []passage) {
-	for _, x := range exchanges(history) {
-		if !x.idle() && !setup(x.label) {
-			list = append(list, passage{x, faults.After})
-		}
-	}
-	own := ownRoles(history)
-	sent, withheld := map[conversation]int{}, map[conversation]passage{}
-	counts := newNumbers()
-	for at, e := range history {
-		w := e.Wire
-		if w == nil {
-			continue
-		}
-		link, err := faults.ParseLink(w.Link)
-		if err != nil || !own[link.Role] {
-			continue
-		}
-		key := conversation{w.Conn, w.Exchange}
-		among := counts.see(link, w)
-		switch w.What {
-		case properties.WireRequest:
-			sent[key] = at
-		case properties.WireAnswered:
-			withheld[key] = passage{exchange{
-				link: link, label: w.Label, n: w.N, among: among, conn: w.Conn, sent: sent[key], done: at, write: w.Write, ended: w.Ended != "",
-			}, faults.Unanswered}
-		case properties.WireReply:
-			delete(withheld, key)
-		}
-	}
-	for _, x := range withheld {
-		if !x.idle() && !setup(x.label) {
-			list = append(list, x)
-		}
-	}
-	slices.SortFunc(list, func(a, b passage) int { return cmp.Or(cmp.Compare(a.sent, b.sent), cmp.Compare(a.done, b.done)) })
+func matters(history []properties.Event) []exchange {
+	withheld := slices.DeleteFunc(read(history), func(x exchange) bool { return x.had != faults.Unanswered })
+	list := slices.DeleteFunc(append(exchanges(history), withheld...), func(x exchange) bool { return x.idle() || setup(x.label) })
+	slices.SortFunc(list, func(a, b exchange) int { return cmp.Compare(a.sent, b.sent) })
 	return list
 }
 
 // focus finds the places in a history that its violations are about: where
 // their orders were asked for, published and delivered. Without any it is the
 // last exchange that matters.
-func focus(history []properties.Event, all []passage) (places []int) {
+func focus(history []properties.Event, all []exchange) (places []int) {
 	about := map[string]bool{}
 	for _, r := range properties.Judge(history).Results {
 		for _, v := range r.Violations {
@@ -198,7 +158,7 @@ func focus(history []properties.Event, all []passage) (places []int) {
 
 // ordering is what a hold forces: that first has passed when then goes on.
 type ordering struct {
-	first, then passage
+	first, then exchange
 	class       int // of the two, the likeliest to race first
 	distance    int // from what the violation is about
 	gap         int // between the two
@@ -210,7 +170,7 @@ type ordering struct {
 // orderings lists the orderings that a history shows between instances. Before
 // each request of an instance it is the last of every other instance that
 // counts, and the last at the same table.
-func orderings(all []passage, places []int) (list []ordering) {
+func orderings(all []exchange, places []int) (list []ordering) {
 	for i, then := range all {
 		// What only its reply tells cannot be held back by its name, and a
 		// server's own message is no request.
@@ -249,8 +209,8 @@ func orderings(all []passage, places []int) (list []ordering) {
 	return list
 }
 
-// classOf tells what kind of race two passages of different instances can be.
-func classOf(a, b passage, together bool) int {
+// classOf tells what kind of race two exchanges of different instances can be.
+func classOf(a, b exchange, together bool) int {
 	class := 0
 	if a.link.Role != b.link.Role {
 		class += 3
@@ -271,16 +231,16 @@ func subject(label string) string {
 }
 
 // nearby keeps the exchanges that are nearest to the places, at most so many.
-func nearby(all []passage, places []int, most int) []passage {
+func nearby(all []exchange, places []int, most int) []exchange {
 	if len(all) <= most {
 		return all
 	}
 	list := slices.Clone(all)
-	slices.SortStableFunc(list, func(a, b passage) int {
+	slices.SortStableFunc(list, func(a, b exchange) int {
 		return cmp.Compare(distance(places, a.sent), distance(places, b.sent))
 	})
 	list = list[:most]
-	slices.SortStableFunc(list, func(a, b passage) int { return cmp.Compare(a.sent, b.sent) })
+	slices.SortStableFunc(list, func(a, b exchange) int { return cmp.Compare(a.sent, b.sent) })
 	return list
 }
 
@@ -295,7 +255,7 @@ func distance(places []int, at int) int {
 }
 
 // turned finds the mirror of an ordering between two instances of one role.
-func (o ordering) turned(all []passage) *ordering {
+func (o ordering) turned(all []exchange) *ordering {
 	if o.first.link.Role != o.then.link.Role {
 		return nil
 	}

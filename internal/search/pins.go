@@ -39,7 +39,7 @@ const (
 // to one server has a schedule of its own. First come the nearest connections,
 // with all the faults pinned, and then with each alone.
 func pinned(history []properties.Event, s scenario.Scenario) (list []scenario.Scenario) {
-	all := steps(history)
+	all := read(history)
 	for _, base := range untimed(history, s) {
 		for _, r := range []reach{reachServer, reachInstance, reachAll} {
 			for _, arrived := range []bool{false, true} {
@@ -95,7 +95,7 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 
 // pinOf pins a fault of a trial with these faults, or what stands for one. With arrived set, what was under way on the
 // instance's other connections had arrived; else it had not.
-func pinOf(history []properties.Event, all []step, armed scenario.Scenario, f faults.Fault, r reach, arrived bool) (p pin, ok bool) {
+func pinOf(history []properties.Event, all []exchange, armed scenario.Scenario, f faults.Fault, r reach, arrived bool) (p pin, ok bool) {
 	wasArmed := slices.ContainsFunc(armed.Faults, func(g faults.Fault) bool { return g.String() == f.String() })
 	own, place := struckAt(history, all, f, wasArmed)
 	if own == nil {
@@ -108,23 +108,23 @@ func pinOf(history []properties.Event, all []step, armed scenario.Scenario, f fa
 		named := shared && last.link.Role == own.link.Role
 		until := last.done < place && last.done >= 0
 		next := last.next(all, place)
-		if mine && next != nil && arrived && next.sent < place {
+		if mine && next != nil && arrived && next.came < place {
 			// It was under way.
 			last, until, next = *next, true, next.foreseen(all, place)
 			last.had = faults.Unanswered
 		}
 		if until && ahead != nil && !setup(last.label) && len(p.holds) < pinsMost {
 			at, to := ahead.point(faults.Before, shared), last.point(last.had, named)
-			p.holds = append(p.holds, faults.Fault{At: &at, Do: faults.Hold, Until: &to})
+			p.holds = append(p.holds, faults.Fault{At: at, Do: faults.Hold, Until: to})
 		}
 		switch {
 		case next == nil || !next.holdable():
 		case mine && (f.Do == faults.Kill || f.Do == faults.Cut):
 			at := next.point(faults.Before, named)
-			p.drop = append(p.drop, at)
+			p.drop = append(p.drop, *at)
 		case !mine && len(p.holds) < pinsMost:
-			at, to := next.point(faults.Before, named), *f.At
-			p.holds = append(p.holds, faults.Fault{At: &at, Do: faults.Hold, Until: &to})
+			at, to := next.point(faults.Before, named), f.At
+			p.holds = append(p.holds, faults.Fault{At: at, Do: faults.Hold, Until: to})
 		}
 	}
 	return p, len(p.holds)+len(p.drop) > 0
@@ -132,7 +132,7 @@ func pinOf(history []properties.Event, all []step, armed scenario.Scenario, f fa
 
 // struckAt finds the exchange that a fault struck, and where in the history; nil
 // if it did not. What was not armed stands for a time on the clock.
-func struckAt(history []properties.Event, all []step, f faults.Fault, armed bool) (own *step, place int) {
+func struckAt(history []properties.Event, all []exchange, f faults.Fault, armed bool) (own *exchange, place int) {
 	if f.At == nil || f.Do == faults.Hold {
 		return nil, 0
 	}
@@ -154,7 +154,7 @@ func struckAt(history []properties.Event, all []step, f faults.Fault, armed bool
 		// A point in the place of a time passed where it was.
 		if place < 0 {
 			if place = x.done; f.At.Moment == faults.Before || x.done < 0 {
-				place = x.sent
+				place = x.came
 			}
 		}
 		return x, place
@@ -163,13 +163,13 @@ func struckAt(history []properties.Event, all []step, f faults.Fault, armed bool
 }
 
 // aheadOf finds the request that a hold keeps back so that a fault at a moment
-// of the step comes later: the step's own, or the one ahead of it on its
+// of the exchange comes later: the exchange's own, or the one ahead of it on its
 // connection. It is nil if there is none.
-func (x step) aheadOf(all []step, m faults.Moment) *step {
-	var found *step
+func (e exchange) aheadOf(all []exchange, m faults.Moment) *exchange {
+	var found *exchange
 	for i := range all {
 		y := &all[i]
-		if y.conn != x.conn || y.sent > x.sent || y.sent == x.sent && m == faults.Before || !y.holdable() {
+		if y.conn != e.conn || y.came > e.came || y.came == e.came && m == faults.Before || !y.holdable() {
 			continue
 		}
 		found = y
@@ -178,16 +178,16 @@ func (x step) aheadOf(all []step, m faults.Moment) *step {
 }
 
 // others finds where the other connections within reach were at a place: the last
-// step of each that had passed and counts, nearest to it first. Of another
+// exchange of each that had passed and counts, nearest to it first. Of another
 // instance it is the last of all its connections.
-func others(all []step, own step, r reach, place int) (list []step) {
+func others(all []exchange, own exchange, r reach, place int) (list []exchange) {
 	type party struct {
 		faults.Instance
 		conn int
 	}
-	last := map[party]step{}
+	last := map[party]exchange{}
 	for _, x := range all {
-		if x.sent >= place || x.conn == own.conn || x.idle {
+		if x.came >= place || x.conn == own.conn || x.blind && x.idle() {
 			continue
 		}
 		key := party{x.link.Instance, x.conn}
@@ -211,7 +211,7 @@ func others(all []step, own step, r reach, place int) (list []step) {
 	for _, x := range last {
 		list = append(list, x)
 	}
-	slices.SortFunc(list, func(a, b step) int {
+	slices.SortFunc(list, func(a, b exchange) int {
 		if mine := a.link.Instance == own.link.Instance; mine != (b.link.Instance == own.link.Instance) {
 			if mine {
 				return -1
@@ -225,12 +225,50 @@ func others(all []step, own step, r reach, place int) (list []step) {
 
 // next is what a connection had not got through at a place: what it had asked
 // for, asked for later, or would have asked for.
-func (x step) next(all []step, place int) *step {
+func (e exchange) next(all []exchange, place int) *exchange {
 	for i := range all {
 		y := &all[i]
-		if y.conn == x.conn && y.sent > x.sent && !y.push && (y.done < 0 || y.done > place) {
+		if y.conn == e.conn && y.came > e.came && y.shape != push && (y.done < 0 || y.done > place) {
 			return y
 		}
 	}
-	return x.foreseen(all, place)
+	return e.foreseen(all, place)
+}
+
+// after finds what the connection of an exchange asked for next; nil if that was
+// nothing.
+func (e exchange) after(all []exchange) *exchange {
+	i := slices.IndexFunc(all, func(y exchange) bool { return y.conn == e.conn && y.came > e.came && y.shape != push })
+	if i < 0 {
+		return nil
+	}
+	return &all[i]
+}
+
+// foreseen is what the connection of an exchange would have asked for next, had
+// nobody broken it at a place: what another connection asked for after the same
+// exchange, under the number that would have been its turn. It is nil if none
+// shows it.
+func (e exchange) foreseen(all []exchange, place int) *exchange {
+	for _, y := range all {
+		if y.conn == e.conn || y.link.Role != e.link.Role || y.link.Server != e.link.Server || y.label != e.label {
+			continue
+		}
+		next := y.after(all)
+		if next == nil || !next.holdable() {
+			continue
+		}
+		out := exchange{link: e.link, label: next.label, n: 1, among: 1, conn: e.conn, came: place, done: -1}
+		for _, z := range all {
+			if z.came > place || z.label != next.label || z.link.Role != e.link.Role || z.link.Server != e.link.Server {
+				continue
+			}
+			out.among = max(out.among, z.among+1)
+			if z.link == e.link {
+				out.n = max(out.n, z.n+1)
+			}
+		}
+		return &out
+	}
+	return nil
 }

@@ -18,20 +18,20 @@ const slowMost = 4
 // another exchange of the instance, and a hang at that exchange makes it give
 // up every time.
 func slowed(history []properties.Event, s scenario.Scenario, places []int) (list []scenario.Scenario) {
-	all := steps(history)
-	var waited []step
+	all := read(history)
+	var waited []exchange
 	for _, end := range all {
 		if end.label != "rollback" {
 			continue
 		}
-		var last *step
+		var last *exchange
 		for i := range all {
 			x := &all[i]
-			if x.link.Instance != end.link.Instance || x.link == end.link || x.push || x.done < 0 || x.done == x.sent || setup(x.label) {
+			if x.link.Instance != end.link.Instance || x.link == end.link || x.shape != twoWay || x.done < 0 || setup(x.label) {
 				continue
 			}
 			// Sent in the transaction, or while it ended.
-			if x.sent < max(end.sent, end.done) && x.sent > end.begun(all) {
+			if x.came < max(end.came, end.done) && x.came > end.begun(all) {
 				last = x
 			}
 		}
@@ -39,8 +39,8 @@ func slowed(history []properties.Event, s scenario.Scenario, places []int) (list
 			waited = append(waited, *last)
 		}
 	}
-	slices.SortStableFunc(waited, func(a, b step) int {
-		return cmp.Compare(distance(places, a.sent), distance(places, b.sent))
+	slices.SortStableFunc(waited, func(a, b exchange) int {
+		return cmp.Compare(distance(places, a.came), distance(places, b.came))
 	})
 	for _, x := range waited[:min(len(waited), slowMost)] {
 		at := x.point(faults.Unanswered, false)
@@ -52,17 +52,17 @@ func slowed(history []properties.Event, s scenario.Scenario, places []int) (list
 				out.Faults = append(out.Faults, f)
 			}
 		}
-		out.Faults = append(out.Faults, faults.Fault{At: &at, Do: faults.Hang})
+		out.Faults = append(out.Faults, faults.Fault{At: at, Do: faults.Hang})
 		list = append(list, out)
 	}
 	return list
 }
 
-// begun is where the transaction began that the step ended.
-func (x step) begun(all []step) (place int) {
+// begun is where the transaction began that the exchange ended.
+func (e exchange) begun(all []exchange) (place int) {
 	for _, y := range all {
-		if y.conn == x.conn && y.sent < x.sent && y.label == "begin" {
-			place = y.sent
+		if y.conn == e.conn && y.came < e.came && y.label == "begin" {
+			place = y.came
 		}
 	}
 	return place
