@@ -58,6 +58,7 @@ var arrows = []struct {
 	{"internal/diagnosis", []string{"properties", "internal/history", "internal/manifest", "targets"}, "what a trial showed is told from its history and the manifest alone"},
 	{"internal/search", []string{"faults", "properties", "internal/history", "harness/scenario"}, "which trials are worth executing follows from histories alone"},
 	{"internal/report", []string{"properties", "harness/scenario"}, "a report shows results, whoever made them"},
+	{"internal/inquiry", []string{"faults", "properties", "targets", "harness/scenario", "internal/report", "internal/search", "internal/trial", "internal/whole"}, "an inquiry is handed a job, and knows no server and no sweep"},
 	{"internal/testbinary", nil, "how the tests are built once more is no matter of what they test"},
 	{"harness", []string{"faults", "properties", "targets", "harness/...", "internal/..."}, "the two doors"},
 	{"docs/brokertable", []string{"internal/report", "properties"}, "the table of docs/brokers.md is written from the reports alone"},

@@ -118,8 +118,8 @@ func TestTheTimeForAnAcknowledgementIsTheConsumers(t *testing.T) {
 			target := variation(t, c.target)
 			schema(claimSchema)(&target)
 			for _, v := range attempt(t, borrow(t), target, parse(t, faulted(oneOrder, at(c.point, "kill"))), replays(t, 1)) {
-				if v.judgement.Verdict != c.want || !v.fired() {
-					t.Errorf("%s, want %s:\n%s", v.judgement.Verdict, c.want, v.told())
+				if v.Judgement.Verdict != c.want || !v.Fired() {
+					t.Errorf("%s, want %s:\n%s", v.Judgement.Verdict, c.want, toldOf(v))
 				}
 			}
 		})
@@ -134,8 +134,8 @@ func calmly(t *testing.T, name, tables string) *run {
 	schema(tables)(&target)
 	r := prepared(t, borrow(t), target)
 	calm, err := r.try(t.Context(), 0, parse(t, oneOrder))
-	if err != nil || calm.judgement.Verdict != properties.Pass {
-		t.Fatalf("without a fault it is %s: %v\n%s", calm.judgement.Verdict, err, calm.told())
+	if err != nil || calm.Judgement.Verdict != properties.Pass {
+		t.Fatalf("without a fault it is %s: %v\n%s", calm.Judgement.Verdict, err, toldOf(calm))
 	}
 	r.learn(calm)
 	return r
@@ -146,8 +146,8 @@ func calmly(t *testing.T, name, tables string) *run {
 func TestARepeatIsAppliedAfterItsAcknowledgement(t *testing.T) {
 	r := calmly(t, "consumer-empties-its-inbox", inboxSchema)
 	v, err := r.try(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/broker "ack" #1 before`, "kill"))))
-	if err != nil || v.judgement.Verdict != properties.Fail || !v.fired() {
-		t.Errorf("%s, want fail: %v\n%s", v.judgement.Verdict, err, v.told())
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.Fired() {
+		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }
 
@@ -156,7 +156,7 @@ func TestARepeatIsAppliedAfterItsAcknowledgement(t *testing.T) {
 func TestAnEventThatGoesRoundIsNeverApplied(t *testing.T) {
 	r := calmly(t, "consumer-claims-for-ever", claimSchema)
 	v, err := r.tryAgain(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/postgres "insert claims" #1 unanswered`, "kill"))))
-	if err != nil || v.judgement.Verdict != properties.Fail || !v.fired() {
-		t.Errorf("%s, want fail: %v\n%s", v.judgement.Verdict, err, v.told())
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.Fired() {
+		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }

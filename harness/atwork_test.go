@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -77,9 +78,9 @@ func onlyCell(t *testing.T, r *run, do faults.Kind, point string) search.Cell {
 }
 
 // wantViolated wants a trial with a verdict that violates these properties and no other.
-func wantViolated(t *testing.T, v visit, err error, want ...string) {
+func wantViolated(t *testing.T, v inquiry.Visit, err error, want ...string) {
 	t.Helper()
-	if err != nil || !v.fired() || v.judgement.Verdict == properties.UnknownResult || !slices.Equal(v.violated(), want) {
-		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.scenario.Faults, v.judgement.Verdict, v.violated(), want, err, v.told())
+	if err != nil || !v.Fired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(inquiry.Violated(v.Judgement), want) {
+		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, inquiry.Violated(v.Judgement), want, err, toldOf(v))
 	}
 }

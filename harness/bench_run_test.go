@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -68,7 +69,7 @@ func benchRun(b *testing.B, s *Session, target targets.Target, orders int) *run 
 	if err != nil {
 		b.Fatal(err)
 	}
-	return &run{session: s, target: target, options: options, jobs: jobs, findings: newFindings(), begin: time.Now()}
+	return s.newRun(target, options, jobs, time.Now())
 }
 
 // benchPolling is a run of the reference, with its fault-free runs recorded.
@@ -83,7 +84,7 @@ func benchPolling(b *testing.B, s *Session, orders int) *run {
 		b.Fatal(err)
 	}
 	if !r.earned {
-		b.Fatalf("the fault-free runs of polling are not earned: %v", r.findings.other.told())
+		b.Fatalf("the fault-free runs of polling are not earned: %v", r.findings.Result("").Why)
 	}
 	return r
 }
@@ -91,7 +92,7 @@ func benchPolling(b *testing.B, s *Session, orders int) *run {
 // anew is the run with the same recordings and without findings.
 func (r *run) anew() *run {
 	return &run{
-		session: r.session, target: r.target, options: r.options, jobs: r.jobs, findings: newFindings(), begin: time.Now(),
+		session: r.session, target: r.target, options: r.options, jobs: r.jobs, findings: inquiry.NewFindings(), begin: time.Now(),
 		recordings: r.recordings, baselines: r.baselines, earned: r.earned,
 	}
 }
@@ -99,16 +100,16 @@ func (r *run) anew() *run {
 // benchSweep does the sweep of a run and returns how many cells it visited.
 func benchSweep(b *testing.B, r *run) (cells int, took time.Duration) {
 	b.Helper()
-	r.findings.trials = 0
+	r.trials = 0
 	begin := time.Now()
 	if err := r.sweep(b.Context()); err != nil {
 		b.Fatal(err)
 	}
 	took = time.Since(begin)
-	if n := r.findings.count(); n > 0 {
+	if n := len(violations(r)); n > 0 {
 		b.Errorf("the sweep of a reference shows %d violations", n)
 	}
-	return r.findings.trials, took
+	return r.trials, took
 }
 
 // benchErrands are what the sweep of a run does, as its jobs get it, without the
@@ -127,7 +128,7 @@ func benchErrands(b *testing.B, r *run) (list []errand, after *seconds) {
 func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Context, worker int, thing T) error) time.Duration {
 	b.Helper()
 	begin := time.Now()
-	if err := search.Each(b.Context(), len(r.jobs), slices.Values(things), do); err != nil {
+	if err := each(b.Context(), fixed(len(r.jobs)), slices.Values(things), do); err != nil {
 		b.Fatal(err)
 	}
 	return time.Since(begin)
@@ -135,15 +136,15 @@ func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Con
 
 // benchVisit executes a cell of a reference in a trial of its own, as a sweep
 // does: one that comes to no verdict is told, and its time counts.
-func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c search.Cell) (visit, error) {
+func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c search.Cell) (inquiry.Visit, error) {
 	v, err := r.tryUntilFired(ctx, worker, c)
 	switch {
 	case err != nil:
 		return v, fmt.Errorf("%s: %w", c, err)
-	case v.judgement.Verdict == properties.Fail:
-		return v, fmt.Errorf("%s: a reference fails: %s", c, v.told())
-	case v.judgement.Verdict != properties.Pass || !v.fired():
-		b.Logf("%s came to no verdict: %v %s", c, v.reasons(), v.whyUnfired())
+	case v.Judgement.Verdict == properties.Fail:
+		return v, fmt.Errorf("%s: a reference fails: %s", c, toldOf(v))
+	case v.Judgement.Verdict != properties.Pass || !v.Fired():
+		b.Logf("%s came to no verdict: %v %s", c, v.Reasons(), v.WhyUnfired())
 	}
 	return v, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 )
 
@@ -71,7 +72,7 @@ type hunt struct {
 
 // outcome is what the trial of a scenario came to.
 type outcome struct {
-	visit visit
+	visit inquiry.Visit
 	took  time.Duration
 }
 
@@ -94,8 +95,8 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
 		r.learn(v)
-		r.recordings[i] = search.Recording{Run: runs[i], History: v.history}
-		convicted[i] = violates(v.judgement, m.Expected)
+		r.recordings[i] = search.Recording{Run: runs[i], History: v.History}
+		convicted[i] = inquiry.Violates(v.Judgement, m.Expected)
 		return nil
 	})
 	if i := slices.Index(convicted, true); i >= 0 {
@@ -224,15 +225,15 @@ func (h *hunt) draw(ctx context.Context, worker int, s *spent, scenario func(see
 	return nil
 }
 
-func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (visit, error) {
+func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (inquiry.Visit, error) {
 	out, err := h.outcome(ctx, worker, sc)
 	if err != nil {
 		return out.visit, err
 	}
 	s.trials++
 	s.took += out.took
-	s.found = violates(out.visit.judgement, h.mutant.Expected)
-	if !out.visit.fired() {
+	s.found = inquiry.Violates(out.visit.Judgement, h.mutant.Expected)
+	if !out.visit.Fired() {
 		s.unfired++
 	}
 	return out.visit, nil

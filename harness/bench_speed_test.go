@@ -119,7 +119,7 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *seconds) {
 	firsts := slices.DeleteFunc(slices.Clone(list), func(e errand) bool { return len(e) > 1 || !after.firsts[e[0].String()] })
 	sideBySide(b, first, firsts, func(ctx context.Context, worker int, e errand) error {
 		v, err := benchVisit(ctx, b, first, worker, e[0])
-		first.findings.lock(func() { after.after(e[0], v) })
+		first.lock(func() { after.after(e[0], v) })
 		return err
 	})
 	for _, e := range errands(after.cells, 1) {

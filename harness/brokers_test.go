@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -133,9 +134,9 @@ func testUnroutable(t *testing.T, s *Session, made string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lost := slices.Contains(v.violated(), properties.NoLostEvent)
-		if v.judgement.Verdict != want || lost != (want == properties.Fail) {
-			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.judgement.Verdict, v.violated(), want, v.told())
+		lost := slices.Contains(inquiry.Violated(v.Judgement), properties.NoLostEvent)
+		if v.Judgement.Verdict != want || lost != (want == properties.Fail) {
+			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, inquiry.Violated(v.Judgement), want, toldOf(v))
 		}
 	}
 }

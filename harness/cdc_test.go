@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -68,8 +69,8 @@ func TestAnOrderComesForARelayThatIsHeldAtItsStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.judgement.Verdict != properties.Pass || !v.released() {
-		t.Error(v.told())
+	if v.Judgement.Verdict != properties.Pass || !v.Released() {
+		t.Error(toldOf(v))
 	}
 }
 
@@ -96,9 +97,9 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Whether one that confirms too early is seen to is a race of two connections.
-			got := calm.violated()
-			if calm.judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
-				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", calm.judgement.Verdict, got, early, calm.told())
+			got := inquiry.Violated(calm.Judgement)
+			if calm.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
+				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", calm.Judgement.Verdict, got, early, toldOf(calm))
 			}
 			r.learn(calm)
 			for range 2 {
@@ -106,9 +107,9 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got := v.violated()
+				got := inquiry.Violated(v.Judgement)
 				if !slices.Contains(got, b.Expected) || slices.ContainsFunc(got, func(p string) bool { return p != b.Expected && !slices.Contains(early, p) }) {
-					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.judgement.Verdict, got, b.Expected, early, v.told())
+					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, toldOf(v))
 				}
 			}
 		})
@@ -148,8 +149,8 @@ func TestSlotsAreJudgedWhereNothingBreaks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := v.violated(); v.judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
-				t.Errorf("%s, violated: %v, want %s: %s", v.judgement.Verdict, got, c.violated, v.told())
+			if got := inquiry.Violated(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
+				t.Errorf("%s, violated: %v, want %s: %s", v.Judgement.Verdict, got, c.violated, toldOf(v))
 			}
 		})
 	}
@@ -171,10 +172,10 @@ func TestTheOrdersOwnRowMayBeConfirmed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.judgement.Verdict != properties.Pass {
-			t.Errorf("%s: %s: %s", fault, v.judgement.Verdict, v.told())
+		if v.Judgement.Verdict != properties.Pass {
+			t.Errorf("%s: %s: %s", fault, v.Judgement.Verdict, toldOf(v))
 		}
-		if confirmedBetween(v.history) {
+		if confirmedBetween(v.History) {
 			between++
 		}
 		if fault == "" {

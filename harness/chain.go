@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -27,16 +32,16 @@ func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", chainName(e.Cells), err)
 	}
-	passed := v.judgement.Verdict == properties.Pass && v.fired()
-	blamed, known := v.blamed(struck)
+	passed := v.Judgement.Verdict == properties.Pass && v.Fired()
+	guilty, known := blamed(v, struck)
 	if !passed {
-		r.options.Log.Debug("chain broke", "segments", v.segments, "why", v.whyUnfired(), "reasons", v.reasons())
+		r.options.Log.Debug("chain broke", "segments", v.Segments, "why", v.WhyUnfired(), "reasons", v.Reasons())
 	}
 	var again []search.Cell
 	visited := 0
 	for i, c := range e.Cells {
 		switch {
-		case !taken[i] || known && i == blamed:
+		case !taken[i] || known && i == guilty:
 		case !slices.Contains(struck, i):
 			r.options.Log.Debug("nothing to strike in a chain", "cell", c.String())
 			again = append(again, search.Alone(c)...)
@@ -47,26 +52,39 @@ func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
 			again = append(again, c)
 		}
 	}
-	r.findings.lock(func() { r.findings.trials += max(0, visited-1) })
+	r.lock(func() { r.trials += max(0, visited-1) })
 	if again = append(again, rest...); !passed && !known {
 		again = search.Alone(again...)
 	}
 	var suspect *search.Cell
 	if known {
-		if suspect = &e.Cells[blamed]; !passed {
+		if suspect = &e.Cells[guilty]; !passed {
 			w.agenda.Broke(*suspect)
 		}
+	}
+	if v.Judgement.Verdict == properties.UnknownResult {
+		w.doubt(v, suspect, again)
 	}
 	w.agenda.Add(0, again...)
 	return w.explain(ctx, worker, v, chainName(e.Cells), suspect)
 }
 
+// doubt keeps why a chain came to no verdict with the cells that are to clear it: the suspect, or else all.
+func (w *walk) doubt(chain inquiry.Visit, suspect *search.Cell, all []search.Cell) {
+	if suspect != nil {
+		all = []search.Cell{*suspect}
+	}
+	for _, c := range all {
+		w.doubts.Store(c.String(), chainName(all)+": "+strings.Join(chain.Reasons(), "; "))
+	}
+}
+
 // stand executes the chain of an errand, without the cells that are no longer worth it, or that
 // another job has taken over. Struck is as of [search.Links.Struck]; taken are the cells that were played.
-func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v visit, struck []int, taken map[int]bool, err error) {
+func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v inquiry.Visit, struck []int, taken map[int]bool, err error) {
 	r, links := w.run, search.Chain(e.Cells)
 	var of *properties.Baseline
-	r.findings.lock(func() { of = links.Baseline(r.baselines[workloadOf(e.Cells[0].Scenario)]) })
+	r.lock(func() { of = links.Baseline(r.baselines[workloadOf(e.Cells[0].Scenario)]) })
 	r.baseOn(links.Scenario, of)
 	taken = map[int]bool{}
 	v, err = r.execute(ctx, worker, links.Scenario, trial.Manner{Wanted: func(segment int) bool {
@@ -77,62 +95,48 @@ func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v visit
 		}
 		return taken[i] || segment == len(links.Cells)-1
 	}})
-	r.baseOn(v.scenario, of)
-	return v, links.Struck(v.scenario), taken, err
+	r.baseOn(v.Scenario, of)
+	return v, links.Struck(v.Scenario), taken, err
 }
 
 // explain visits the cell alone that a chain points to. A violation that was seen is not let go: where no
-// trial has shown it by then, it is told with the chain. So is a target that is not what it must be, and a
-// doubt that the budget leaves no time to clear.
-func (w *walk) explain(ctx context.Context, worker int, chain visit, name string, suspect *search.Cell) (err error) {
+// trial has shown it by then, it is told with the chain. So is a target that is not what it must be.
+func (w *walk) explain(ctx context.Context, worker int, chain inquiry.Visit, name string, suspect *search.Cell) (err error) {
 	r := w.run
-	if chain.violates() { // the next trial takes the logs away
+	if len(inquiry.Violated(chain.Judgement)) > 0 { // the next trial takes the logs away
 		var lost error
-		if chain.logs, lost = r.session.keepLogs(chain.logs); lost != nil {
+		if chain.Logs, lost = r.session.keepLogs(chain.Logs); lost != nil {
 			r.options.Log.Warn("the logs of a violation are lost", "error", lost)
 		}
 	}
-	news := chain.misbehaved || chain.judgement.Verdict == properties.UnknownResult && r.budget.spent()
 	if suspect != nil && w.worth(*suspect) {
 		_, err = w.alone(ctx, worker, *suspect)
 	}
-	r.findings.lock(func() {
-		for _, p := range chain.judgement.Results {
-			news = news || len(p.Violations) > 0 && r.findings.verdict[p.Property] != properties.Fail
-		}
-	})
-	if news {
-		err = cmp.Or(err, r.take(ctx, worker, chain, name))
+	unseen := slices.DeleteFunc(inquiry.Violated(chain.Judgement), r.findings.Failed)
+	if chain.Misbehaved || len(unseen) > 0 {
+		err = cmp.Or(err, r.inquire(worker).Take(ctx, chain, name))
 	}
 	return cmp.Or(err, r.stop())
-}
-
-// violates reports whether the trial violates any property, also one that the
-// target does not claim.
-func (v visit) violates() bool { return violatesAny(v.judgement) }
-
-func violatesAny(j properties.Judgement) bool {
-	return slices.ContainsFunc(j.Results, func(p properties.Result) bool { return len(p.Violations) > 0 })
 }
 
 // blamed is the cell that broke a chain: the one whose order is in a violation,
 // or whose segment did not come to its end. Cells tells which cell each segment
 // visits.
-func (v visit) blamed(cells []int) (int, bool) {
-	for _, p := range v.judgement.Results {
+func blamed(v inquiry.Visit, cells []int) (int, bool) {
+	for _, p := range v.Judgement.Results {
 		for _, violation := range p.Violations {
-			for i, s := range v.scenario.Segments {
+			for i, s := range v.Scenario.Segments {
 				if slices.ContainsFunc(s.Workload, func(step scenario.Step) bool { return step.Has(violation.Order) }) {
 					return lastCell(cells, i)
 				}
 			}
 		}
 	}
-	if v.trouble != nil || v.segments > len(cells) {
+	if v.Trouble != nil || v.Segments > len(cells) {
 		return 0, false
 	}
 	// The first segment of the trial has no cell.
-	return lastCell(cells, v.segments-1)
+	return lastCell(cells, v.Segments-1)
 }
 
 // lastCell is the cell of a segment, or of the last segment before it that has
@@ -148,3 +152,16 @@ func lastCell(cells []int, segment int) (int, bool) {
 
 // chainName says where a violation was seen that takes a whole chain.
 func chainName(cells []search.Cell) string { return cells[0].Run + ", in a chain" }
+
+// keepLogs copies logs that the next trial would take away to a folder of the
+// session, which goes with it.
+func (s *Session) keepLogs(from string) (string, error) {
+	to, err := os.MkdirTemp(s.dir, "kept-")
+	if err == nil {
+		err = whole.Folder(filepath.Join(to, "logs"), from)
+	}
+	if err != nil {
+		return "", fmt.Errorf("keep the logs of a chain: %w", err)
+	}
+	return filepath.Join(to, "logs"), nil
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -21,7 +22,7 @@ func chainOf(t *testing.T, r *run, points string) []search.Cell {
 		t.Fatal(err)
 	}
 	if !r.earned {
-		t.Fatalf("the fault-free runs are not earned: %v", r.findings.other.told())
+		t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 	}
 	cells, _ := search.Cells(r.recordings[0], search.Options{Points: points})
 	var chain []search.Cell
@@ -90,10 +91,10 @@ func TestAChainsViolationIsNeverLetGo(t *testing.T) {
 				}
 			}
 			got := walkOver(t, r, cells)
-			if len(r.findings.list) != 1 || r.findings.verdict[properties.NoGhostEvent] != properties.Fail || (got.by[report.Violated] == 0) != hidden {
-				t.Fatalf("%d findings, %v, %+v", len(r.findings.list), r.findings.verdict, got)
+			if len(violations(r)) != 1 || !r.findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
+				t.Fatalf("%d findings, %v, %+v", len(violations(r)), violations(r), got)
 			}
-			if kept, err := os.ReadDir(r.findings.list[0].base + logsEnd); err != nil || len(kept) == 0 {
+			if kept, err := os.ReadDir(violations(r)[0].Logs); err != nil || len(kept) == 0 {
 				t.Errorf("the logs are gone: %v", err)
 			}
 		})
@@ -112,10 +113,10 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.judgement.Verdict == properties.Pass {
+	if v.Judgement.Verdict == properties.Pass {
 		t.Fatal("the chain passes, and a relay that marks before it publishes was killed between the two")
 	}
-	i, known := v.blamed(links.Cells)
+	i, known := blamed(v, links.Cells)
 	if !known || cells[i].Fault.Do != "kill" {
 		t.Errorf("blamed: %v, %v", i, known)
 	}
@@ -132,10 +133,10 @@ func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
     faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
 `)
 	v := attempt(t, s, reference(t), sc, 1)[0]
-	if v.judgement.Verdict != properties.UnknownResult || v.segments != 1 {
-		t.Errorf("the verdict is %s after %d segments", v.judgement.Verdict, v.segments)
+	if v.Judgement.Verdict != properties.UnknownResult || v.Segments != 1 {
+		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.Segments)
 	}
-	if why := v.whyUnfired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
+	if why := v.WhyUnfired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
 		t.Errorf("why: %s", why)
 	}
 }
@@ -150,11 +151,11 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
   - workload: [{place: {order: o4}}]
 `)
 	v := attempt(t, s, reference(t), sc, 1)[0]
-	if v.judgement.Verdict != properties.Pass || v.segments != 3 {
-		t.Fatalf("the verdict is %s after %d segments: %s", v.judgement.Verdict, v.segments, v.told())
+	if v.Judgement.Verdict != properties.Pass || v.Segments != 3 {
+		t.Fatalf("the verdict is %s after %d segments: %s", v.Judgement.Verdict, v.Segments, toldOf(v))
 	}
 	answered, segment, claims := 0, 0, 0
-	for _, e := range v.history {
+	for _, e := range v.History {
 		switch {
 		case e.Kind == properties.KindSegment:
 			segment = e.Segment
@@ -178,15 +179,20 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 	}
 }
 
-// With time left, the cells of a chain without a verdict get one alone. Without, the run is not clean.
+// With time left, the cells of a chain without a verdict get one alone. Where the time ends before their turn, the run is not clean.
 func TestADoubtOfAChainOutlastsTheBudget(t *testing.T) {
 	t.Parallel()
-	doubt := visit{judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
-	doubt.scenario.Segments = make([]scenario.Segment, 3)
+	chain := inquiry.Visit{Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
+	cell := search.Cell{Fault: parse(t, faulted(oneOrder, at(`app.0/postgres "commit" #1 after`, "cut"))).Faults[0]}
 	for whole, want := range map[time.Duration]int{time.Hour: 0, time.Second: 1} {
-		r := &run{findings: newFindings(), budget: newBudget(whole, time.Now().Add(-time.Minute))}
-		if err := r.newWalk(nil, &seconds{}).explain(t.Context(), 0, doubt, "stepwise", nil); err != nil || len(r.findings.other.told()) != want {
-			t.Errorf("with a budget of %v it tells %v, %v", whole, r.findings.other.told(), err)
+		r := &run{findings: inquiry.NewFindings(), coverage: newCoverage()}
+		r.coverage.plan(cell)
+		w := r.newWalk(nil, &seconds{})
+		w.doubt(chain, nil, []search.Cell{cell})
+		r.budget = newBudget(whole, time.Now().Add(-time.Minute))
+		w.worth(cell)
+		if why := r.findings.Result("").Why; len(why) != want {
+			t.Errorf("with a budget of %v it tells %v", whole, why)
 		}
 	}
 }

@@ -42,8 +42,8 @@ func TestOrdersOverlapHoweverTheyAreCommitted(t *testing.T) {
 				target := writtenBy(find(t, relay).Target, c.sql...)
 				target.SchemaSQL = append(slices.Clone(target.SchemaSQL), c.schema)
 				v := attempt(t, s, target, scenario, 1)[0]
-				if v.judgement.Verdict != want {
-					t.Errorf("%s, want %s: %q", v.judgement.Verdict, want, v.reasons())
+				if v.Judgement.Verdict != want {
+					t.Errorf("%s, want %s: %q", v.Judgement.Verdict, want, v.Reasons())
 				}
 			})
 		}
@@ -56,8 +56,8 @@ func TestACommitIsKeptBackForLong(t *testing.T) {
 	target := writtenBy(reference(t), "INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid()::text, json_build_object('order', '{{.Order}}'))",
 		"INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')")
 	v := attempt(t, s, target, parse(t, "workload:\n  - {overlap: [{order: late}, {order: early}], open: 31s}\n"), 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Errorf("%s: %q", v.judgement.Verdict, v.reasons())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s: %q", v.Judgement.Verdict, v.Reasons())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -35,11 +36,11 @@ func TestEveryWayToCommitIsHeldAndStruck(t *testing.T) {
 			target := scripted(t, c.messages...)
 			target.Committed = overlapped
 			v := attempt(t, s, target, parse(t, overlapping), 1)[0]
-			if v.judgement.Verdict != properties.Pass || v.judgement.Caveat != "" {
-				t.Fatalf("%s: %s%s", v.judgement.Verdict, v.told(), v.judgement.Caveat)
+			if v.Judgement.Verdict != properties.Pass || v.Judgement.Caveat != "" {
+				t.Fatalf("%s: %s%s", v.Judgement.Verdict, toldOf(v), v.Judgement.Caveat)
 			}
 			var ids, commits []string
-			for _, e := range v.history {
+			for _, e := range v.History {
 				if e.Ledger == nil || !e.Ledger.Final {
 					continue
 				}
@@ -55,7 +56,7 @@ func TestEveryWayToCommitIsHeldAndStruck(t *testing.T) {
 			if !slices.Equal(ids, []string{"o1", "o2", "o3"}) || !slices.Equal(commits, []string{"o1", "o3", "o2"}) {
 				t.Errorf("the ids are in the order %v, the commits in %v", ids, commits)
 			}
-			cells, _ := search.Cells(search.Recording{Run: search.Run{Name: search.RunOverlap, Scenario: v.scenario}, History: v.history}, search.Options{})
+			cells, _ := search.Cells(search.Recording{Run: search.Run{Name: search.RunOverlap, Scenario: v.Scenario}, History: v.History}, search.Options{})
 			for _, kind := range []faults.Kind{faults.Kill, faults.Cut, faults.Hold} {
 				if !slices.ContainsFunc(cells, func(cell search.Cell) bool {
 					return cell.Fault.Do == kind && strings.Contains(cell.Fault.String(), "app.0/postgres "+c.point)
@@ -74,8 +75,8 @@ func TestAPreparedTransactionWaitsForRecovery(t *testing.T) {
 		target := scripted(t, "BEGIN", writes, "PREPARE TRANSACTION '$order'", "COMMIT PREPARED '$order'")
 		target.App.Env[recoveryVariable] = "COMMIT"
 		v := attempt(t, s, target, parse(t, faulted(oneOrder, at(`app.0/postgres "prepare transaction" #1 unanswered`, "kill"))), 1)[0]
-		if v.judgement.Verdict != want {
-			t.Errorf("%s, want %s: %s", v.judgement.Verdict, want, v.told())
+		if v.Judgement.Verdict != want {
+			t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, toldOf(v))
 		}
 	}
 }
@@ -88,8 +89,8 @@ func TestAServerWithoutLogicalDecoding(t *testing.T) {
 		target := scripted(t, `SELECT place('$order')`)
 		target.Committed = committed // of a join nobody knows in which table to keep the commit back
 		v := attempt(t, s, target, parse(t, overlapping), 1)[0]
-		if j := v.judgement; j.Verdict != want || !strings.Contains(j.Caveat, "rest on the text of the SQL") {
-			t.Errorf("%s, want %s, with the note %q: %s", j.Verdict, want, j.Caveat, v.told())
+		if j := v.Judgement; j.Verdict != want || !strings.Contains(j.Caveat, "rest on the text of the SQL") {
+			t.Errorf("%s, want %s, with the note %q: %s", j.Verdict, want, j.Caveat, toldOf(v))
 		}
 	}
 }
@@ -100,11 +101,11 @@ func TestACustomersOrderIsThatOfTheCommits(t *testing.T) {
 	byInsert := find(t, "polling-in-order").Target
 	byInsert.SchemaSQL = reference(t).SchemaSQL
 	sc := parse(t, batchPace+"workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
-	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(v.violated(), []string{properties.PerCustomerOrder}) {
-		t.Errorf("numbered at the insert: %s: %s", v.judgement.Verdict, v.told())
+	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(inquiry.Violated(v.Judgement), []string{properties.PerCustomerOrder}) {
+		t.Errorf("numbered at the insert: %s: %s", v.Judgement.Verdict, toldOf(v))
 	}
-	if v := attempt(t, s, find(t, "polling-in-order").Target, sc, 1)[0]; v.judgement.Verdict != properties.Pass {
-		t.Errorf("numbered at the commit: %s: %s", v.judgement.Verdict, v.told())
+	if v := attempt(t, s, find(t, "polling-in-order").Target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {
+		t.Errorf("numbered at the commit: %s: %s", v.Judgement.Verdict, toldOf(v))
 	}
 }
 
@@ -135,10 +136,10 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 func TestAnOverlapThatHeldAnotherCommitIsRepeated(t *testing.T) {
 	target := scripted(t, "BEGIN", "SELECT count(*) FROM orders", "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT")
 	v := attempt(t, borrow(t), target, parse(t, "workload:\n  - overlap: [{order: o1}, {order: o2}]\n"), 1)[0]
-	if v.judgement.Verdict != properties.Pass || !slices.ContainsFunc(v.history, func(e properties.Event) bool {
+	if v.Judgement.Verdict != properties.Pass || !slices.ContainsFunc(v.History, func(e properties.Event) bool {
 		return e.Wire != nil && e.Wire.What == properties.WireHeld && e.Wire.N == 2
 	}) {
-		t.Errorf("%s, want a pass with the second commit held: %s", v.judgement.Verdict, v.told())
+		t.Errorf("%s, want a pass with the second commit held: %s", v.Judgement.Verdict, toldOf(v))
 	}
 }
 
@@ -147,7 +148,7 @@ func TestOrdersCrossWhoseCommitIsKeptBackInTheServer(t *testing.T) {
 	s := borrow(t)
 	target := scripted(t, "BEGIN", "LOCK orders, outbox IN ROW EXCLUSIVE MODE", insertOrder, insertEvent+"; COMMIT")
 	sc := parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n")
-	if v := attempt(t, s, target, sc, 1)[0]; v.judgement.Verdict != properties.Pass {
-		t.Errorf("%s: %s", v.judgement.Verdict, v.told())
+	if v := attempt(t, s, target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s: %s", v.Judgement.Verdict, toldOf(v))
 	}
 }

@@ -74,13 +74,13 @@ func TestRolesInContainers(t *testing.T) {
 				"  - {at: '"+relay+"/postgres \"update outbox\" #2 unanswered', do: kill, then: {restart: immediately}}\n")
 			v := attempt(t, s, target, sc, 1)[0]
 			healed := 0
-			for _, e := range v.history {
+			for _, e := range v.History {
 				if e.Fault != nil && e.Fault.What == "healed" {
 					healed++
 				}
 			}
-			if v.judgement.Verdict != properties.Pass || healed != 3 {
-				t.Errorf("the verdict is %s, and %d faults struck; %s", v.judgement.Verdict, healed, v.told())
+			if v.Judgement.Verdict != properties.Pass || healed != 3 {
+				t.Errorf("the verdict is %s, and %d faults struck; %s", v.Judgement.Verdict, healed, toldOf(v))
 			}
 		})
 	}
@@ -107,11 +107,11 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 		"faults:\n  - at: app.0/broker \"publish\" #1 before\n    do: kill\n    then: {restart: immediately}\n"+
 		"  - at: app.0/broker \"publish\" #2 unanswered\n    do: kill\n    then: {restart: immediately}\n")
 	for _, v := range attempt(t, s, target, sc, 2) {
-		if v.judgement.Verdict != properties.Pass {
-			t.Errorf("the verdict is %s; %s", v.judgement.Verdict, v.told())
+		if v.Judgement.Verdict != properties.Pass {
+			t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
 		}
 		var lives []string
-		for _, e := range v.history {
+		for _, e := range v.History {
 			if e.Process != nil && e.Process.Instance == "app.0" && e.Process.What != "ready" { // which it may be too late
 				lives = append(lives, e.Process.What)
 			}

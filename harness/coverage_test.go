@@ -8,8 +8,10 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -157,9 +159,9 @@ func TestStatusOfATrial(t *testing.T) {
 		{nil, properties.Pass, report.NotReached, ""},
 		{nil, properties.Fail, report.NotReached, ""},
 	} {
-		v := visit{scenario: one, history: c.history, judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
-		if got, reason := v.status(); got != c.want || reason != c.reason {
-			t.Errorf("fired %t, %s: %s %q", v.fired(), c.verdict, got, reason)
+		v := inquiry.Visit{Scenario: one, Outcome: trial.Outcome{History: c.history}, Judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
+		if got, reason := statusOf(v); got != c.want || reason != c.reason {
+			t.Errorf("fired %t, %s: %s %q", v.Fired(), c.verdict, got, reason)
 		}
 	}
 }

@@ -2,13 +2,11 @@ package harness
 
 import (
 	"context"
-	"errors"
-	"iter"
+	"math/bits"
 	"runtime"
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/stack"
 )
 
@@ -23,14 +21,14 @@ const (
 // to work, and added, only while the machine has room: so their number falls again when it has none.
 // The zero value is ready.
 type crew struct {
-	mu      sync.Mutex
-	busy    [maxJobs]bool
-	working int
-	added   []executor
-	stacks  []*stack.Stack // of those
-	were    int            // how many were dismissed
-	coming  int            // jobs whose servers are starting
-	full    bool           // one could not be added
+	mu     sync.Mutex
+	busy   uint64 // a bit for each of [maxJobs]
+	adding sync.WaitGroup
+	added  []executor
+	stacks []*stack.Stack // of those
+	were   int            // how many were dismissed
+	coming int            // jobs whose servers are starting
+	full   bool           // one could not be added
 }
 
 // job is the executor of a worker.
@@ -43,42 +41,15 @@ func (r *run) job(worker int) executor {
 	return r.crew.added[worker-len(r.jobs)]
 }
 
-// each gives every thing, in order, to the next job that may work. It returns when all are done: with the
-// first error, after which none is begun, or with nil when that was [search.ErrStop].
-func each[T any](ctx context.Context, r *run, things iter.Seq[T], do func(ctx context.Context, worker int, thing T) error) error {
-	var working, adding sync.WaitGroup
-	defer adding.Wait()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	for thing := range things {
-		worker, hired := r.hire(ctx, &adding)
-		if !hired {
-			break
-		}
-		working.Go(func() {
-			defer r.release(worker)
-			if err := do(ctx, worker, thing); err != nil {
-				cancel(err)
-			}
-		})
-	}
-	working.Wait()
-	if err := context.Cause(ctx); !errors.Is(err, search.ErrStop) {
-		return err
-	}
-	return nil
-}
-
-// hire waits for a job that may work, until the context ends.
-func (r *run) hire(ctx context.Context, adding *sync.WaitGroup) (worker int, hired bool) {
+func (r *run) hire(ctx context.Context) (worker int, hired bool) {
 	c, processors := &r.crew, runtime.GOMAXPROCS(0)
 	for ; ctx.Err() == nil; time.Sleep(lookEvery) {
 		c.mu.Lock()
-		if c.working < len(r.jobs) || r.session.hasRoom() {
+		if working := bits.OnesCount64(c.busy); working < len(r.jobs) || r.session.hasRoom() {
 			worker, hired = r.idleJob(-1)
-			if !hired && !c.full && c.coming < processors && c.working+c.coming < min(maxJobs, jobsEach*processors) {
+			if !hired && !c.full && c.coming < processors && working+c.coming < min(maxJobs, jobsEach*processors) {
 				c.coming++
-				adding.Go(func() { r.addJob(ctx) })
+				c.adding.Go(func() { r.addJob(ctx) })
 			}
 		}
 		c.mu.Unlock()
@@ -92,22 +63,18 @@ func (r *run) hire(ctx context.Context, adding *sync.WaitGroup) (worker int, hir
 // idleJob puts a job to work that has none. The crew is locked.
 func (r *run) idleJob(except int) (worker int, found bool) {
 	for worker := range len(r.jobs) + len(r.crew.added) {
-		if worker != except && !r.crew.busy[worker] {
-			r.crew.busy[worker] = true
-			r.crew.working++
+		if worker != except && r.crew.busy&(1<<worker) == 0 {
+			r.crew.busy |= 1 << worker
 			return worker, true
 		}
 	}
 	return 0, false
 }
 
-func (r *run) release(workers ...int) {
+func (r *run) release(worker int) {
 	r.crew.mu.Lock()
 	defer r.crew.mu.Unlock()
-	for _, worker := range workers {
-		r.crew.busy[worker] = false
-		r.crew.working--
-	}
+	r.crew.busy &^= 1 << worker
 }
 
 // borrow returns a worker with others that have nothing to do, n in all at most. The caller has
@@ -122,7 +89,11 @@ func (r *run) borrow(worker, n int) (workers []int, giveBack func()) {
 		}
 		workers = append(workers, other)
 	}
-	return workers, func() { r.release(workers[1:]...) }
+	return workers, func() {
+		for _, other := range workers[1:] {
+			r.release(other)
+		}
+	}
 }
 
 // addJob starts the servers of one more job. A run that cannot goes on with the jobs that it has.
@@ -147,6 +118,7 @@ func (r *run) addJob(ctx context.Context) {
 
 // dismiss ends the servers of the jobs that were added.
 func (c *crew) dismiss() error {
+	c.adding.Wait()
 	stacks := c.stacks
 	c.were, c.added, c.stacks = max(c.were, len(c.added)), nil, nil
 	return closeStacks(stacks)

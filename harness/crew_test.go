@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -68,12 +68,13 @@ func TestIdleJobsReplayAViolationAtOnce(t *testing.T) {
 	var all sync.WaitGroup
 	all.Add(3)
 	job := meeting{all: &all}
-	r := &run{jobs: []executor{job, job, job}, options: Options{Log: slog.New(slog.DiscardHandler)}, findings: newFindings()}
-	x := &finding{property: properties.NoLostEvent, violation: &report.Violation{}}
-	if err := r.confirm(t.Context(), 1, visit{}, x); err != nil {
+	r := &run{jobs: []executor{job, job, job}, options: Options{Log: slog.New(slog.DiscardHandler)}, findings: inquiry.NewFindings()}
+	r.options.Out = t.TempDir()
+	lost := inquiry.Visit{Judgement: properties.Judgement{Results: []properties.Result{{Property: properties.NoLostEvent, Violations: make([]properties.Violation, 1)}}}}
+	if err := r.inquire(1).Take(t.Context(), lost, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	if got := x.violation.Reproduced; got.Runs != 3 || !x.refined {
+	if got := violations(r)[0].Reproduced; got.Runs != 3 {
 		t.Errorf("got %+v, want three replays", got)
 	}
 }
@@ -94,8 +95,8 @@ func TestJobsAreAddedWhileThereIsRoom(t *testing.T) {
 		all.Done()
 		all.Wait()
 		v, err := r.try(ctx, worker, sc)
-		if v.judgement.Verdict != properties.Pass {
-			t.Errorf("on job %d: %s", worker, v.told())
+		if v.Judgement.Verdict != properties.Pass {
+			t.Errorf("on job %d: %s", worker, toldOf(v))
 		}
 		return err
 	})

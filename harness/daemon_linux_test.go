@@ -42,9 +42,9 @@ func TestADaemonLeavesAChainUnknown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := strings.Join(v.judgement.Why, "\n")
-	if v.judgement.Verdict != properties.UnknownResult || !strings.Contains(told, "start it in the foreground") || v.trouble != nil {
-		t.Errorf("%s: %s (%v)", v.judgement.Verdict, told, v.trouble)
+	told := strings.Join(v.Judgement.Why, "\n")
+	if v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(told, "start it in the foreground") || v.Trouble != nil {
+		t.Errorf("%s: %s (%v)", v.Judgement.Verdict, told, v.Trouble)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestAMisbehavedChainIsTold(t *testing.T) {
 	cells := chainOf(t, r, "relay.0/broker")
 	r.jobs = []executor{misbehaving{r.jobs[0]}}
 	walkOver(t, r, cells[:2])
-	if r.findings.undecided != 1 {
+	if _, undecided := r.findings.Counts(); undecided != 1 {
 		t.Error("it is not told")
 	}
 }

@@ -48,8 +48,8 @@ func testDeduplication(t *testing.T, s *Session) {
 		target.Consumer = nil
 		delete(target.Go, targets.RoleConsumer)
 		v := attempt(t, s, target, parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c2}\n"), 1)[0]
-		if v.judgement.Verdict != want || strings.Contains(v.told(), "an event of o1: it was taken for a repeat") != (want == properties.Fail) {
-			t.Errorf("%s: %s, want %s: %s", scope, v.judgement.Verdict, want, v.told())
+		if v.Judgement.Verdict != want || strings.Contains(toldOf(v), "an event of o1: it was taken for a repeat") != (want == properties.Fail) {
+			t.Errorf("%s: %s, want %s: %s", scope, v.Judgement.Verdict, want, toldOf(v))
 		}
 	}
 }

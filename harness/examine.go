@@ -106,7 +106,7 @@ func (x *examiner) examine(ctx context.Context, o Options) error {
 	}
 	x.add(diagnosis.Step{Name: diagnosis.Schema, State: diagnosis.OK, What: schemaText(x.target)})
 
-	r := &run{session: s, target: x.target, options: o, jobs: jobs, findings: newFindings(), begin: begin, budget: newBudget(0, begin)}
+	r := s.newRun(x.target, o, jobs, begin)
 	sound, err := x.looks(ctx, r)
 	if err != nil {
 		return err
@@ -184,7 +184,7 @@ func (x *examiner) prove(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
-	if err := r.take(ctx, 0, v, "one-order"); err != nil {
+	if err := r.inquire(0).Take(ctx, v, "one-order"); err != nil {
 		return err
 	}
 	result := r.result(time.Since(r.begin))
@@ -208,8 +208,8 @@ func (x *examiner) measure(ctx context.Context, r *run) error {
 	}
 	pace := diagnosis.PaceOf(histories, x.target.Manifest)
 	pace.AckWait = x.out.Pace.AckWait
-	if r.findings.trials > 0 {
-		pace.Trial = took * time.Duration(len(r.jobs)) / time.Duration(r.findings.trials)
+	if r.trials > 0 {
+		pace.Trial = took * time.Duration(len(r.jobs)) / time.Duration(r.trials)
 	}
 	x.out.Pace = &pace
 	if result.Verdict == properties.Pass {

@@ -24,13 +24,13 @@ func (x *examiner) lease(ctx context.Context, r *run) error {
 	}
 	sc := oneOrderOf(r.target)
 	sc.Faults = []faults.Fault{{At: &at, Do: faults.Kill}}
-	r.findings.lock(func() { r.progress("killing a relay", 0, 1) })
+	r.lock(func() { r.progress("killing a relay", 0, 1) })
 	v, err := r.try(ctx, 0, sc)
 	if err != nil {
 		return err
 	}
-	x.out.Pace.Return, x.out.Pace.Restart = diagnosis.ReturnOf(v.history)
-	x.out.Pace.Stranded = slices.ContainsFunc(v.judgement.Results, func(r properties.Result) bool {
+	x.out.Pace.Return, x.out.Pace.Restart = diagnosis.ReturnOf(v.History)
+	x.out.Pace.Stranded = slices.ContainsFunc(v.Judgement.Results, func(r properties.Result) bool {
 		return r.Property == properties.NoLostEvent && r.Verdict == properties.Fail
 	})
 	return nil

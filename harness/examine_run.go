@@ -2,8 +2,8 @@ package harness
 
 import (
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -28,46 +28,35 @@ func unreadable(m targets.Manifest) func([]properties.Event, trial.Look) bool {
 
 // wrongStep is the step that is wrong in a fault-free run that came to no verdict, by the same
 // rules as those of [Session.Examine]; nil where none is.
-func (r *run) wrongStep(v visit) *diagnosis.Step {
-	if v.judgement.Verdict != properties.UnknownResult || v.trouble != nil {
+func (r *run) wrongStep(v inquiry.Visit) *diagnosis.Step {
+	if v.Judgement.Verdict != properties.UnknownResult || v.Trouble != nil {
 		return nil
 	}
-	facts := factsOf(r.target.Manifest, v.seen)
-	facts.Logs, facts.Whole = logsIn(v.logs), true
-	step, wrong := diagnosis.WrongOf(diagnosis.Steps(v.history, facts))
+	facts := factsOf(r.target.Manifest, v.Seen)
+	facts.Logs, facts.Whole = logsIn(v.Logs), true
+	step, wrong := diagnosis.WrongOf(diagnosis.Steps(v.History, facts))
 	if !wrong {
 		return nil
 	}
-	step.Certain = step.Certain || v.unreadable
+	step.Certain = step.Certain || v.Unreadable
 	return &step
 }
 
 // unreadable tells what is wrong in a fault-free run that came to no verdict, as an examination
 // says it. It ends the recording where that is certain, or no order could be placed: the other
 // runs would show the same. Where it may be the outbox that is wrong they go on, to prove it.
-func (r *run) unreadable(v visit) error {
+func (r *run) unreadable(v inquiry.Visit) error {
 	step := r.wrongStep(v)
 	if step == nil || step.Outbox {
 		return nil
 	}
-	r.findings.lock(func() {
-		if r.findings.wrong != nil {
-			return
-		}
-		r.findings.wrong = &report.WrongStep{Step: step.Name, What: step.What, Mend: step.Mend, Evidence: step.Evidence}
-		for name, verdict := range r.findings.verdict { // a rule that found nothing to judge has nothing against it
-			if verdict == properties.Pass {
-				r.findings.verdict[name] = properties.UnknownResult
-				r.findings.why[name] = &reasons{}
-				r.findings.why[name].add("", "the step "+step.Name+" is wrong, and what follows it was not seen")
-			}
-		}
-		if r.target.Ref != "" {
-			r.findings.look = report.Command("doctor", r.target.Ref)
-		}
-	})
+	look := ""
+	if r.target.Ref != "" {
+		look = report.Command("doctor", r.target.Ref)
+	}
+	r.findings.Wrong(report.WrongStep{Step: step.Name, What: step.What, Mend: step.Mend, Evidence: step.Evidence}, look)
 	if step.Certain || step.Name == diagnosis.Order {
-		return search.ErrStop
+		return errStop
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"math"
 
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -44,19 +43,19 @@ func (r *run) explore(ctx context.Context) error {
 	r.explored = &report.Explored{}
 	return each(ctx, r, upTo(most), func(ctx context.Context, worker, i int) error {
 		if drawing.Err() != nil {
-			return cmp.Or(ctx.Err(), search.ErrStop)
+			return cmp.Or(ctx.Err(), errStop)
 		}
 		if shard := r.options.Shard; shard.Of > 0 && i%shard.Of != shard.Index-1 {
 			return nil
 		}
 		s := space.Draw(r.options.Seed, i)
-		v, err := r.tryNew(ctx, worker, s, true)
+		v, err := r.inquire(worker).TryNew(ctx, s, true)
 		if err != nil {
 			return fmt.Errorf("random scenario %d of seed %d: %w", i, r.options.Seed, err)
 		}
-		v.random = true
-		struck := v.struck()
-		r.findings.lock(func() {
+		v.Random = true
+		struck := v.Struck()
+		r.lock(func() {
 			r.explored.Trials++
 			r.explored.Faults += len(s.Faults)
 			r.explored.Struck += struck
@@ -66,22 +65,12 @@ func (r *run) explore(ctx context.Context) error {
 		})
 		// A random fault may find nothing to strike. The trial is then judged
 		// for violations, and is counted as partly exercised, not as passed.
-		if struck == len(s.Faults) || v.trouble != nil || v.judgement.Verdict == properties.Fail {
-			if err := r.take(ctx, worker, v, fmt.Sprintf("random scenario %d of seed %d", i, r.options.Seed)); err != nil {
+		if struck == len(s.Faults) || v.Trouble != nil || v.Judgement.Verdict == properties.Fail {
+			if err := r.inquire(worker).Take(ctx, v, fmt.Sprintf("random scenario %d of seed %d", i, r.options.Seed)); err != nil {
 				return err
 			}
 		}
-		r.findings.lock(func() { r.progress("explore", r.explored.Trials, r.options.ExploreTrials) })
+		r.lock(func() { r.progress("explore", r.explored.Trials, r.options.ExploreTrials) })
 		return r.stop()
 	})
-}
-
-func upTo(n int) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for i := range n {
-			if !yield(i) {
-				return
-			}
-		}
-	}
 }

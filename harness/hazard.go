@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -14,13 +15,13 @@ const hazardsMost = 3
 // hazard plans the cells that turn what a trial has shown into a loss: a slot's position has passed an
 // event that was not out. They are second faults, and there are none once a loss is proven.
 func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []search.Cell) {
-	seen, ok := violationOf(j, properties.PositionNeverPassesDelivery, "")
+	seen, ok := inquiry.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
 	o := r.options
 	if !ok || o.Depth == DepthSingle || o.Points != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
 		return nil
 	}
-	r.findings.lock(func() {
-		if r.hazards == hazardsMost || r.findings.verdict[properties.NoLostEvent] == properties.Fail {
+	r.lock(func() {
+		if r.hazards == hazardsMost || r.findings.Failed(properties.NoLostEvent) {
 			return
 		}
 		for _, c := range search.Hazard(rec, seen.EventID) {
@@ -37,6 +38,6 @@ func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []sear
 // strikeHazard has what a trial has shown struck before any other cell, and reports whether there is anything.
 func (w *walk) strikeHazard(rec search.Recording, j properties.Judgement) bool {
 	cells := w.run.hazard(rec, j)
-	w.run.findings.lock(func() { w.addSeconds(0, cells) })
+	w.run.lock(func() { w.addSeconds(0, cells) })
 	return len(cells) > 0
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/cdc/capture"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/search"
@@ -62,18 +63,18 @@ func TestAHazardIsStruckNext(t *testing.T) {
 	outage := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 before`, "cut")))
 	outage.Faults[0].For = 2 * time.Second
 	v, err := r.try(t.Context(), 0, outage)
-	if err != nil || v.judgement.Verdict != properties.Pass {
-		t.Fatalf("%v\n%s", err, v.told())
+	if err != nil || v.Judgement.Verdict != properties.Pass {
+		t.Fatalf("%v\n%s", err, toldOf(v))
 	}
-	cells := r.hazard(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: outage}, History: v.history}, v.judgement)
+	cells := r.hazard(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: outage}, History: v.History}, v.Judgement)
 	if len(cells) != 2 {
-		t.Fatalf("the cells are %v\n%s", cells, v.told())
+		t.Fatalf("the cells are %v\n%s", cells, toldOf(v))
 	}
 	crash := cells[0].Scenario
-	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.fired() || !violates(v.judgement, properties.NoLostEvent) {
-		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, v.told())
+	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.Fired() || !inquiry.Violates(v.Judgement, properties.NoLostEvent) {
+		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, toldOf(v))
 	}
-	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.judgement.Verdict != properties.Pass {
-		t.Errorf("the reference: %s\n%s", v.judgement.Verdict, v.told())
+	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {
+		t.Errorf("the reference: %s\n%s", v.Judgement.Verdict, toldOf(v))
 	}
 }

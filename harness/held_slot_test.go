@@ -63,7 +63,7 @@ func TestAnOpenTransactionHoldsASlot(t *testing.T) {
 		{"another-database-has-a-transaction", "", ""},
 	} {
 		t.Run(c.target, func(t *testing.T) {
-			attempt(t, borrow(t), variation(t, c.target), parse(t, oneOrder), 1)[0].violatesOnly(t, c.violated, c.told)
+			violatesOnly(t, attempt(t, borrow(t), variation(t, c.target), parse(t, oneOrder), 1)[0], c.violated, c.told)
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -33,8 +34,8 @@ func TestConvictionByHTTP(t *testing.T) {
 	sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
 		"faults:\n  - at: app.0/broker \"publish\" #1 before\n    do: kill\n    then: {restart: immediately}\n")
 	for _, v := range attempt(t, s, variation(t, "app-by-http-publishes-in-the-handler"), sc, replays(t, 1)) {
-		if !slices.Equal(v.violated(), []string{properties.NoLostEvent}) {
-			t.Errorf("violated: %v, want %s; %s", v.violated(), properties.NoLostEvent, v.told())
+		if !slices.Equal(inquiry.Violated(v.Judgement), []string{properties.NoLostEvent}) {
+			t.Errorf("violated: %v, want %s; %s", inquiry.Violated(v.Judgement), properties.NoLostEvent, toldOf(v))
 		}
 		if a := answerOf(v, "o1"); a == nil || a.Outcome != properties.Unknown {
 			t.Errorf("the order of the killed app was answered %+v, want unknown", a)
@@ -45,8 +46,8 @@ func TestConvictionByHTTP(t *testing.T) {
 	}
 }
 
-func answerOf(v visit, order string) *properties.Answer {
-	for _, e := range v.history {
+func answerOf(v inquiry.Visit, order string) *properties.Answer {
+	for _, e := range v.History {
 		if e.Answer != nil && e.Answer.Order == order {
 			return e.Answer
 		}
@@ -62,8 +63,8 @@ func TestAnswersByHTTP(t *testing.T) {
 		t.Run(target, func(t *testing.T) {
 			s := borrow(t)
 			v := attempt(t, s, variation(t, target), parse(t, workload), 1)[0]
-			if v.judgement.Verdict != properties.Pass {
-				t.Errorf("the verdict is %s; %s", v.judgement.Verdict, v.told())
+			if v.Judgement.Verdict != properties.Pass {
+				t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
 			}
 			later := target == "app-by-http-commits-later"
 			for order, accepted := range map[string]bool{"o1": later, "x1": false, "o2": later} {
@@ -72,10 +73,10 @@ func TestAnswersByHTTP(t *testing.T) {
 				}
 			}
 			// An accepted order is answered once it is seen committed.
-			committed := slices.IndexFunc(v.history, func(e properties.Event) bool {
+			committed := slices.IndexFunc(v.History, func(e properties.Event) bool {
 				return e.Ledger != nil && slices.ContainsFunc(e.Ledger.Committed, func(r properties.Row) bool { return r.Order == "o1" })
 			})
-			answered := slices.IndexFunc(v.history, func(e properties.Event) bool { return e.Answer != nil && e.Answer.Order == "o1" })
+			answered := slices.IndexFunc(v.History, func(e properties.Event) bool { return e.Answer != nil && e.Answer.Order == "o1" })
 			if later && (committed < 0 || committed > answered) {
 				t.Errorf("o1 was answered in event %d and read in event %d", answered, committed)
 			}
@@ -89,8 +90,8 @@ func TestAnAcceptedOrderDiesWithItsApp(t *testing.T) {
 	sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
 		"faults:\n  - at: app.0/postgres \"insert outbox\" #1 before\n    do: kill\n    then: {restart: immediately}\n")
 	v := attempt(t, s, variation(t, "app-by-http-commits-later"), sc, 1)[0]
-	if a := answerOf(v, "o1"); v.judgement.Verdict != properties.Pass || a == nil || a.Outcome != properties.Unknown || !a.Accepted {
-		t.Errorf("%s, and o1 was answered %+v; %s", v.judgement.Verdict, a, v.told())
+	if a := answerOf(v, "o1"); v.Judgement.Verdict != properties.Pass || a == nil || a.Outcome != properties.Unknown || !a.Accepted {
+		t.Errorf("%s, and o1 was answered %+v; %s", v.Judgement.Verdict, a, toldOf(v))
 	}
 }
 
@@ -100,12 +101,12 @@ func TestLateCommitByHTTP(t *testing.T) {
 	s := borrow(t)
 	sc := parse(t, "workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
 	v := attempt(t, s, variation(t, "app-by-http"), sc, 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Errorf("the verdict is %s; %s", v.judgement.Verdict, v.told())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
 	}
 	var answered []string
 	held := false // the order's own commit, and not that of the login
-	for _, e := range v.history {
+	for _, e := range v.History {
 		held = held || e.Wire != nil && e.Wire.Link == "app.0/postgres" && e.Wire.Label == "insert orders" && len(answered) == 0
 		if e.Answer != nil {
 			answered = append(answered, e.Answer.Order+" "+string(e.Answer.Outcome))
@@ -141,12 +142,12 @@ func TestAnAppByHTTPThatTakesNoOrders(t *testing.T) {
 func TestEventsInBatches(t *testing.T) {
 	s := borrow(t)
 	v := attempt(t, s, variation(t, "relay-publishes-batches"), parse(t, batchPace+"workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"), 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Fatalf("the verdict is %s; %s", v.judgement.Verdict, v.told())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Fatalf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
 	}
 	var log []properties.Message
 	together := false
-	for _, e := range v.history {
+	for _, e := range v.History {
 		if e.Ledger != nil && e.Ledger.Name == properties.LedgerLog && e.Ledger.Final {
 			log = e.Ledger.Log
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -24,7 +25,7 @@ var shown = []struct {
 	target   func(*testing.T) targets.Target
 	scenario string
 	// shows says what the history lacks; empty when it shows the state.
-	shows func(visit) string
+	shows func(inquiry.Visit) string
 }{
 	{"the business rolled the order back and its reply was lost", reference,
 		faulted(rolledBack, at(`app.0/postgres "rollback" #1 unanswered`, "cut")), missing("x1")},
@@ -62,10 +63,10 @@ func refusing(of func(*testing.T) targets.Target) func(*testing.T) targets.Targe
 }
 
 // missing: the order was asked for and is nowhere.
-func missing(order string) func(visit) string {
-	return func(v visit) string {
-		called := slices.ContainsFunc(v.history, func(e properties.Event) bool { return e.Call != nil && e.Call.Order == order })
-		kept := slices.ContainsFunc(v.history, func(e properties.Event) bool {
+func missing(order string) func(inquiry.Visit) string {
+	return func(v inquiry.Visit) string {
+		called := slices.ContainsFunc(v.History, func(e properties.Event) bool { return e.Call != nil && e.Call.Order == order })
+		kept := slices.ContainsFunc(v.History, func(e properties.Event) bool {
 			return e.Ledger != nil && slices.ContainsFunc(e.Ledger.Committed, func(r properties.Row) bool { return r.Order == order })
 		})
 		if !called || kept {
@@ -76,9 +77,9 @@ func missing(order string) func(visit) string {
 }
 
 // inOrder: the events came in this order.
-func inOrder(orders ...string) func(visit) string {
-	return func(v visit) string {
-		if got := v.log(); !slices.Equal(got, orders) {
+func inOrder(orders ...string) func(inquiry.Visit) string {
+	return func(v inquiry.Visit) string {
+		if got := logOf(v); !slices.Equal(got, orders) {
 			return "the log was to hold " + strings.Join(orders, ", ") + ", and holds " + strings.Join(got, ", ")
 		}
 		return ""
@@ -86,18 +87,18 @@ func inOrder(orders ...string) func(visit) string {
 }
 
 // repeated: some event was published more than once.
-func repeated(v visit) string {
-	log := v.log()
-	if slices.Sort(log); len(slices.Compact(log)) == len(v.log()) {
+func repeated(v inquiry.Visit) string {
+	log := logOf(v)
+	if slices.Sort(log); len(slices.Compact(log)) == len(logOf(v)) {
 		return "an event was to be published again, and the log holds " + strings.Join(log, ", ")
 	}
 	return ""
 }
 
-// log is the orders of the events in the broker's log.
-func (v visit) log() []string {
+// logOf is the orders of the events in the broker's log.
+func logOf(v inquiry.Visit) []string {
 	var orders []string
-	for _, e := range v.history {
+	for _, e := range v.History {
 		if e.Ledger != nil && e.Ledger.Name == properties.LedgerLog && e.Ledger.Final {
 			for _, m := range e.Ledger.Log {
 				orders = append(orders, m.Order)
@@ -119,19 +120,19 @@ func TestTheInnocentAreShownAndNotConvicted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.learn(calm); calm.judgement.Verdict != properties.Pass {
-				t.Fatalf("without faults the verdict is %s, want pass:\n%s", calm.judgement.Verdict, calm.told())
+			if r.learn(calm); calm.Judgement.Verdict != properties.Pass {
+				t.Fatalf("without faults the verdict is %s, want pass:\n%s", calm.Judgement.Verdict, toldOf(calm))
 			}
 			for range replays(t, 1) {
 				v, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if v.judgement.Verdict != properties.Pass {
-					t.Errorf("the verdict is %s, want pass:\n%s", v.judgement.Verdict, v.told())
+				if v.Judgement.Verdict != properties.Pass {
+					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
 				}
-				if !v.fired() {
-					t.Errorf("%d of %d faults struck: %s", v.struck(), len(v.scenario.Faults), v.whyUnfired())
+				if !v.Fired() {
+					t.Errorf("%d of %d faults struck: %s", v.Struck(), len(v.Scenario.Faults), v.WhyUnfired())
 				}
 				if lacks := c.shows(v); lacks != "" {
 					t.Error(lacks)

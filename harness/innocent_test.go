@@ -132,13 +132,13 @@ func TestTheInnocentAreNotConvicted(t *testing.T) {
 				vary(&target)
 			}
 			for _, v := range attempt(t, s, target, parse(t, c.scenario), replays(t, 1)) {
-				why := strings.Join(v.reasons(), "\n")
-				mayBe := c.unknown != "" && v.judgement.Verdict == properties.UnknownResult && strings.Contains(why, c.unknown)
-				if v.judgement.Verdict != properties.Pass && !mayBe {
-					t.Errorf("the verdict is %s, want pass:\n%s", v.judgement.Verdict, v.told())
+				why := strings.Join(v.Reasons(), "\n")
+				mayBe := c.unknown != "" && v.Judgement.Verdict == properties.UnknownResult && strings.Contains(why, c.unknown)
+				if v.Judgement.Verdict != properties.Pass && !mayBe {
+					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
 				}
-				if !v.fired() {
-					t.Errorf("%d of %d faults struck: %s", v.struck(), len(v.scenario.Faults), v.whyUnfired())
+				if !v.Fired() {
+					t.Errorf("%d of %d faults struck: %s", v.Struck(), len(v.Scenario.Faults), v.WhyUnfired())
 				}
 			}
 		})

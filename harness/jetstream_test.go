@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/properties"
@@ -159,19 +160,19 @@ func TestJetStreamPromisesAndTimes(t *testing.T) {
 		{"consumer-backs-off-and-knows-repeats", applied, "", ""},
 	} {
 		t.Run(c.target, func(t *testing.T) {
-			attempt(t, borrow(t), variation(t, c.target), parse(t, c.scenario), 1)[0].violatesOnly(t, c.violated, c.told)
+			violatesOnly(t, attempt(t, borrow(t), variation(t, c.target), parse(t, c.scenario), 1)[0], c.violated, c.told)
 		})
 	}
 }
 
 // violatesOnly wants a violation of the property that tells of something, or a pass where none is named.
-func (v visit) violatesOnly(t *testing.T, property, told string) {
+func violatesOnly(t *testing.T, v inquiry.Visit, property, told string) {
 	t.Helper()
 	want := properties.Fail
 	if property == "" {
 		want = properties.Pass
 	}
-	if v.judgement.Verdict != want || !slices.Equal(v.violated(), strings.Fields(property)) || !strings.Contains(v.told(), told) {
-		t.Errorf("%s, want %s %s with %q:\n%s", v.judgement.Verdict, want, property, told, v.told())
+	if v.Judgement.Verdict != want || !slices.Equal(inquiry.Violated(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
+		t.Errorf("%s, want %s %s with %q:\n%s", v.Judgement.Verdict, want, property, told, toldOf(v))
 	}
 }

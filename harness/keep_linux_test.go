@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -14,7 +15,7 @@ import (
 
 // lossy is a run of a target that loses events, which has executed a trial that
 // shows it.
-func lossy(t *testing.T) (*run, visit) {
+func lossy(t *testing.T) (*run, inquiry.Visit) {
 	t.Helper()
 	r := prepared(t, borrow(t), find(t, "save-then-send").Target)
 	r.options.Replays = 1
@@ -32,9 +33,9 @@ func lossy(t *testing.T) (*run, visit) {
 }
 
 // taken takes the trial, and returns its only violation.
-func taken(t *testing.T, r *run, v visit) report.Violation {
+func taken(t *testing.T, r *run, v inquiry.Visit) report.Violation {
 	t.Helper()
-	if err := r.take(t.Context(), 0, v, "stepwise"); err != nil {
+	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
 		t.Fatalf("the run ended: %v", err)
 	}
 	result := r.result(0)
@@ -93,42 +94,5 @@ func TestAFullDiskTakesNothingFromAViolation(t *testing.T) {
 				t.Errorf("the scenario: %v", err)
 			}
 		})
-	}
-}
-
-// A better trial takes the place of a worse one with all of its files, or not at
-// all.
-func TestAFailureIsReplacedWhole(t *testing.T) {
-	r, v := lossy(t)
-	r.options.StopAtFirst = true
-	before := taken(t, r, v)
-	x := r.findings.list[0]
-	if before.Unkept != "" || before.Command != "" || before.History == "" {
-		t.Fatalf("%+v", before)
-	}
-	text, err := os.ReadFile(x.base + ".yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	v.logs = t.TempDir() // the replays took them away
-	violation, _ := violationOf(v.judgement, x.property, "")
-	violation.Summary = "another one"
-	if err := os.Symlink("/dev/full", x.base+".next.jsonl.part"); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.rewrite(x, v, violation); err == nil || !strings.Contains(err.Error(), "no space left") {
-		t.Errorf("got %v", err)
-	}
-	if now, err := os.ReadFile(x.base + ".yaml"); err != nil || string(now) != string(text) || x.violation.Summary != before.Summary {
-		t.Errorf("it is changed (%v): %s: %s", err, x.violation.Summary, now)
-	}
-	if err := r.rewrite(x, v, violation); err != nil {
-		t.Fatal(err)
-	}
-	if now, err := os.ReadFile(x.base + ".yaml"); err != nil || !strings.Contains(string(now), "another one") || x.violation.Summary != "another one" {
-		t.Errorf("it is not replaced (%v): %s: %s", err, x.violation.Summary, now)
-	}
-	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(x.base), "*.next*")); len(left) > 0 {
-		t.Errorf("these were left: %v", left)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -73,7 +74,7 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.other.told())
+				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 			}
 			tried := 0
 			worst := properties.Pass
@@ -84,11 +85,11 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if !v.fired() {
-						t.Errorf("%s did not fire: %s", cell, v.whyUnfired())
+					if !v.Fired() {
+						t.Errorf("%s did not fire: %s", cell, v.WhyUnfired())
 					}
-					t.Logf("%s: %s %v", cell, v.judgement.Verdict, v.violated())
-					tried, worst = tried+1, worst.Worse(v.judgement.Verdict)
+					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, inquiry.Violated(v.Judgement))
+					tried, worst = tried+1, worst.Worse(v.Judgement.Verdict)
 				}
 			}
 			if tried == 0 || worst != c.want {
@@ -148,7 +149,7 @@ func TestARelayThatLocksTheTable(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	v, err := r.try(ctx, 0, parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}]}]\n"))
-	if err != nil || v.judgement.Verdict != properties.Pass {
-		t.Errorf("%s, want pass: %v\n%s", v.judgement.Verdict, err, v.told())
+	if err != nil || v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }

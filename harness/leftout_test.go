@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -87,7 +88,7 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.other.told())
+				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 			}
 			visited, left := r.cells(h.points)
 			left = slices.DeleteFunc(left, func(c search.Cell) bool { return !h.leftOut(c) })
@@ -131,11 +132,11 @@ func convicts(t *testing.T, r *run, cells []search.Cell) bool {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.judgement.Verdict == properties.Fail {
-			t.Logf("%v at cell %d: %s", v.violated(), i+1, c)
+		if v.Judgement.Verdict == properties.Fail {
+			t.Logf("%v at cell %d: %s", inquiry.Violated(v.Judgement), i+1, c)
 			return true
 		}
-		told = append(told, c.String()+": "+string(v.judgement.Verdict)+" "+strings.Join(v.reasons(), "; "))
+		told = append(told, c.String()+": "+string(v.Judgement.Verdict)+" "+strings.Join(v.Reasons(), "; "))
 	}
 	t.Log(strings.Join(told, "\n"))
 	return false
@@ -149,8 +150,8 @@ func TestBeginsThatOverlapHaveNamesOfTheirOwn(t *testing.T) {
 	schema(`CREATE TABLE visits (n int)`)(&target)
 	for _, point := range []string{`app.0/postgres "begin" #1 before`, `app.0/postgres "begin" #2 before`} {
 		v := attempt(t, s, target, parse(t, faulted(twoOrders, at(point, "cut"))), 1)[0]
-		if !v.fired() {
-			t.Errorf("%s: %s", point, v.whyUnfired())
+		if !v.Fired() {
+			t.Errorf("%s: %s", point, v.WhyUnfired())
 		}
 	}
 }

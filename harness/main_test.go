@@ -9,11 +9,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/testbinary"
 	"github.com/outboxtest/outboxtest/targets"
@@ -172,10 +175,10 @@ func replays(t *testing.T, few int) int {
 }
 
 // attempt executes a scenario a number of times and returns every trial.
-func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []visit {
+func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []inquiry.Visit {
 	t.Helper()
 	r := prepared(t, s, target)
-	visits := make([]visit, times)
+	visits := make([]inquiry.Visit, times)
 	for i := range visits {
 		v, err := r.try(t.Context(), 0, sc)
 		if err != nil {
@@ -201,28 +204,25 @@ func prepared(t *testing.T, s *Session, target targets.Target) *run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &run{session: s, target: target, options: options, jobs: jobs, findings: newFindings()}
+	return s.newRun(target, options, jobs, time.Now())
 }
 
-// violated are the properties that a trial violates.
-func (v visit) violated() []string {
-	var names []string
-	for _, r := range v.judgement.Results {
-		if len(r.Violations) > 0 {
-			names = append(names, r.Property)
-		}
-	}
-	return names
-}
-
-// told is everything that the judgement says, for a test that has failed.
-func (v visit) told() string {
-	lines := v.reasons()
-	for _, r := range v.judgement.Results {
+// toldOf is everything that the judgement says, for a test that has failed.
+func toldOf(v inquiry.Visit) string {
+	lines := v.Reasons()
+	for _, r := range v.Judgement.Results {
 		for _, x := range r.Violations {
 			lines = append(lines, r.Property+": "+x.Summary)
 			lines = append(lines, x.Evidence...)
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// violations are all that a run has written down so far.
+func violations(r *run) (all []report.Violation) {
+	for _, p := range r.findings.Result("").Properties {
+		all = append(all, p.Violations...)
+	}
+	return all
 }

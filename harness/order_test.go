@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -33,8 +34,8 @@ faults:
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v.judgement.Verdict == properties.UnknownResult || !slices.Equal(v.violated(), c.want) {
-				t.Errorf("%s, violated: %v, want %v: %s", v.judgement.Verdict, v.violated(), c.want, v.told())
+			if v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(inquiry.Violated(v.Judgement), c.want) {
+				t.Errorf("%s, violated: %v, want %v: %s", v.Judgement.Verdict, inquiry.Violated(v.Judgement), c.want, toldOf(v))
 			}
 		})
 	}

@@ -76,8 +76,8 @@ func connectForSeconds(ctx context.Context) error {
 // A relay that still connects has not lost the event yet, however short its promise.
 func TestARelayThatStillConnectsHasLostNothing(t *testing.T) {
 	v := attempt(t, borrow(t), variation(t, "relay-connects-for-seconds"), parse(t, oneOrder), 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Error(v.told())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Error(toldOf(v))
 	}
 }
 
@@ -95,8 +95,8 @@ func TestAnOutageSpendsTheTries(t *testing.T) {
 				sc := parse(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
 					"faults: [{at: relay.0/broker \"publish\" #1 before, do: cut"+away+"}]\n")
 				v := attempt(t, s, target, sc, 1)[0]
-				if !v.fired() || v.judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s\n%s", v.scenario.Faults[0], v.judgement.Verdict, want, v.told())
+				if !v.Fired() || v.Judgement.Verdict != want {
+					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, toldOf(v))
 				}
 			}
 		})
@@ -127,8 +127,8 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 					want = properties.Pass
 				}
 				v, err := r.try(t.Context(), 0, cell.Scenario)
-				if err != nil || !v.fired() || v.judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.judgement.Verdict, want, err, v.told())
+				if err != nil || !v.Fired() || v.Judgement.Verdict != want {
+					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, toldOf(v))
 				}
 			}
 			if visited != 2 {

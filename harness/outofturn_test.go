@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -100,7 +101,7 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.other.told())
+				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 			}
 			var cells []search.Cell
 			for _, rec := range r.recordings[1:] {
@@ -116,8 +117,8 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.judgement.Verdict, v.struck(), v.violated(), v.reasons())
-					worst = worst.Worse(v.judgement.Verdict)
+					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.Struck(), inquiry.Violated(v.Judgement), v.Reasons())
+					worst = worst.Worse(v.Judgement.Verdict)
 				}
 				if worst == want {
 					break

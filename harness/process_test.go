@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -15,11 +16,11 @@ import (
 )
 
 // passes executes a scenario once, which has to pass.
-func passes(t *testing.T, s *Session, target targets.Target, text string) visit {
+func passes(t *testing.T, s *Session, target targets.Target, text string) inquiry.Visit {
 	t.Helper()
 	v := attempt(t, s, target, parse(t, text), 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Fatalf("the verdict is %s, want pass: %s", v.judgement.Verdict, v.told())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Fatalf("the verdict is %s, want pass: %s", v.Judgement.Verdict, toldOf(v))
 	}
 	return v
 }
@@ -49,7 +50,7 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	v := passes(t, s, target, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill")))
 
 	ready, called := 0, false
-	for _, e := range v.history {
+	for _, e := range v.History {
 		switch {
 		case e.Kind == properties.KindCall:
 			called = true
@@ -63,7 +64,7 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	if ready != 2 || !called {
 		t.Errorf("the relay was ready %d times, want once in each of its two lives", ready)
 	}
-	log, err := os.ReadFile(filepath.Join(v.logs, "relay.0.log"))
+	log, err := os.ReadFile(filepath.Join(v.Logs, "relay.0.log"))
 	if err != nil || !strings.Contains(string(log), "the database is postgres://") {
 		t.Errorf("the relay's log is %q: %v", log, err)
 	}

@@ -79,12 +79,12 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 			postgres := s.stacks[0].Postgres
 			from := mark(t, postgres, c.name+", begin")
 			v := attempt(t, s, reference(t), parse(t, c.scenario), 1)[0]
-			if v.judgement.Verdict != properties.Pass {
-				t.Fatalf("the verdict is %s: %s", v.judgement.Verdict, v.told())
+			if v.Judgement.Verdict != properties.Pass {
+				t.Fatalf("the verdict is %s: %s", v.Judgement.Verdict, toldOf(v))
 			}
 			to := mark(t, postgres, c.name+", end")
-			agree(t, recorded(v.history), logged(t, postgres, from, to))
-			published(t, v.history)
+			agree(t, recorded(v.History), logged(t, postgres, from, to))
+			published(t, v.History)
 		})
 	}
 }

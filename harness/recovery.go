@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -57,11 +58,11 @@ func (r *run) newSeconds(cells []search.Cell) *seconds {
 
 // after learns from the trial of a cell. What is violated already shows nothing
 // by a second fault.
-func (s *seconds) after(c search.Cell, v visit) {
-	if len(s.firsts) == 0 || !v.fired() || v.judgement.Verdict != properties.Pass {
+func (s *seconds) after(c search.Cell, v inquiry.Visit) {
+	if len(s.firsts) == 0 || !v.Fired() || v.Judgement.Verdict != properties.Pass {
 		return
 	}
-	rec := search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.history}
+	rec := search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}
 	if s.firsts[c.String()] {
 		cells := search.Recovery(rec, recoveryBound)
 		if c.Fault.Do == faults.Kill && !s.pairs {

@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/whole"
@@ -42,7 +44,7 @@ type Replayed struct {
 	// FirstUnknown is the first trial that is unknown; nil when none is.
 	FirstUnknown []properties.Event `json:"-"`
 
-	why reasons
+	why inquiry.Reasons
 }
 
 // count takes note of one more execution, and reports whether it is the one to tell of.
@@ -58,10 +60,10 @@ func (r *Replayed) count(j properties.Judgement, history []properties.Event) boo
 		if r.FirstUnknown == nil {
 			r.FirstUnknown = history
 		}
-		r.why.judged(j)
-		r.Why = r.why.told()
+		r.why.Judged(j)
+		r.Why = r.why.Told()
 	}
-	if j.Verdict != properties.Fail && violatesAny(j) {
+	if j.Verdict != properties.Fail && len(inquiry.Violated(j)) > 0 {
 		r.Unclaimed++
 	}
 	if r.History == nil || r.Judgement.Verdict.Worse(j.Verdict) != r.Judgement.Verdict {
@@ -98,8 +100,8 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	if err != nil {
 		return Replayed{}, err
 	}
-	r := &run{session: s, target: target, options: o, jobs: jobs, findings: newFindings()}
-	var calm visit
+	r := s.newRun(target, o, jobs, time.Now())
+	var calm inquiry.Visit
 	if len(sc.AllFaults()) > 0 {
 		if calm, err = r.try(ctx, 0, sc.Calm()); err != nil {
 			return Replayed{}, fmt.Errorf("the scenario without its faults: %w", err)
@@ -112,17 +114,19 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	out := Replayed{Judgement: properties.Judgement{Verdict: properties.Pass}}
 	err = each(ctx, r, upTo(times), func(ctx context.Context, worker, _ int) error {
 		v, err := r.try(ctx, worker, sc)
-		if err == nil && v.trouble == nil && !v.fired() && v.judgement.Verdict == properties.UnknownResult {
+		if err == nil && v.Trouble == nil && !v.Fired() && v.Judgement.Verdict == properties.UnknownResult {
 			v, err = r.execute(ctx, worker, sc, trial.Manner{AsRecorded: true})
 		}
 		if err != nil {
 			return err
 		}
-		r.findings.lock(func() {
-			if out.count(v.judgement, v.history) {
+		r.lock(func() {
+			if out.count(v.Judgement, v.History) {
 				out.Logs = r.logsOf(v)
 			}
-			r.findings.undecided = out.Unknown
+			if v.Judgement.Verdict == properties.UnknownResult {
+				r.findings.Undecided()
+			}
 			r.progress("replay", out.Runs, times)
 		})
 		return nil
@@ -133,22 +137,22 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 
 // without has the judgement be that of the scenario without its faults where that fails and
 // nothing is known with them: there was nothing to compare with.
-func (r *Replayed) without(calm visit) {
-	if r.Unknown > 0 && r.Failed == 0 && calm.judgement.Verdict == properties.Fail {
-		r.Judgement, r.History, r.Logs, r.WithoutFaults = calm.judgement, calm.history, "", true
+func (r *Replayed) without(calm inquiry.Visit) {
+	if r.Unknown > 0 && r.Failed == 0 && calm.Judgement.Verdict == properties.Fail {
+		r.Judgement, r.History, r.Logs, r.WithoutFaults = calm.Judgement, calm.History, "", true
 	}
 }
 
 // logsOf keeps the logs of a trial where the options want them, and returns their folder. A
 // full disk takes nothing away from what was found.
-func (r *run) logsOf(v visit) string {
+func (r *run) logsOf(v inquiry.Visit) string {
 	to := r.options.KeepLogs
-	if to == "" || v.logs == "" {
+	if to == "" || v.Logs == "" {
 		return ""
 	}
 	err := os.MkdirAll(filepath.Dir(to), 0o755)
 	if err == nil {
-		err = whole.Folder(to, v.logs)
+		err = whole.Folder(to, v.Logs)
 	}
 	if err != nil {
 		r.options.Log.Warn("the logs of a replay are not kept", "error", err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -53,9 +54,9 @@ func TestConvictionsReplay(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Contains(again.violated(), b.Expected) {
+				if !slices.Contains(inquiry.Violated(again.Judgement), b.Expected) {
 					t.Errorf("replay %d of %s: %s, which violates %v, want %s:\n%s", i+1, v.Fault,
-						again.judgement.Verdict, again.violated(), b.Expected, again.told())
+						again.Judgement.Verdict, inquiry.Violated(again.Judgement), b.Expected, toldOf(again))
 				}
 			}
 		})

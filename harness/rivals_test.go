@@ -81,8 +81,8 @@ func TestAnOrderThatGivesUpOnItsEvent(t *testing.T) {
 	for blocked, want := range map[string]properties.Verdict{"0s": properties.Pass, "1s": properties.Fail} {
 		sc := parse(t, "workload: [{overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}], blocked: "+blocked+"}]\n")
 		v := attempt(t, s, variation(t, "app-gives-up-on-its-event"), sc, 1)[0]
-		if v.judgement.Verdict != want {
-			t.Errorf("blocked for %s: %s, want %s\n%s", blocked, v.judgement.Verdict, want, v.told())
+		if v.Judgement.Verdict != want {
+			t.Errorf("blocked for %s: %s, want %s\n%s", blocked, v.Judgement.Verdict, want, toldOf(v))
 		}
 	}
 }
@@ -101,8 +101,8 @@ func TestATransactionThatTakesLong(t *testing.T) {
 	for open, want := range map[string]properties.Verdict{"0s": properties.Pass, "3s": properties.Fail} {
 		sc := parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], open: "+open+"}]\n")
 		v := attempt(t, s, target, sc, 1)[0]
-		if v.judgement.Verdict != want {
-			t.Errorf("open for %s: %s, want %s\n%s", open, v.judgement.Verdict, want, v.told())
+		if v.Judgement.Verdict != want {
+			t.Errorf("open for %s: %s, want %s\n%s", open, v.Judgement.Verdict, want, toldOf(v))
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestAHoldLastsThroughAPause(t *testing.T) {
 faults: [{at: 'app.0/postgres "commit" #1 before', do: hold, until: 'app.1/postgres "commit" #1 after'}]
 `)
 	v := attempt(t, borrow(t), find(t, "polling").Target, sc, 1)[0]
-	if v.judgement.Verdict != properties.Pass || !v.fired() {
-		t.Errorf("%s, want pass: %s", v.judgement.Verdict, v.told())
+	if v.Judgement.Verdict != properties.Pass || !v.Fired() {
+		t.Errorf("%s, want pass: %s", v.Judgement.Verdict, toldOf(v))
 	}
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -50,7 +52,8 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 	if err != nil {
 		return Result{}, err
 	}
-	r := &run{session: s, target: target, options: o, jobs: jobs, findings: newFindings(), begin: begin, budget: newBudget(o.Budget, begin)}
+	r := s.newRun(target, o, jobs, begin)
+	r.budget = newBudget(o.Budget, begin)
 	return r.whole(ctx)
 }
 
@@ -63,7 +66,7 @@ func (r *run) whole(ctx context.Context) (Result, error) {
 		if errors.Is(err, context.Canceled) {
 			why = report.ReasonInterrupted
 		}
-		r.findings.lock(func() { r.findings.other.add("", why) })
+		r.findings.Doubt(why)
 	}
 	return r.result(time.Since(r.begin)), err
 }
@@ -75,8 +78,11 @@ type run struct {
 	options  Options
 	jobs     []executor
 	crew     crew
-	findings *findings
+	findings *inquiry.Findings
 
+	mu          sync.Mutex // for what the jobs change of the following
+	trials      int
+	judged      map[string]properties.Judgement // of fault-free trials, by calmKey
 	begin       time.Time
 	budget      budget
 	recordings  []search.Recording
@@ -87,12 +93,25 @@ type run struct {
 	coverage    *coverage // nil until the cells are known
 	glanced     []string  // the cells that passed at a glance
 	calms       calms
-	hazards     int // that were struck; under the findings' lock
+	hazards     int // that were struck
 	digest      string
 	interrupted bool
 	explored    *report.Explored
 	// came is how far the run had come when it last got further.
 	came Progress
+}
+
+func (s *Session) newRun(target targets.Target, o Options, jobs []executor, begin time.Time) *run {
+	return &run{
+		session: s, target: target, options: o, jobs: jobs, findings: inquiry.NewFindings(), begin: begin,
+		judged: map[string]properties.Judgement{}, baselines: map[string]*properties.Baseline{},
+	}
+}
+
+func (r *run) lock(do func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	do()
 }
 
 func (r *run) everything(ctx context.Context) (err error) {
@@ -112,7 +131,7 @@ func (r *run) everything(ctx context.Context) (err error) {
 	}
 	if !r.options.SkipSweep {
 		if r.budget.spent() && len(r.glanced) == 0 {
-			r.findings.other.add("", r.budget.spentOnRecording(time.Since(r.begin)))
+			r.findings.Doubt(r.budget.spentOnRecording(time.Since(r.begin)))
 		}
 		if err := r.sweep(ctx); err != nil || r.stopped() {
 			return err
@@ -124,7 +143,7 @@ func (r *run) everything(ctx context.Context) (err error) {
 	return nil
 }
 
-func (r *run) stopped() bool { return r.options.StopAtFirst && r.findings.confirmed() }
+func (r *run) stopped() bool { return r.options.StopAtFirst && r.findings.Confirmed() }
 
 // record executes the fault-free runs, but for those that were recorded already.
 func (r *run) record(ctx context.Context) error {
@@ -147,21 +166,21 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
 		r.learn(v)
-		r.recordings[i] = search.Recording{Run: runs[i], History: v.history}
+		r.recordings[i] = search.Recording{Run: runs[i], History: v.History}
 		partitioned, err := r.partitioned(ctx, worker, v)
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run with all relays: %w", runs[i].Name, err)
 		}
 		if !partitioned {
-			if err := r.take(ctx, worker, v, runs[i].Name); err != nil {
+			if err := r.inquire(worker).Take(ctx, v, runs[i].Name); err != nil {
 				return err
 			}
 		}
-		r.findings.lock(func() {
-			if v.judgement.Verdict != properties.Pass {
+		r.lock(func() {
+			if v.Judgement.Verdict != properties.Pass {
 				r.earned = false
 			}
-			r.ackWait = max(r.ackWait, v.seen.AckWait)
+			r.ackWait = max(r.ackWait, v.Seen.AckWait)
 			done++
 			r.progress("recording", done, len(runs))
 		})
@@ -172,12 +191,12 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 // tryCalm executes a fault-free run, and once more when it comes to no verdict: a
 // target's own deadlines may have run out on a machine that was busy for a moment,
 // and one such moment shall not cost the whole run.
-func (r *run) tryCalm(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
+func (r *run) tryCalm(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
 	v, err := r.try(ctx, worker, s)
-	if step := r.wrongStep(v); err != nil || v.judgement.Verdict != properties.UnknownResult || step != nil && step.Certain {
+	if step := r.wrongStep(v); err != nil || v.Judgement.Verdict != properties.UnknownResult || step != nil && step.Certain {
 		return v, err
 	}
-	r.options.Log.Debug("fault-free run repeated", "why", v.reasons())
+	r.options.Log.Debug("fault-free run repeated", "why", v.Reasons())
 	return r.try(ctx, worker, s)
 }
 
@@ -197,19 +216,20 @@ func aborts(t targets.Target) bool {
 	return t.App.Abort || len(t.App.AbortBy) > 0 || len(t.App.SQL) > 0
 }
 
-// progress tells how far the run has come. The findings are locked.
+// progress tells how far the run has come. The run is locked.
 func (r *run) progress(phase string, done, total int) {
 	r.came = Progress{Phase: phase, Done: done, Total: total}
 	r.tellAgain()
 }
 
 // tellAgain tells it once more: to replay and to shrink a violation takes trials that bring
-// the run no further. The findings are locked.
+// the run no further. The run is locked.
 func (r *run) tellAgain() {
 	if r.options.Progress == nil || r.came.Phase == "" {
 		return
 	}
 	p := r.came
-	p.Trials, p.Violations, p.Undecided = r.findings.trials, r.findings.count(), r.findings.undecided
+	p.Trials = r.trials
+	p.Violations, p.Undecided = r.findings.Counts()
 	r.options.Progress(p)
 }

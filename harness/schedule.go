@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -42,14 +43,14 @@ func (r *run) byChance(ctx context.Context, worker int, c search.Cell) (bool, er
 			if err != nil {
 				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
 			}
-			if v.judgement.Verdict != properties.Pass || v.violates() {
+			if v.Judgement.Verdict != properties.Pass || len(inquiry.Violated(v.Judgement)) > 0 {
 				// What it shows is not the run that was recorded, and counts as itself.
-				return false, r.take(ctx, worker, v, run.Name)
+				return false, r.inquire(worker).Take(ctx, v, run.Name)
 			}
 			if r.calms.all == nil {
 				r.calms.all = map[string][]search.Recording{}
 			}
-			r.calms.all[c.Run] = append(r.calms.all[c.Run], search.Recording{Run: run, History: v.history})
+			r.calms.all[c.Run] = append(r.calms.all[c.Run], search.Recording{Run: run, History: v.History})
 		}
 		if !r.calms.all[c.Run][i].Shows(c.Fault) {
 			return true, nil

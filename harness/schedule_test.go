@@ -42,7 +42,7 @@ func TestAnExchangeByChanceIsNotApplicable(t *testing.T) {
 	if report.ReasonSchedule != search.ReasonSchedule {
 		t.Error("a joined result says it in other words")
 	}
-	if told := r.findings.other.told(); len(told) > 0 {
+	if told := r.findings.Result("").Why; len(told) > 0 {
 		t.Errorf("the verdict is unknown: %v", told)
 	}
 }

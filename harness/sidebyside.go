@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-
-	"github.com/outboxtest/outboxtest/internal/search"
 )
 
 // SideBySide does n things at once, such as runs of n targets, each with a part of the session:
@@ -17,7 +15,7 @@ func (s *Session) SideBySide(ctx context.Context, n int, do func(ctx context.Con
 	if err != nil {
 		return err
 	}
-	return search.Each(ctx, len(parts), upTo(n), func(ctx context.Context, worker, i int) error { return do(ctx, parts[worker], i) })
+	return each(ctx, fixed(len(parts)), upTo(n), func(ctx context.Context, worker, i int) error { return do(ctx, parts[worker], i) })
 }
 
 // parts divides the session's jobs among so many sessions, each with a folder of its own.

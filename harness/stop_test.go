@@ -17,15 +17,15 @@ func TestWhatEndsTheRunIsShrunkAndTheOtherSaysThatItIsNot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, p := range v.judgement.Results {
+	for i, p := range v.Judgement.Results {
 		if len(p.Violations) > 0 {
 			other := p
 			other.Property = "another"
-			v.judgement.Results = append(v.judgement.Results[:i+1:i+1], other)
+			v.Judgement.Results = append(v.Judgement.Results[:i+1:i+1], other)
 			break
 		}
 	}
-	if err := r.take(t.Context(), 0, v, "stepwise"); err != nil {
+	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	if !r.stopped() {

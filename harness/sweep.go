@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -114,23 +115,23 @@ func (r *run) share(all []search.Cell) []search.Cell {
 	return mine
 }
 
-// status is what became of the cell that a trial visits, and why when that says
+// statusOf is what became of the cell that a trial visits, and why when that says
 // too little.
-func (v visit) status() (report.Status, string) {
+func statusOf(v inquiry.Visit) (report.Status, string) {
 	switch {
-	case !v.fired():
-		return report.NotReached, v.whyUnfired()
-	case v.judgement.Verdict == properties.Fail:
+	case !v.Fired():
+		return report.NotReached, v.WhyUnfired()
+	case v.Judgement.Verdict == properties.Fail:
 		return report.Violated, ""
-	case v.judgement.Verdict == properties.UnknownResult:
-		return report.Exercised, cmp.Or(strings.Join(v.reasons(), "; "), "no reason was given")
+	case v.Judgement.Verdict == properties.UnknownResult:
+		return report.Exercised, cmp.Or(strings.Join(v.Reasons(), "; "), "no reason was given")
 	}
 	return report.Exercised, ""
 }
 
 func (r *run) stop() error {
 	if r.stopped() {
-		return search.ErrStop
+		return errStop
 	}
 	return nil
 }
@@ -138,21 +139,23 @@ func (r *run) stop() error {
 // tryUntilFired repeats a trial whose fault did not fire, or that came to no
 // verdict, a bounded number of times. The last trial counts. Where nothing was there to strike,
 // the next one begins as the recorded run did.
-func (r *run) tryUntilFired(ctx context.Context, worker int, c search.Cell) (visit, error) {
-	try := func() (visit, error) { return r.tryNew(ctx, worker, c.Scenario, false) }
+func (r *run) tryUntilFired(ctx context.Context, worker int, c search.Cell) (inquiry.Visit, error) {
+	try := func() (inquiry.Visit, error) { return r.inquire(worker).TryNew(ctx, c.Scenario, false) }
 	for i := 1; ; i++ {
 		v, err := try()
 		if err != nil {
 			return v, err
 		}
-		decided := v.fired() && v.judgement.Verdict != properties.UnknownResult || v.judgement.Verdict == properties.Fail
+		decided := v.Fired() && v.Judgement.Verdict != properties.UnknownResult || v.Judgement.Verdict == properties.Fail
 		// A trial with trouble has been repeated.
-		if decided || v.trouble != nil || i == tries {
+		if decided || v.Trouble != nil || i == tries {
 			return v, nil
 		}
-		r.options.Log.Debug("trial repeated", "cell", c.String(), "verdict", v.judgement.Verdict, "why", v.reasons())
-		if !v.fired() {
-			try = func() (visit, error) { return r.execute(ctx, worker, c.Scenario, trial.Manner{AsRecorded: true}) }
+		r.options.Log.Debug("trial repeated", "cell", c.String(), "verdict", v.Judgement.Verdict, "why", v.Reasons())
+		if !v.Fired() {
+			try = func() (inquiry.Visit, error) {
+				return r.execute(ctx, worker, c.Scenario, trial.Manner{AsRecorded: true})
+			}
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 func TestTrialLastsUntilTheRelaysWereSeen(t *testing.T) {
 	s := borrow(t)
 	for _, v := range attempt(t, s, find(t, "save-then-send").Target, parse(t, batchPace+oneOrder), replays(t, 3)) {
-		if v.judgement.Verdict != properties.Pass {
-			t.Errorf("the verdict is %s, want pass: %s", v.judgement.Verdict, v.told())
+		if v.Judgement.Verdict != properties.Pass {
+			t.Errorf("the verdict is %s, want pass: %s", v.Judgement.Verdict, toldOf(v))
 		}
 	}
 }
@@ -24,12 +24,12 @@ func TestLogsAreOfOneTrial(t *testing.T) {
 	s := borrow(t)
 	sc := parse(t, oneOrder)
 	first := attempt(t, s, reference(t), sc, 1)[0]
-	left := filepath.Join(first.logs, "left-by-another-target.log")
+	left := filepath.Join(first.Logs, "left-by-another-target.log")
 	if err := os.WriteFile(left, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	second := attempt(t, s, reference(t), sc, 1)[0]
-	if _, err := os.Stat(filepath.Join(second.logs, filepath.Base(left))); err == nil {
+	if _, err := os.Stat(filepath.Join(second.Logs, filepath.Base(left))); err == nil {
 		t.Error("the logs of a trial hold what another target wrote")
 	}
 }

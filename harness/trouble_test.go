@@ -173,7 +173,7 @@ func TestTroubleHidesNoViolation(t *testing.T) {
 	r.options.Points, r.options.Replays = `relay.0/postgres "commit" #1`, 3
 	violated := false
 	trouble(r, func(s scenario.Scenario, _ int) bool {
-		r.findings.lock(func() { violated = violated || r.findings.count() > 0 })
+		r.lock(func() { violated = violated || len(violations(r)) > 0 })
 		return violated
 	})
 	result, err := r.whole(t.Context())
@@ -199,7 +199,7 @@ func TestTroubleInAReplayIsNotCounted(t *testing.T) {
 	replayed := 0
 	trouble(r, func(s scenario.Scenario, _ int) bool {
 		found := false
-		r.findings.lock(func() { found = r.findings.count() > 0 })
+		r.lock(func() { found = len(violations(r)) > 0 })
 		if found && len(s.AllFaults()) > 0 {
 			replayed++
 		}

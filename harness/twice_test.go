@@ -61,17 +61,17 @@ func TestTwoDeliveriesAtOnce(t *testing.T) {
 			var cells []search.Cell
 			for i := 0; len(cells) == 0 && i < 30; i++ { // whom the repeat goes to is the broker's choice
 				v, err := r.try(t.Context(), 0, parse(t, "workload: [{place: {order: o1}}]\nfaults: [{at: 'relay.0/broker \"publish\" #1 unanswered', do: kill}]\n"))
-				if err != nil || v.judgement.Verdict != properties.Pass {
-					t.Fatalf("one after another: %s, want pass: %v\n%s", v.judgement.Verdict, err, v.told())
+				if err != nil || v.Judgement.Verdict != properties.Pass {
+					t.Fatalf("one after another: %s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 				}
-				cells = search.Twice(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: v.scenario}, History: v.history}, false)
+				cells = search.Twice(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: v.Scenario}, History: v.History}, false)
 			}
 			if len(cells) != 1 {
 				t.Fatalf("%d cells, want 1", len(cells))
 			}
 			v, err := r.try(t.Context(), 0, cells[0].Scenario)
-			if err != nil || !v.fired() || !v.released() || v.judgement.Verdict != want {
-				t.Errorf("%s: %s, want %s: %v\n%s", cells[0], v.judgement.Verdict, want, err, v.told())
+			if err != nil || !v.Fired() || !v.Released() || v.Judgement.Verdict != want {
+				t.Errorf("%s: %s, want %s: %v\n%s", cells[0], v.Judgement.Verdict, want, err, toldOf(v))
 			}
 		})
 	}

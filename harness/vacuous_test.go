@@ -91,16 +91,16 @@ func TestVacuousPassesAreUnknown(t *testing.T) {
 			}
 			sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n")
 			v := attempt(t, s, target, sc, 1)[0]
-			if v.judgement.Verdict != properties.UnknownResult {
-				t.Errorf("the verdict is %s, want unknown", v.judgement.Verdict)
+			if v.Judgement.Verdict != properties.UnknownResult {
+				t.Errorf("the verdict is %s, want unknown", v.Judgement.Verdict)
 			}
 			for _, word := range c.why {
-				if !strings.Contains(strings.Join(v.reasons(), "\n"), word) {
+				if !strings.Contains(strings.Join(v.Reasons(), "\n"), word) {
 					t.Errorf("nothing says %q", word)
 				}
 			}
 			if t.Failed() {
-				t.Log(v.told())
+				t.Log(toldOf(v))
 			}
 		})
 	}
@@ -145,8 +145,8 @@ func TestANamelessConnectionIsNoBypass(t *testing.T) {
 	}
 	defer conn.Close()
 	v, err := r.try(t.Context(), 0, parse(t, oneOrder))
-	if err != nil || v.judgement.Verdict != properties.Pass {
-		t.Errorf("%s, %v: %s", v.judgement.Verdict, err, v.told())
+	if err != nil || v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s, %v: %s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }
 
@@ -160,7 +160,7 @@ func TestTheHarnessHidesNoTables(t *testing.T) {
 	delete(target.Go, targets.RoleConsumer)
 	target.Committed = "SELECT ref, id FROM public.orders"
 	v := attempt(t, s, target, parse(t, oneOrder), 1)[0]
-	if v.judgement.Verdict != properties.Pass {
-		t.Errorf("%s, want pass:\n%s", v.judgement.Verdict, v.told())
+	if v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
 	}
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -16,7 +18,9 @@ type walk struct {
 	run     *run
 	agenda  *search.Agenda
 	seconds *seconds
-	// sweep counts the first and recovery the second, under the findings' lock.
+	// doubts are those of chains, by the cells whose own trials are to clear them.
+	doubts sync.Map
+	// sweep counts the first and recovery the second, under the run's lock.
 	sweep, recovery Progress
 }
 
@@ -69,10 +73,13 @@ func (w *walk) worth(c search.Cell) bool {
 		w.tell(c, report.Exercised, "", nil)
 	case r.budget.spent():
 		// No progress: nothing is done about it.
-		r.findings.lock(func() { r.coverage.set(c, report.NotTried, report.ReasonBudget) })
-	case r.options.StopAtFirst && r.findings.ended(nil):
+		r.lock(func() { r.coverage.set(c, report.NotTried, report.ReasonBudget) })
+		if why, open := w.doubts.Load(c.String()); open {
+			r.findings.Doubt(why.(string))
+		}
+	case r.options.StopAtFirst && r.findings.Ending():
 		// The run ends as soon as that violation is shrunk.
-	case r.findings.convicted(c.Scenario):
+	case r.findings.Convicted(c.Scenario):
 		w.tell(c, report.NotApplicable, search.ReasonConvicted, nil)
 	default:
 		return true
@@ -83,7 +90,7 @@ func (w *walk) worth(c search.Cell) bool {
 // tell records what became of a cell.
 func (w *walk) tell(c search.Cell, s report.Status, reason string, also func()) {
 	r := w.run
-	r.findings.lock(func() {
+	r.lock(func() {
 		r.coverage.set(c, s, reason)
 		if also != nil {
 			also()
@@ -99,7 +106,7 @@ func (w *walk) tell(c search.Cell, s report.Status, reason string, also func()) 
 	})
 }
 
-// addSeconds puts cells of second faults on the agenda, behind so many others. The findings are locked.
+// addSeconds puts cells of second faults on the agenda, behind so many others. The run is locked.
 func (w *walk) addSeconds(behind int, cells []search.Cell) {
 	cells = search.Alone(cells...)
 	for i := range cells {
@@ -109,8 +116,8 @@ func (w *walk) addSeconds(behind int, cells []search.Cell) {
 	w.agenda.Add(behind, cells...)
 }
 
-// learn plans the second faults that the trial of a first one shows. The findings are locked.
-func (w *walk) learn(c search.Cell, v visit) {
+// learn plans the second faults that the trial of a first one shows. The run is locked.
+func (w *walk) learn(c search.Cell, v inquiry.Visit) {
 	if c.Second {
 		return
 	}
@@ -123,22 +130,22 @@ func (w *walk) learn(c search.Cell, v visit) {
 }
 
 // alone visits a cell in a trial of its own.
-func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (visit, error) {
+func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (inquiry.Visit, error) {
 	r := w.run
 	v, err := r.tryUntilFired(ctx, worker, c)
 	if err != nil {
 		return v, fmt.Errorf("%s: %w", c, err)
 	}
-	if v.trouble != nil {
-		w.tell(c, report.NotReached, v.whyUnfired(), func() { r.findings.undecided++ })
+	if v.Trouble != nil {
+		w.tell(c, report.NotReached, v.WhyUnfired(), r.findings.Undecided)
 		return v, nil
 	}
-	if c.Second && !(v.fired() && v.released()) && v.judgement.Verdict != properties.Fail {
+	if c.Second && !(v.Fired() && v.Released()) && v.Judgement.Verdict != properties.Fail {
 		w.tell(c, report.NotApplicable, search.ReasonRecovery, nil)
 		return v, nil
 	}
-	if !v.fired() && v.judgement.Verdict != properties.Fail {
-		chance := search.Elsewhere(v.history, c.Fault)
+	if !v.Fired() && v.Judgement.Verdict != properties.Fail {
+		chance := search.Elsewhere(v.History, c.Fault)
 		if !chance {
 			if chance, err = r.byChance(ctx, worker, c); err != nil {
 				return v, err
@@ -149,11 +156,11 @@ func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (visit, err
 			return v, nil
 		}
 	}
-	if err := r.take(ctx, worker, v, c.Run); err != nil {
+	if err := r.inquire(worker).Take(ctx, v, c.Run); err != nil {
 		return v, err
 	}
-	s, reason := v.status()
+	s, reason := statusOf(v)
 	w.tell(c, s, reason, func() { w.learn(c, v) })
-	w.strikeHazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.history}, v.judgement)
+	w.strikeHazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}, v.Judgement)
 	return v, r.stop()
 }

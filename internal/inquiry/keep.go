@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/whole"
@@ -24,25 +25,25 @@ const (
 // writeDown tells a violation, and keeps the scenario, the history and the logs of
 // its trial while they are there. Which of them cannot be written is told with it:
 // a full disk takes nothing away from what was found.
-func (r *run) writeDown(v visit, property string, violation properties.Violation, into *report.Violation) *finding {
-	x := &finding{property: property, kind: kindOfPoint(v.scenario), struck: struckRoles(v.scenario), random: v.random, violation: into}
-	r.tell(x, v, violation, r.keep(x, v, violation))
-	r.findings.lock(func() { r.findings.list = append(r.findings.list, x) })
+func (q *Inquiry) writeDown(v Visit, property string, violation properties.Violation, into *report.Violation) *finding {
+	x := &finding{property: property, kind: kindOfPoint(v.Scenario), struck: struckRoles(v.Scenario), random: v.Random, violation: into}
+	q.tell(x, v, violation, q.keep(x, v, violation))
+	q.Findings.lock(func() { q.Findings.list = append(q.Findings.list, x) })
 	return x
 }
 
 // rewrite puts another trial in the place of the one that a violation was told of.
 // The files that are there stay, and the error says why, unless all of them can be
 // replaced.
-func (r *run) rewrite(x *finding, v visit, violation properties.Violation) error {
+func (q *Inquiry) rewrite(x *finding, v Visit, violation properties.Violation) error {
 	if x.base == "" {
-		r.tell(x, v, violation, r.keep(x, v, violation))
+		q.tell(x, v, violation, q.keep(x, v, violation))
 		return nil
 	}
 	if err := replaceFiles(x.base, v, comments(x, violation)); err != nil {
 		return err
 	}
-	r.tell(x, v, violation, kept{scenario: true, history: true, logs: true})
+	q.tell(x, v, violation, kept{scenario: true, history: true, logs: true})
 	return nil
 }
 
@@ -54,8 +55,8 @@ type kept struct {
 
 // keep writes the files of a finding that has none, each that it can. Without the
 // scenario the others are worth little, and the name is given back.
-func (r *run) keep(x *finding, v visit, violation properties.Violation) kept {
-	base, err := r.freeName(x.property)
+func (q *Inquiry) keep(x *finding, v Visit, violation properties.Violation) kept {
+	base, err := q.freeName(x.property)
 	if err != nil {
 		return kept{unkept: fmt.Errorf("its files could not be written: %w", err)}
 	}
@@ -72,17 +73,13 @@ func (r *run) keep(x *finding, v visit, violation properties.Violation) kept {
 
 // freeName is a file name under Out that no finding has yet, without extension.
 // An empty scenario claims it: several jobs write findings.
-func (r *run) freeName(property string) (string, error) {
-	dir := filepath.Join(r.options.Out, "failures")
+func (q *Inquiry) freeName(property string) (string, error) {
+	dir := filepath.Join(q.Out, "failures")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	name := r.target.Ref
-	if name == "" || strings.ContainsAny(name, `./\`) {
-		name = r.target.Name
-	}
 	for i := 1; ; i++ {
-		base := filepath.Join(dir, fmt.Sprintf("%s-%s-%d", name, property, i))
+		base := filepath.Join(dir, fmt.Sprintf("%s-%s-%d", q.Name, property, i))
 		f, err := os.OpenFile(base+scenarioEnd, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 		if os.IsExist(err) {
 			continue
@@ -100,10 +97,10 @@ func comments(x *finding, violation properties.Violation) []string {
 }
 
 // writeFiles writes what is kept of a trial. Each file is there whole or not at all.
-func writeFiles(base string, v visit, comment []string) kept {
-	saved := scenario.Save(base+scenarioEnd, v.scenario, comment...)
-	judged := writeHistory(base+historyEnd, v.history)
-	logged := whole.Folder(base+logsEnd, v.logs)
+func writeFiles(base string, v Visit, comment []string) kept {
+	saved := scenario.Save(base+scenarioEnd, v.Scenario, comment...)
+	judged := writeHistory(base+historyEnd, v.History)
+	logged := whole.Folder(base+logsEnd, v.Logs)
 	var failed []error
 	for _, f := range []struct {
 		what string
@@ -120,7 +117,7 @@ func writeFiles(base string, v visit, comment []string) kept {
 
 // replaceFiles writes what is kept of a trial in the place of another one's, all of
 // it or nothing.
-func replaceFiles(base string, v visit, comment []string) error {
+func replaceFiles(base string, v Visit, comment []string) error {
 	next := base + ".next"
 	if k := writeFiles(next, v, comment); k.unkept != nil {
 		return errors.Join(k.unkept, removeFiles(next))
@@ -147,19 +144,6 @@ func writeHistory(path string, history []properties.Event) error {
 	return whole.File(path, func(w io.Writer) error { return properties.Write(w, history) })
 }
 
-// keepLogs copies logs that the next trial would take away to a folder of the
-// session, which goes with it.
-func (s *Session) keepLogs(from string) (string, error) {
-	to, err := os.MkdirTemp(s.dir, "kept-")
-	if err == nil {
-		err = whole.Folder(filepath.Join(to, "logs"), from)
-	}
-	if err != nil {
-		return "", fmt.Errorf("keep the logs of a chain: %w", err)
-	}
-	return filepath.Join(to, "logs"), nil
-}
-
 // relative is how path is told to somebody in the working directory: relative to it, unless
 // that only climbs to the root.
 func relative(path string) string {
@@ -176,4 +160,44 @@ func relative(path string) string {
 		return abs
 	}
 	return rel
+}
+
+// tell has a finding's violation be that of a trial, with the files that are kept
+// of it.
+func (q *Inquiry) tell(x *finding, v Visit, violation properties.Violation, k kept) {
+	all, cause := v.Scenario.AllFaults(), ""
+	if len(all) == 1 {
+		cause = causeOf(all[0])
+	}
+	point, near := noFault, v.Scenario.Near(violation.Order)
+	if len(near) > 0 {
+		last := near[len(near)-1]
+		if point = "clock " + last.Clock.String(); last.At != nil {
+			point = last.At.String()
+		}
+	}
+	unkept, command := "", ""
+	if k.unkept != nil {
+		unkept = strings.ReplaceAll(k.unkept.Error(), "\n", "; ")
+		q.Log.Warn("what was found could not be written down", "property", x.property, "error", k.unkept)
+	}
+	if !k.scenario {
+		command = q.Command(v.Scenario)
+	}
+	q.Findings.lock(func() {
+		into := x.violation
+		into.Summary, into.Order, into.Evidence = violation.Summary, violation.Order, violation.Evidence
+		into.Point, into.Fault, into.Others = point, faults.FormatFaults(near), len(all)-len(near)
+		into.Scenario, into.History, into.Logs, into.Unkept, into.Command = "", "", "", unkept, command
+		if k.scenario {
+			into.Scenario = relative(x.base + scenarioEnd)
+		}
+		if k.scenario && k.history {
+			into.History = relative(x.base + historyEnd)
+		}
+		if k.scenario && k.logs {
+			into.Logs = relative(x.base + logsEnd)
+		}
+		x.cause = cause
+	})
 }

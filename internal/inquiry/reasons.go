@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"fmt"
@@ -7,13 +7,13 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// mostReasons bounds the causes that are told of one property: what a thousand
+// MostReasons bounds the causes that are told of one property: what a thousand
 // trials have in common is told by the first few.
-const mostReasons = 10
+const MostReasons = 10
 
-// reasons are why something is unknown, each cause once: that of another order
+// Reasons are why something is unknown, each cause once: that of another order
 // or of another trial is the same, and is counted.
-type reasons struct {
+type Reasons struct {
 	list []cause
 	more int // beyond the list
 }
@@ -24,8 +24,14 @@ type cause struct {
 	more int
 }
 
-// add notes a reason and where it was given.
-func (r *reasons) add(where, reason string) {
+// Add notes reasons and where they were given.
+func (r *Reasons) Add(where string, list ...string) {
+	for _, reason := range list {
+		r.add(where, reason)
+	}
+}
+
+func (r *Reasons) add(where, reason string) {
 	key := regexp.MustCompile(`\d+`).ReplaceAllString(reason, "0")
 	for i := range r.list {
 		if r.list[i].key == key {
@@ -33,7 +39,7 @@ func (r *reasons) add(where, reason string) {
 			return
 		}
 	}
-	if len(r.list) == mostReasons {
+	if len(r.list) == MostReasons {
 		r.more++
 		return
 	}
@@ -43,27 +49,22 @@ func (r *reasons) add(where, reason string) {
 	r.list = append(r.list, cause{key: key, text: reason})
 }
 
-// judged notes why one trial is unknown: by property, where a reason belongs to
+// Judged notes why one trial is unknown: by property, where a reason belongs to
 // one, and those that count.
-func (r *reasons) judged(j properties.Judgement) {
+func (r *Reasons) Judged(j properties.Judgement) {
 	for _, p := range j.Results {
-		if !p.Claimed {
-			continue
-		}
-		for _, why := range p.Why {
-			r.add(p.Property, why)
+		if p.Claimed {
+			r.Add(p.Property, p.Why...)
 		}
 	}
-	for _, why := range j.Why {
-		r.add("", why)
-	}
+	r.Add("", j.Why...)
 	if j.Blame != "" {
 		r.add("to blame", j.Blame)
 	}
 }
 
-// told are the reasons, and how many there were besides.
-func (r *reasons) told() []string {
+// Told are the reasons, and how many there were besides.
+func (r *Reasons) Told() []string {
 	if r == nil {
 		return nil
 	}

@@ -2,15 +2,64 @@ package harness
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
+
+// baseline is what the scenario's workload showed without faults, if it was
+// run.
+func (r *run) baseline(s scenario.Scenario) (b *properties.Baseline) {
+	if len(s.AllFaults()) == 0 {
+		return nil
+	}
+	r.lock(func() {
+		b = r.baselines[workloadOf(s)]
+		if each := r.events.each(); b != nil && each > 0 && !strikesApp(s) {
+			whole := *b
+			whole.Each = each
+			b = &whole
+		}
+	})
+	return b
+}
+
+// learn keeps the baseline that a fault-free trial gives.
+func (r *run) learn(v inquiry.Visit) {
+	r.lock(func() { r.judged[r.calmKey(v.Scenario)] = v.Judgement })
+	b := properties.BaselineOf(v.History)
+	if b == nil {
+		return
+	}
+	r.baseOn(v.Scenario, b)
+	r.lock(func() { r.events.add(v.Scenario, b) })
+}
+
+// baseOn keeps a baseline for a scenario's workload.
+func (r *run) baseOn(s scenario.Scenario, b *properties.Baseline) {
+	r.lock(func() { r.baselines[workloadOf(s)] = b })
+}
+
+// workloadOf names a workload and its pace, whatever its faults.
+func workloadOf(s scenario.Scenario) string {
+	calm := s.Calm()
+	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Workload: s.Workload, Segments: calm.Segments})
+	if err != nil {
+		panic(err) // plain data
+	}
+	return string(text)
+}
+
+func (r *run) calmKey(s scenario.Scenario) string {
+	return fmt.Sprint(r.target.Relays(s.Replicas), " ", workloadOf(s))
+}
 
 // perOrder is how many events the orders of the fault-free runs had.
 type perOrder struct {

@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"path/filepath"

@@ -1,9 +1,8 @@
-package harness
+package inquiry
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"time"
 
@@ -34,8 +33,7 @@ const fewKeeps = 2
 
 // shrinker asks the target whether smaller scenarios violate a property.
 type shrinker struct {
-	run      *run
-	worker   int
+	job      Job
 	property string
 	// only are the scenarios worth a try.
 	only  func(scenario.Scenario) bool
@@ -49,38 +47,30 @@ type shrinker struct {
 	// times is how often a scenario must fail to be taken, where nothing keeps a
 	// schedule.
 	times int
-	// sound are the workloads, with the number of relays, that do not violate the
-	// property without faults.
-	sound map[string]bool
 }
 
 // errEnough ends a search for a smaller scenario whose bounds are spent.
 var errEnough = errors.New("the bounds are spent")
 
 // newShrinker decides how a violation is shrunk; nil when that is not worth it.
-func (r *run) newShrinker(worker int, property string, v visit) *shrinker {
-	k := &shrinker{run: r, worker: worker, property: property, most: scenarioCalls, end: time.Now().Add(scenarioTime), times: 2, sound: map[string]bool{}}
-	of := v.scenario
+func (q *Inquiry) newShrinker(property string, v Visit) *shrinker {
+	k := &shrinker{job: q.Job, property: property, most: scenarioCalls, end: time.Now().Add(scenarioTime), times: 2}
+	of := v.Scenario
 	k.keeps = keeps(of)
-	k.schedule = holds(of) > 0 || v.random && k.keeps > 0
+	k.schedule = holds(of) > 0 || v.Random && k.keeps > 0
 	k.only = func(scenario.Scenario) bool { return true }
-	if struck := size(of).Faults - holds(of); !v.random && len(of.Segments) == 0 && struck <= 1 && k.keeps <= fewKeeps {
+	if struck := size(of).Faults - holds(of); !v.Random && len(of.Segments) == 0 && struck <= 1 && k.keeps <= fewKeeps {
 		// A smaller scenario has to be proven anew, and an order less is not worth minutes.
-		slow := len(v.history) > 0 && v.history[len(v.history)-1].At > scenarioTime
+		slow := len(v.History) > 0 && v.History[len(v.History)-1].At > scenarioTime
 		if size(of).Orders <= fewOrders || slow {
 			return nil
 		}
 		// Without a fault the recorded run itself fails. Who wants to know no more
 		// than that does not wait for less.
-		if struck == 0 && r.options.StopAtFirst {
+		if struck == 0 && q.StopAtFirst {
 			return nil
 		}
 		k.most, k.end, k.times, k.only = cellCalls, time.Now().Add(cellTime), 1, sameButOrders(of)
-	}
-	if r.earned {
-		for _, rec := range r.recordings {
-			k.sound[k.calmKey(rec.Run.Scenario)] = true
-		}
 	}
 	return k
 }
@@ -101,8 +91,8 @@ func sameButOrders(of scenario.Scenario) func(scenario.Scenario) bool {
 
 // shrink looks for the smallest scenario that violates the property as the trial
 // does, and reports whether it has looked at all there are within its bounds.
-func (k *shrinker) shrink(ctx context.Context, v visit, order string) (smallest scenario.Scenario, complete bool, err error) {
-	smallest, err = k.leap(ctx, v.scenario, v.withoutIdleFaults())
+func (k *shrinker) shrink(ctx context.Context, v Visit, order string) (smallest scenario.Scenario, complete bool, err error) {
+	smallest, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
 	if err == nil {
 		smallest, err = k.leap(ctx, smallest, leaps(smallest, order))
 	}
@@ -113,7 +103,7 @@ func (k *shrinker) shrink(ctx context.Context, v visit, order string) (smallest 
 		return smallest, false, err
 	}
 	// The bounds are the oracle's: what it refuses without a trial costs nothing.
-	out, err := search.Shrink(ctx, smallest, k.fails, search.ShrinkOptions{Calls: math.MaxInt, History: v.history})
+	out, err := search.Shrink(ctx, smallest, k.fails, search.ShrinkOptions{Calls: math.MaxInt, History: v.History})
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
@@ -134,31 +124,27 @@ func (k *shrinker) leap(ctx context.Context, from scenario.Scenario, to []scenar
 	return from, nil
 }
 
-// fails executes a scenario until it is sure: a race must not pass for a bug
-// that always comes.
-func (k *shrinker) fails(ctx context.Context, s scenario.Scenario) (bool, error) {
-	if !k.only(s) || fits(s, k.run.target) != nil {
-		return false, nil
-	}
-	calm := len(s.AllFaults()) == 0
-	if calm && k.sound[k.calmKey(s)] {
+// fails executes a scenario until it is sure: a race must not pass for a bug that always comes.
+// A target that cannot carry the scenario out does not violate the property.
+func (k *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool, err error) {
+	if !k.only(s) || !k.job.Fits(s) {
 		return false, nil
 	}
 	if k.calls == k.most || time.Now().After(k.end) {
 		return false, errEnough
 	}
-	k.calls++
-	if !calm {
-		if err := k.learn(ctx, s.Calm()); err != nil {
-			return false, err
+	defer func() {
+		if _, wrong := errors.AsType[*trial.TargetError](err); wrong {
+			err = ctx.Err()
 		}
+	}()
+	if calm, err := k.job.Calm(ctx, s.Calm()); err != nil || len(s.AllFaults()) == 0 && !Violates(calm, k.property) {
+		return false, err
 	}
+	k.calls++
 	for range k.timesFailed(s) {
-		v, err := k.try(ctx, s)
-		if err != nil || !v.fired() || !violates(v.judgement, k.property) {
-			if calm && err == nil {
-				k.sound[k.calmKey(s)] = true
-			}
+		v, err := k.job.Execute(ctx, s, trial.Manner{Again: true})
+		if err != nil || !v.Fired() || !Violates(v.Judgement, k.property) {
 			return false, err
 		}
 	}
@@ -177,37 +163,6 @@ func (k *shrinker) timesFailed(s scenario.Scenario) int {
 		return holdProof
 	}
 	return holdReplays
-}
-
-// learn executes a new workload without faults, to compare with.
-func (k *shrinker) learn(ctx context.Context, calm scenario.Scenario) error {
-	known := false
-	k.run.findings.lock(func() { known = k.run.baselines[workloadOf(calm)] != nil })
-	if known || k.sound[k.calmKey(calm)] {
-		return nil
-	}
-	v, err := k.try(ctx, calm)
-	if err != nil {
-		return err
-	}
-	k.run.learn(v)
-	k.sound[k.calmKey(calm)] = !violates(v.judgement, k.property)
-	return nil
-}
-
-// try executes a scenario once. A target that cannot carry it out does not
-// violate the property.
-func (k *shrinker) try(ctx context.Context, s scenario.Scenario) (visit, error) {
-	v, err := k.run.tryAgain(ctx, k.worker, s)
-	var wrong *trial.TargetError
-	if errors.As(err, &wrong) && ctx.Err() == nil {
-		return visit{scenario: s}, nil
-	}
-	return v, err
-}
-
-func (k *shrinker) calmKey(s scenario.Scenario) string {
-	return fmt.Sprint(k.run.target.Relays(s.Replicas), " ", workloadOf(s.Calm()))
 }
 
 // holds counts the faults that only keep a schedule.

@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -24,10 +25,10 @@ type beyond struct {
 	told report.More
 }
 
-// convicted reports whether a replay has reproduced a violation of a claimed
+// Convicted reports whether a replay has reproduced a violation of a claimed
 // property at the same kind of point, or one was seen there that is not looked into: a
 // loss takes its time to be proven, and proving it once more shows nothing new.
-func (f *findings) convicted(s scenario.Scenario) bool {
+func (f *Findings) Convicted(s scenario.Scenario) bool {
 	kind := kindOfPoint(s)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -65,7 +66,7 @@ func kindOfPoint(s scenario.Scenario) string {
 
 // explains finds a violation of the property whose only fault, which brings it
 // back every time, is among those of a random scenario.
-func (f *findings) explains(property string, s scenario.Scenario) *report.Violation {
+func (f *Findings) explains(property string, s scenario.Scenario) *report.Violation {
 	for _, fault := range s.AllFaults() {
 		cause := causeOf(fault)
 		for _, x := range f.list {
@@ -77,34 +78,34 @@ func (f *findings) explains(property string, s scenario.Scenario) *report.Violat
 	return nil
 }
 
-// tryNew executes a scenario that was not executed yet. What it violates is proven, but
+// TryNew executes a scenario that was not executed yet. What it violates is proven, but
 // where only properties are violated whose violations by such faults are not looked into
 // any more: five proofs stand for them, and a loss is then taken for one much sooner.
-func (r *run) tryNew(ctx context.Context, worker int, s scenario.Scenario, random bool) (visit, error) {
-	f := r.findings
+func (q *Inquiry) TryNew(ctx context.Context, s scenario.Scenario, random bool) (Visit, error) {
+	f := q.Findings
 	expected := false
 	f.lock(func() {
 		expected = slices.ContainsFunc(f.order, func(property string) bool { return f.enough(property, s, random) })
 	})
 	if expected {
-		v, err := r.tryAgain(ctx, worker, s)
-		known := v.violates() || v.judgement.Verdict == properties.Pass
+		v, err := q.Execute(ctx, s, trial.Manner{Again: true})
+		known := len(Violated(v.Judgement)) > 0 || v.Judgement.Verdict == properties.Pass
 		f.lock(func() {
-			for _, p := range v.judgement.Results {
+			for _, p := range v.Judgement.Results {
 				known = known && (len(p.Violations) == 0 || f.enough(p.Property, s, random))
 			}
 		})
-		if err != nil || v.trouble == nil && known {
+		if err != nil || v.Trouble == nil && known {
 			return v, err
 		}
 	}
-	return r.try(ctx, worker, s)
+	return q.Execute(ctx, s, trial.Manner{})
 }
 
 // enough reports whether as many violations of the property as are looked into came back
 // every time, of those that faults on the same role brought about: of the sweep's for a
 // cell, and of the random scenarios' for one of them. What was enough stays so.
-func (f *findings) enough(property string, s scenario.Scenario, random bool) bool {
+func (f *Findings) enough(property string, s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(struckRoles(s), func(role string) bool {
 		n := 0
 		for _, x := range f.list {
@@ -117,7 +118,7 @@ func (f *findings) enough(property string, s scenario.Scenario, random bool) boo
 }
 
 // beyond notes a violation that is not looked into, once for each kind of point.
-func (f *findings) beyond(property string, s scenario.Scenario, command string) {
+func (f *Findings) beyond(property string, s scenario.Scenario, command string) {
 	kind := kindOfPoint(s)
 	if !slices.ContainsFunc(f.more[property], func(b beyond) bool { return b.kind == kind }) {
 		f.more[property] = append(f.more[property], beyond{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})

@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 )
 
 func TestReasonsTellEachCauseOnceAndCountTheRest(t *testing.T) {
-	var r reasons
-	if told := (*reasons)(nil).told(); told != nil {
+	var r Reasons
+	if told := (*Reasons)(nil).Told(); told != nil {
 		t.Errorf("nothing was given, and it tells %q", told)
 	}
 	for _, run := range []string{"stepwise", "batch"} {
@@ -21,14 +21,14 @@ func TestReasonsTellEachCauseOnceAndCountTheRest(t *testing.T) {
 		"stepwise, no fault: o1 is missing (and 5 more like this, of other orders or trials)",
 		"the relay does not run",
 	}
-	if got := r.told(); !slices.Equal(got, want) {
+	if got := r.Told(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for i := range 20 {
 		r.add("stepwise", "cause "+string(rune('a'+i)))
 	}
-	told := r.told()
-	if len(told) != mostReasons+1 || told[mostReasons] != "and 12 more" {
+	told := r.Told()
+	if len(told) != MostReasons+1 || told[MostReasons] != "and 12 more" {
 		t.Errorf("%d reasons, the last is %q: what is cut must be counted", len(told), told[len(told)-1])
 	}
 }

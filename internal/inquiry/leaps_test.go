@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"fmt"
@@ -73,15 +73,15 @@ func TestAChainIsShrunkToItsLastSegments(t *testing.T) {
 // one of them the other would still be there, and a smaller scenario has to strike with all it has.
 func TestFaultsThatStruckNothingAreLeftOutTogether(t *testing.T) {
 	kill, cut := at(`app.0/postgres "begin" #4 unanswered`, "kill"), at(`consumer.0/postgres "commit" #1 after`, "cut")
-	v := visit{scenario: parse(t, faulted(twoOrders, kill, cut, kill))}
+	v := Visit{Scenario: parse(t, faulted(twoOrders, kill, cut, kill))}
 	fired := func(i int) properties.Event {
 		return properties.Event{Fault: &properties.Fault{Index: i, What: "fired"}}
 	}
-	v.history = []properties.Event{fired(1)}
-	if list := v.withoutIdleFaults(); len(list) != 1 || len(list[0].Faults) != 1 || list[0].Faults[0].String() != v.scenario.Faults[1].String() {
+	v.History = []properties.Event{fired(1)}
+	if list := v.withoutIdleFaults(); len(list) != 1 || len(list[0].Faults) != 1 || list[0].Faults[0].String() != v.Scenario.Faults[1].String() {
 		t.Errorf("left are %+v", list)
 	}
-	v.history = []properties.Event{fired(0), fired(1), fired(2)}
+	v.History = []properties.Event{fired(0), fired(1), fired(2)}
 	if list := v.withoutIdleFaults(); len(list) != 0 {
 		t.Errorf("all struck, and left are %+v", list)
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -34,17 +36,17 @@ type executor interface {
 //
 // What a consumer made of a repeat that the broker was told to deliver sooner is looked at once
 // more with a repeat that comes when it is due.
-func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (v visit, err error) {
+func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (v inquiry.Visit, err error) {
 	for troubles := 0; troubles < tries; {
 		switch v, err = r.once(ctx, worker, s, m); {
 		case err != nil:
 			return v, err
-		case v.trouble != nil:
+		case v.Trouble != nil:
 			troubles++
-			r.options.Log.Warn("a trial could not be carried out", "faults", whence("trial", v), "try", troubles, "error", v.trouble)
-		case v.hasty() && !m.Patient:
+			r.options.Log.Warn("a trial could not be carried out", "faults", inquiry.Whence("trial", v), "try", troubles, "error", v.Trouble)
+		case hasty(v) && !m.Patient:
 			m.Patient = true
-			r.options.Log.Debug("trial repeated with the consumers' own time for an acknowledgement", "why", v.reasons())
+			r.options.Log.Debug("trial repeated with the consumers' own time for an acknowledgement", "why", v.Reasons())
 		default:
 			return v, nil
 		}
@@ -53,28 +55,28 @@ func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m tr
 }
 
 // try executes a scenario so that what it violates is proven.
-func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
+func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
 	return r.execute(ctx, worker, s, trial.Manner{})
 }
 
 // tryAgain executes the scenario of a violation that is proven, to see whether it comes back.
-func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (visit, error) {
+func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
 	return r.execute(ctx, worker, s, trial.Manner{Again: true})
 }
 
 // once executes a scenario once.
-func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (visit, error) {
+func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (inquiry.Visit, error) {
 	begin := time.Now()
 	out, err := r.job(worker).Run(ctx, s, r.baseline(s), m)
-	r.findings.lock(func() {
-		r.findings.trials++
+	r.lock(func() {
+		r.trials++
 		r.tellAgain()
 	})
-	v := visit{scenario: s, history: out.History, judgement: properties.Judge(out.History), logs: out.Logs, seen: out.Seen, unreadable: out.Unreadable, segments: out.Segments}
+	v := inquiry.Visit{Outcome: out, Scenario: s, Judgement: properties.Judge(out.History)}
 	if m.Wanted != nil && out.History != nil {
-		v.scenario = out.Played
+		v.Scenario = out.Played
 	}
-	r.options.Log.Debug("trial", "job", worker, "took", time.Since(begin), "segments", len(v.scenario.Segments), "verdict", v.judgement.Verdict, "last", whence(string(s.Pace), v))
+	r.options.Log.Debug("trial", "job", worker, "took", time.Since(begin), "segments", len(v.Scenario.Segments), "verdict", v.Judgement.Verdict, "last", inquiry.Whence(string(s.Pace), v))
 	if err == nil {
 		return v, nil
 	}
@@ -84,35 +86,47 @@ func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial
 		if blamesTarget && wrong.Mend == "" {
 			wrong.Mend = failure(wrong, out.History).Mend // as an examination says it
 		}
-		return visit{}, err
+		return inquiry.Visit{}, err
 	}
-	v.misbehaved = blamesTarget
+	v.Misbehaved = blamesTarget
 	// What the ledgers prove stands, whatever became of the cleaning up.
-	if !blamesTarget && v.judgement.Verdict != properties.Fail {
-		v.trouble = err
-		v.judgement = properties.Judgement{Verdict: properties.UnknownResult, Why: []string{v.whyTroubled()}}
+	if !blamesTarget && v.Judgement.Verdict != properties.Fail {
+		v.Trouble = err
+		why := fmt.Sprintf("the trial could not be carried out, in %d tries: %s", tries, strings.ReplaceAll(err.Error(), "\n", "; "))
+		v.Judgement = properties.Judgement{Verdict: properties.UnknownResult, Why: []string{why}}
 	}
 	return v, nil
 }
 
 // alive tells the trouble of one trial from the end of the environment, which is
 // an error.
-func (r *run) alive(ctx context.Context, worker int, v visit) error {
-	if len(v.scenario.AllFaults()) > 0 {
-		calm, err := r.once(ctx, worker, v.scenario.Calm(), trial.Manner{})
+func (r *run) alive(ctx context.Context, worker int, v inquiry.Visit) error {
+	if len(v.Scenario.AllFaults()) > 0 {
+		calm, err := r.once(ctx, worker, v.Scenario.Calm(), trial.Manner{})
 		if ctx.Err() != nil {
 			return err
 		}
 		// A target that has the last word has somebody to talk to.
-		if v = calm; err != nil || v.trouble == nil {
+		if v = calm; err != nil || v.Trouble == nil {
 			return nil
 		}
 	}
 	return fmt.Errorf("trials can no longer be carried out, not even one without a fault, though each was tried %d times: see that PostgreSQL and the broker run and answer, and that the disk is not full: %w",
-		tries, v.trouble)
+		tries, v.Trouble)
 }
 
-// whyTroubled says what kept the trial from being carried out.
-func (v visit) whyTroubled() string {
-	return fmt.Sprintf("the trial could not be carried out, in %d tries: %s", tries, strings.ReplaceAll(v.trouble.Error(), "\n", "; "))
+// patienceMost is the longest wait for a repeat that a trial is repeated for. The default of
+// JetStream and of SQS is 30 seconds.
+const patienceMost = time.Minute
+
+// hasty reports whether a consumer might be convicted if the broker had not been told to deliver
+// sooner than it was asked to. A chain is not repeated for that: it has many such waits, and its
+// cells are visited one by one where it is no pass.
+func hasty(v inquiry.Visit) bool {
+	unproven := slices.ContainsFunc(v.Judgement.Results, func(p properties.Result) bool {
+		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult
+	})
+	return unproven && len(v.Scenario.Segments) == 0 && slices.ContainsFunc(v.History, func(e properties.Event) bool {
+		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= patienceMost
+	})
 }

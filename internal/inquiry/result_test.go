@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"slices"
@@ -10,8 +10,7 @@ import (
 
 // What comes back most surely is told first, whatever the number of its file.
 func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
-	r := prepared(t, borrow(t), reference(t))
-	f := r.findings
+	f := NewFindings()
 	f.order, f.claimed["p"], f.verdict["p"] = []string{"p"}, true, properties.Fail
 	for _, x := range []struct {
 		file         string
@@ -20,7 +19,7 @@ func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
 		f.list = append(f.list, &finding{property: "p", violation: &report.Violation{Scenario: x.file, Reproduced: report.Reproduced{Failed: x.failed, Runs: x.runs}}})
 	}
 	var got []string
-	for _, v := range r.result(0).Properties[0].Violations {
+	for _, v := range f.Result("").Properties[0].Violations {
 		got = append(got, v.Scenario)
 	}
 	if want := []string{"4", "3", "5", "1", "2"}; !slices.Equal(got, want) {

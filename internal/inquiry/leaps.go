@@ -1,4 +1,4 @@
-package harness
+package inquiry
 
 import (
 	"slices"
@@ -53,14 +53,14 @@ func leaps(s scenario.Scenario, order string) (list []scenario.Scenario) {
 
 // withoutIdleFaults is the scenario of a trial without the faults that found nothing to
 // strike there, if there were any: one step where each of them alone would leave another.
-func (v visit) withoutIdleFaults() []scenario.Scenario {
-	if len(v.scenario.Segments) > 0 || v.fired() {
+func (v Visit) withoutIdleFaults() []scenario.Scenario {
+	if len(v.Scenario.Segments) > 0 || v.Fired() {
 		return nil
 	}
 	fired := v.firedFaults()
-	s := v.scenario
+	s := v.Scenario
 	s.Faults = nil
-	for i, f := range v.scenario.Faults {
+	for i, f := range v.Scenario.Faults {
 		if fired[i] {
 			s.Faults = append(s.Faults, f)
 		}
