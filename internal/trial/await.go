@@ -2,9 +2,11 @@ package trial
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -33,11 +35,14 @@ func (t *trial) awaitEvent(ctx context.Context, order string, calledFor func() b
 				sent++
 			}
 		}
+		// An order that a fault has kept from its commit has no event to wait for.
+		committed := slices.ContainsFunc(t.ledgers.committed, func(r properties.Row) bool { return r.Order == order })
+		failed := sent == 0 && !committed && t.warden.struck() && tally.idle-startPolls > promise.Polls
 		turned := tally.idleSinceWork > 0 || time.Since(tally.lastAny) > quietTime
 		_, healthy, failure := t.warden.health()
 		polled := tally.idle-startPolls > 3*promise.Polls && time.Since(begin) > promise.Time
 		hurt := !healthy && time.Since(begin) > stepHurt
-		if failure != nil || t.warden.lost() != "" || calledFor() || sent > 0 && turned || sent > sentMost || polled || hurt || time.Since(begin) > limit {
+		if failure != nil || t.warden.lost() != "" || calledFor() || sent > 0 && turned || sent > sentMost || failed || polled || hurt || time.Since(begin) > limit {
 			return failure
 		}
 		if err := pace(ctx, change); err != nil {
