@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"os"
 	"runtime"
 	"slices"
 	"testing"
@@ -13,7 +14,7 @@ import (
 )
 
 // Silence, pause and stop each have a cell in the sweep that convicts a mutant and acquits its twin. A
-// kill at the same point convicts neither.
+// kill at the same point convicts neither; with OUTBOXTEST_WHOLE=1, which takes minutes, no cell of any other fault does.
 func TestFaultsAtWork(t *testing.T) {
 	t.Parallel()
 	twoConsumers := func(target *targets.Target) {
@@ -57,9 +58,21 @@ func TestFaultsAtWork(t *testing.T) {
 					cell.Scenario.Faults = []faults.Fault{{At: cell.Fault.At, Do: faults.Kill}}
 					v, err = r.try(t.Context(), 0, cell.Scenario)
 					wantViolated(t, v, err)
+					if os.Getenv("OUTBOXTEST_WHOLE") != "" {
+						passesAllBut(t, target, c.do)
+					}
 				}
 			})
 		}
+	}
+}
+
+func passesAllBut(t *testing.T, target targets.Target, do faults.Kind) {
+	t.Helper()
+	others := slices.DeleteFunc(search.DefaultFaults(), func(k faults.Kind) bool { return k == do })
+	result, err := Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Faults: others})
+	if t.Logf("%v: %+v", others, result.Points); err != nil || result.Verdict != properties.Pass {
+		t.Errorf("%s, %v: %v %+v", result.Verdict, err, result.Why, result.Properties)
 	}
 }
 
