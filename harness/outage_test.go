@@ -2,6 +2,8 @@ package harness
 
 import (
 	"context"
+	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -118,7 +120,7 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 			}
 			visited := 0
 			for _, cell := range search.Outage(r.recordings[0], search.Options{}) {
-				if cell.Fault.At.Link.Role != targets.RoleConsumer {
+				if cell.Fault.At.Link.Role != targets.RoleConsumer || cell.Fault.At.Moment != faults.Before {
 					continue
 				}
 				visited++
@@ -133,6 +135,59 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 			}
 			if visited != 2 {
 				t.Errorf("%d outages of a consumer, want 2", visited)
+			}
+		})
+	}
+}
+
+// claimAndReap leaves what it has claimed and not published to a second loop, which may end when it cannot connect.
+func claimAndReap(givesUp bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		go func() {
+			for range time.Tick(300 * time.Millisecond) {
+				if conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL)); err == nil {
+					_, _ = conn.Exec(ctx, `UPDATE outbox SET leased_until = NULL WHERE published_at IS NULL AND leased_until < now()`)
+					_ = conn.Close(ctx)
+				} else if givesUp {
+					return
+				}
+			}
+		}()
+		var broker parts.Broker
+		defer broker.Close()
+		return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+			rows, err := conn.Query(ctx, `UPDATE outbox SET leased_until = now() + interval '1s' WHERE published_at IS NULL AND leased_until IS NULL RETURNING id, event_id, payload`)
+			if err != nil {
+				return false, err
+			}
+			return publishAndMark(ctx, conn, &broker, rows)
+		})
+	}
+}
+
+// Only an outage that finds an event claimed and not out shows that the loop has ended which frees claims.
+func TestAnOutageEndsTheReaper(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string][]string{"relay-loses-its-reaper": {properties.NoLostEvent}, "relay-keeps-its-reaper": nil} {
+		t.Run(name, func(t *testing.T) {
+			target := variation(t, name)
+			schema(leaseSchema)(&target)
+			target.Drain.Seconds = 0.5
+			r := prepared(t, borrow(t), target)
+			r.options.Orders = 1
+			if err := r.recordFirst(t.Context(), 1); err != nil {
+				t.Fatal(err)
+			}
+			cells := slices.DeleteFunc(search.Outage(r.recordings[0], search.Options{}), func(c search.Cell) bool {
+				return c.Fault.At.Link.Role != targets.RoleRelay || c.Fault.At.Moment == faults.Before && len(c.Scenario.Faults) == 1
+			})
+			if len(cells) != 2 {
+				t.Fatalf("got %v, want one at the claim and one at a failed publish", cells)
+			}
+			for _, cell := range cells {
+				cell.Scenario.Faults[0].For = 2 * time.Second
+				v, err := r.try(t.Context(), 0, cell.Scenario)
+				wantViolated(t, v, err, want...)
 			}
 		})
 	}

@@ -44,6 +44,8 @@ func variations() []targets.Target {
 		{"relay-skips-after-a-broken-poll", targets.RoleRelay, skipAfterBrokenPoll},
 		{"relay-loses-after-many-starts", targets.RoleRelay, loseAfterManyStarts},
 		{"relay-begins-at-the-end", targets.RoleRelay, beginAtTheEnd},
+		{"relay-loses-its-reaper", targets.RoleRelay, claimAndReap(true)},
+		{"relay-keeps-its-reaper", targets.RoleRelay, claimAndReap(false)},
 		{"relay-looks-back", targets.RoleRelay, lookBack},
 		{"relay-has-a-half", targets.RoleRelay, publishPart(2)},
 		{"relay-has-a-third", targets.RoleRelay, publishPart(3)},

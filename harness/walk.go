@@ -161,6 +161,8 @@ func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (inquiry.Vi
 	}
 	s, reason := statusOf(v)
 	w.tell(c, s, reason, func() { w.learn(c, v) })
-	w.strikeHazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}, v.Judgement)
+	if !c.Second || c.Fault.Later == 0 { // else its kills would pile up
+		w.strikeHazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}, v.Judgement)
+	}
 	return v, r.stop()
 }

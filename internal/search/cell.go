@@ -141,3 +141,12 @@ func anyReplica(point string) string {
 func Likeliest(cells []Cell) {
 	sort.SliceStable(cells, func(i, j int) bool { return cells[i].Rank < cells[j].Rank })
 }
+
+// cell is the run with these faults alone. It is named by the last of them, after the first.
+func (rec Recording) cell(list ...faults.Fault) Cell {
+	rec.Run.Scenario.Faults = list
+	if len(list) > 1 {
+		rec.Run.Name = afterFirst(rec)
+	}
+	return Cell{Run: rec.Run.Name, Fault: list[len(list)-1], Scenario: rec.Run.Scenario, Rank: rankBetween}
+}

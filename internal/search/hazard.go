@@ -25,10 +25,7 @@ func Hazard(rec Recording, event string) (cells []Cell) {
 	}
 	through := d.all[at]
 	add := func(before []faults.Fault, at *faults.Point, later time.Duration) {
-		kill := faults.Fault{At: at, Do: faults.Kill, Later: later}
-		s := rec.Run.Scenario
-		s.Faults = append(slices.Clone(before), kill)
-		cells = append(cells, Cell{Run: afterFirst(Recording{Run: Run{rec.Run.Name, s}}), Fault: kill, Scenario: s})
+		cells = append(cells, rec.cell(append(slices.Clone(before), faults.Fault{At: at, Do: faults.Kill, Later: later})...))
 	}
 	longer := func(than time.Duration) time.Duration {
 		return min(than.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)

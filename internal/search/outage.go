@@ -26,6 +26,9 @@ const streamingOutage = 11 * time.Second
 // back at once has used up its deliveries. When it is the broker, a client that counts its
 // tries to connect has stopped, and nobody hears of it.
 //
+// Postgres also goes away when an event is left half done: as a claim commits, and as a publish fails.
+// Another loop than the usual one takes such an event up, and that loop may have ended in the outage.
+//
 // None where cuts are not asked for, or only some points.
 func Outage(rec Recording, o Options) (cells []Cell) {
 	if !o.wants(faults.Cut) || o.Points != "" || rec.Run.Name != RunStepwise {
@@ -33,10 +36,7 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 	}
 	add := func(e exchange, long time.Duration, away ...faults.Link) {
 		for _, on := range away {
-			f := faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut, On: on, For: long}
-			s := rec.Run.Scenario
-			s.Faults = []faults.Fault{f}
-			cells = append(cells, Cell{Run: rec.Run.Name, Fault: f, Scenario: s, Rank: rankBetween})
+			cells = append(cells, rec.cell(faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut, On: on, For: long}))
 		}
 	}
 	own := faults.Link{} // the one that the point is on
@@ -52,13 +52,41 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 		}
 		if publisher == "relay" {
 			add(e, outage, faults.Link{Instance: e.link.Instance, Server: faults.Postgres})
+			cells = append(cells, rec.cell(cells[len(cells)-1].Fault, faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut}))
 		}
 		break
 	}
 	if effects := firstEffects(all); len(effects) > 0 {
 		add(effects[0], outage, own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
 	}
+	for _, p := range newDeriver(rec, o).claims() {
+		cells = append(cells, rec.cell(faults.Fault{At: p, Do: faults.Cut, For: outage}))
+	}
 	return cells
+}
+
+// claims are the commits by which a role takes the first event upon itself, with the answer not there yet:
+// the publisher's last ones before its publish, and a consumer's first ones, each kind once.
+func (d *deriver) claims() (points []*faults.Point) {
+	publisher, begins, seen := publisherOf(d.rec.History), d.workBegins(), map[string]bool{}
+	published := slices.IndexFunc(d.all, func(e exchange) bool { return e.label == "publish" })
+	var taken, applied []*faults.Point
+	for i, e := range d.all {
+		kind := e.link.Role + " " + e.label
+		if e.label == "commit" {
+			kind += " " + d.lastBefore(i)
+		}
+		commits := e.committed || e.ended && (e.write || e.label == "commit")
+		given, consumes := begins["consumer"]
+		switch {
+		case !commits || seen[kind] || e.link.Server != faults.Postgres:
+		case e.link.Role == publisher && i < published && e.done >= begins[publisher]:
+			seen[kind], taken = true, append(taken, d.anyones(e, faults.Unanswered))
+		case e.link.Role == "consumer" && consumes && e.sent > given:
+			seen[kind], applied = true, append(applied, d.anyones(e, faults.Unanswered))
+		}
+	}
+	return append(taken[max(0, len(taken)-effectsMost):], applied[:min(len(applied), effectsMost)]...)
 }
 
 // streams reports whether a role reads a replication stream.

@@ -9,7 +9,7 @@ import (
 
 func TestAServerIsAwayForAWhile(t *testing.T) {
 	const away = `cut at relay.0/broker "publish" #1 before, for 8s; ` +
-		`cut relay.0/postgres at relay.0/broker "publish" #1 before, for 8s`
+		`cut relay.0/postgres at relay.0/broker "publish" #1 before, for 8s; cut at relay.0/broker "publish" #1 before`
 	consumer := newTape("consumer")
 	consumer.wire("consumer.0/broker", 9, properties.WirePush, 1, "deliver", 1, "", false)
 	consumer.exchange("consumer.0/postgres", 1, 1, "insert effects", 1, "commit", true)

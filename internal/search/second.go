@@ -69,7 +69,7 @@ func Firsts(cells []Cell, bound int) []Cell {
 	var list []Cell
 	for _, c := range cells {
 		f := c.Fault
-		if f.At == nil || f.Keeps() || f.For > 0 || f.Do == faults.Silence || f.Do == faults.Stop { // nothing to recover from, or what takes its time
+		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.For > 0 || f.Do == faults.Silence || f.Do == faults.Stop { // nothing to recover from, or what takes its time
 			continue
 		}
 		k := first{f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment, f.Then.Restart}

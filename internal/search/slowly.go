@@ -35,10 +35,7 @@ func Slowly(rec Recording, o Options) (cells []Cell) {
 	}
 	all := exchanges(rec.History)
 	add := func(e exchange, by time.Duration) {
-		f := faults.Fault{At: e.point(faults.Before, false), Do: faults.Kill, Later: by}
-		s := rec.Run.Scenario
-		s.Faults = []faults.Fault{f}
-		cells = append(cells, Cell{Run: rec.Run.Name, Fault: f, Scenario: s, Rank: rankBetween})
+		cells = append(cells, rec.cell(faults.Fault{At: e.point(faults.Before, false), Do: faults.Kill, Later: by}))
 	}
 	switch rec.Run.Name {
 	case RunStepwise:
