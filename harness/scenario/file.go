@@ -68,6 +68,7 @@ func quotePoints(data []byte) []byte {
 
 // Parse reads a scenario file. Errors name the line and the mend.
 func Parse(data []byte) (Scenario, error) {
+	data = manifest.UTF8(data)
 	if line, _, deep := manifest.TooDeep(data); deep {
 		return Scenario{}, fmt.Errorf("not a scenario: line %d: lists and mappings are in each other more than %d deep", line, manifest.Deepest)
 	}

@@ -52,6 +52,7 @@ func within(dir, name string) string {
 
 func read(source string, text []byte, dir folder, t Target) (Target, error) {
 	f := &findings{source: source, at: map[string]position{}}
+	text = UTF8(text)
 	if line, column, deep := TooDeep(text); deep {
 		f.addAt(position{line, column}, "", "lists and mappings are in each other more than %d deep", Deepest)
 	} else if decode(text, &t.Manifest, f) {
@@ -81,7 +82,7 @@ func schema(names []string, dir folder, f *findings) []string {
 		case err != nil:
 			f.add(key, "the file cannot be read: %v", err)
 		default:
-			texts = append(texts, string(text))
+			texts = append(texts, string(UTF8(text)))
 		}
 	}
 	return texts
