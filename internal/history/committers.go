@@ -5,15 +5,6 @@ import (
 	"strings"
 )
 
-// Exchange is a request to Postgres and the server's answer, delivered or not; Answer is nil where
-// none was seen.
-type Exchange struct{ Request, Answer *Event }
-
-// Of reports whether there is an exchange, and the role sent it.
-func (x Exchange) Of(role string) bool {
-	return x.Request != nil && RoleOf(x.Request.Wire.Link) == role
-}
-
 // kind is the same for the exchanges that a role has under one label.
 func (x Exchange) kind() string {
 	w := x.Request.Wire
@@ -32,13 +23,22 @@ func (x Exchange) toldCommit() bool {
 // where none was under way: somebody committed past the proxies.
 //
 // Several may have been under way. An order first appears by the app; then an answer that tells of
-// a commit counts, once; then how often exchanges of that label meet with a commit, which a poll
+// a commit counts, once, and first on a connection that asks for such changes;
+// then how often exchanges of that label meet with a commit, which a poll
 // does only by chance; and of a pipeline it is the last request.
 func CommittedBy(h []Event, commits []Commit) []Exchange {
 	during := make([][]Exchange, len(commits))
+	asked := map[int]map[string]bool{} // the labels of each connection
 	all, met := map[string]int{}, map[string]int{}
-	for _, x := range postgresExchanges(h) {
-		meets := false
+	for _, x := range Exchanges(h) {
+		if x.Request == nil || x.Request.Wire.What != WireRequest || ServerOf(x.Request.Wire.Link) != "postgres" {
+			continue
+		}
+		w, meets := x.Request.Wire, false
+		if asked[w.Conn] == nil {
+			asked[w.Conn] = map[string]bool{}
+		}
+		asked[w.Conn][w.Label] = true
 		for i, c := range commits {
 			if x.Request.At <= c.At && (x.Answer == nil || c.At <= x.Answer.At) {
 				during[i], meets = append(during[i], x), true
@@ -62,6 +62,9 @@ func CommittedBy(h []Event, commits []Commit) []Exchange {
 		list = prefer(list, func(x Exchange) bool { return appears && x.Of("app") })
 		list = prefer(list, func(x Exchange) bool { return x.toldCommit() && !taken[x] })
 		list = prefer(list, func(x Exchange) bool { return x.Answer != nil })
+		list = prefer(list, func(x Exchange) bool {
+			return x.toldCommit() && slices.ContainsFunc(slices.Concat(c.Rows, c.Others), func(r Changed) bool { return asked[x.Request.Wire.Conn][r.Kind+" "+r.Table] })
+		})
 		best := 0.0
 		for _, x := range list {
 			if share := float64(met[x.kind()]) / float64(all[x.kind()]); share >= best {
@@ -79,30 +82,6 @@ func prefer(list []Exchange, such func(Exchange) bool) []Exchange {
 		return list
 	}
 	return slices.DeleteFunc(list, func(x Exchange) bool { return !such(x) })
-}
-
-// postgresExchanges lists what was delivered to Postgres, in that order.
-func postgresExchanges(h []Event) (list []Exchange) {
-	type key struct {
-		conn int
-		n    uint64
-	}
-	open := map[key]int{}
-	for i, e := range h {
-		w := e.Wire
-		if w == nil || ServerOf(w.Link) != "postgres" {
-			continue
-		}
-		k := key{w.Conn, w.Exchange}
-		switch at, asked := open[k]; {
-		case w.What == WireRequest:
-			open[k], list = len(list), append(list, Exchange{Request: &h[i]})
-		case asked && (w.What == WireReply || w.What == WireAnswered):
-			list[at].Answer = &h[i]
-			delete(open, k)
-		}
-	}
-	return list
 }
 
 // OnlyCommits reports whether a label names a request that commits work and does none itself. To keep
