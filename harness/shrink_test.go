@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"context"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // saved reads the scenario of a violation back.
@@ -83,6 +86,16 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 	}
 }
 
+// neverByItself runs one relay where nothing is held: on a busy machine the race of two comes ten times in a row.
+type neverByItself struct{ executor }
+
+func (j neverByItself) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+	if len(s.Faults) == 0 {
+		s.Replicas = 1
+	}
+	return j.executor.Run(ctx, s, b, m)
+}
+
 // A race that was seen once comes back every time, by holds that are saved.
 func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	s := borrow(t)
@@ -110,7 +123,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	if !inquiry.Violates(v.Judgement, "no-lost-event") {
 		t.Fatalf("the race loses nothing: %s", toldOf(v))
 	}
-	v.Scenario = race
+	v.Scenario, r.jobs[0] = race, neverByItself{r.jobs[0]}
 	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
