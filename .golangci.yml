@@ -2,8 +2,8 @@
 version: "2"
 
 run:
-  # Tests that need an engine for containers, or the clients of other languages.
-  build-tags: [containers, clients]
+  # Tests that need an engine for containers, a browser, or the clients of other languages.
+  build-tags: [containers, browser, clients]
 
 linters:
   default: none

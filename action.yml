@@ -14,6 +14,9 @@ inputs:
   flags:
     description: More flags of "outboxtest run", with spaces between them
     default: ""
+  known:
+    description: The path of a list of known failures, which do not fail the job
+    default: ""
   merge:
     description: The folder with the artifacts of all shards. They are joined, and nothing is run
     default: ""
@@ -71,7 +74,7 @@ runs:
         restore-keys: outboxtest-found/${{ steps.names.outputs.part }}/
 
     - name: Replay what the last run found
-      if: inputs.merge == ''
+      if: inputs.merge == '' && inputs.known == ''
       shell: bash
       env:
         MANIFEST: ${{ inputs.manifest }}
@@ -79,7 +82,7 @@ runs:
         for scenario in .outboxtest/found/*.yaml; do
           [ -e "$scenario" ] || continue
           status=0
-          outboxtest replay --target "$MANIFEST" --junit .outboxtest/junit.xml -- "$scenario" || status=$?
+          outboxtest replay --target "$MANIFEST" --junit .outboxtest/junit.xml --html .outboxtest/report.html -- "$scenario" || status=$?
           # What is still there is told at once. Whatever else a replay came to is left to the run.
           [ "$status" -ne 1 ] || exit 1
         done
@@ -91,19 +94,21 @@ runs:
         MANIFEST: ${{ inputs.manifest }}
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
+        KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
         read -r -d '' -a words <<<"$FLAGS" || true
         [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
         [ -z "$SHARD" ] || words+=(--shard "$SHARD")
-        outboxtest run --partial-ok --junit .outboxtest/junit.xml "${words[@]}" -- "$MANIFEST"
+        outboxtest run --partial-ok --known "$KNOWN" --junit .outboxtest/junit.xml --html .outboxtest/report.html "${words[@]}" -- "$MANIFEST"
 
     - name: Join the shards
       if: inputs.merge != ''
       shell: bash
       env:
         SHARDS: ${{ inputs.merge }}
-      run: outboxtest merge --partial-ok --junit .outboxtest/junit.xml --out .outboxtest -- "$SHARDS"/*/
+        KNOWN: ${{ inputs.known }}
+      run: outboxtest merge --partial-ok --known "$KNOWN" --junit .outboxtest/junit.xml --html .outboxtest/report.html --out .outboxtest -- "$SHARDS"/*/
 
     - name: Keep what was found for the next run
       if: ${{ !cancelled() && inputs.merge == '' }}

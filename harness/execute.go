@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -68,8 +69,10 @@ func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (in
 func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (inquiry.Visit, error) {
 	begin := time.Now()
 	out, err := r.job(worker).Run(ctx, s, r.baseline(s), m)
+	spent := story.Time(out.History)
 	r.lock(func() {
 		r.trials++
+		r.spent.add(spent, m.Again)
 		r.tellAgain()
 	})
 	v := inquiry.Visit{Outcome: out, Scenario: s, Judgement: properties.Judge(out.History)}

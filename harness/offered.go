@@ -3,6 +3,7 @@ package harness
 import (
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
@@ -15,6 +16,8 @@ type (
 	Reproduced  = report.Reproduced
 	Shrunk      = report.Shrunk
 	Holds       = report.Holds
+	Seen        = report.Seen
+	Sighting    = report.Sighting
 	Environment = report.Environment
 	LeftOut     = report.LeftOut
 	Unreached   = report.Unreached
@@ -24,6 +27,14 @@ type (
 	Status      = report.Status
 	Size        = report.Size
 	WrongStep   = report.WrongStep
+)
+
+// A [Violation] as it is told to people.
+type (
+	Story     = story.Story
+	Cause     = story.Cause
+	StoryStep = story.Step
+	Account   = story.Account
 )
 
 // The parts of an [Examination].

@@ -100,6 +100,8 @@ type Progress struct {
 	// Undecided counts the trials so far that came to no verdict, of those that
 	// the result rests on.
 	Undecided int
+	// Slow says why a sweep is slow, where one thing takes most of its time.
+	Slow string
 }
 
 // Result is everything that a run says; see [report.Result] for its parts.

@@ -62,7 +62,7 @@ func (s *Session) regress(ctx context.Context, target targets.Target, path strin
 	if replayed.Judgement.Verdict == properties.UnknownResult {
 		wrong[0] = path + " shows nothing: if the outbox has changed and its points are no more, give it others or delete it"
 	}
-	return append(wrong, report.Judgement(replayed.Judgement)...), nil
+	return append(wrong, report.Judgement(replayed.Judgement, replayed.History, false)...), nil
 }
 
 // isFor reports whether a scenario names the target, or none.

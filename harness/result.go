@@ -2,6 +2,7 @@ package harness
 
 import (
 	"cmp"
+	"maps"
 	"runtime"
 	"runtime/debug"
 	"time"
@@ -15,6 +16,7 @@ func (r *run) result(took time.Duration) Result {
 	out := r.findings.Result(r.ended())
 	out.Target, out.Seed, out.Seconds, out.Trials = cmp.Or(r.target.Ref, r.target.Name), r.options.Seed, took.Seconds(), r.trials
 	out.Environment, out.Explored, out.PlanDigest, out.Only = r.environment(), r.explored, r.digest, r.options.Points
+	out.Time = maps.Clone(r.spent)
 	if r.events.most > 1 && r.events.each() == 0 {
 		out.Events = r.events.most
 	}

@@ -82,6 +82,7 @@ type run struct {
 
 	mu          sync.Mutex // for what the jobs change of the following
 	trials      int
+	spent       spent
 	judged      map[string]properties.Judgement // of fault-free trials, by calmKey
 	begin       time.Time
 	budget      budget
@@ -230,6 +231,9 @@ func (r *run) tellAgain() {
 	}
 	p := r.came
 	p.Trials = r.trials
+	if p.Phase == "sweep" {
+		p.Slow = r.spent.slow(p.Done)
+	}
 	p.Violations, p.Undecided = r.findings.Counts()
 	r.options.Progress(p)
 }

@@ -24,11 +24,13 @@ HISTORY is a file, or - for standard input.`,
   outboxtest check .outboxtest/failures/*.jsonl`,
 		Args: args(cobra.MinimumNArgs(1)),
 	}
-	cmd.RunE = a.does(func(_ *cobra.Command, args []string) (properties.Verdict, error) { return a.checkAll(args) })
+	var e evidence
+	e.add(cmd)
+	cmd.RunE = a.does(func(_ *cobra.Command, args []string) (properties.Verdict, error) { return a.checkAll(args, e) })
 	return cmd
 }
 
-func (a *app) checkAll(paths []string) (properties.Verdict, error) {
+func (a *app) checkAll(paths []string, e evidence) (properties.Verdict, error) {
 	worst := properties.Pass
 	for _, path := range paths {
 		h, err := a.history(path)
@@ -39,7 +41,7 @@ func (a *app) checkAll(paths []string) (properties.Verdict, error) {
 		worst = worst.Worse(j.Verdict)
 		var b bytes.Buffer
 		fmt.Fprintf(&b, "%s: %s\n", path, j.Verdict)
-		tellJudgement(&b, j)
+		e.tell(&b, j, h)
 		if _, err := a.out.Write(b.Bytes()); err != nil {
 			return "", fmt.Errorf("write the verdict: %w", err)
 		}

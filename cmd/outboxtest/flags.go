@@ -24,8 +24,10 @@ type flags struct {
 	postgres, broker, out string
 	postgresBin           string
 	containers            containerFlags
-	json, junit           string
+	known                 knownFailures
+	json, junit, html     string
 	partialOK             bool
+	evidence              evidence
 	verbose               bool
 }
 
@@ -48,10 +50,13 @@ func (f *flags) machine(cmd *cobra.Command) {
 // pipeline adds the flags of the commands whose result decides about a change.
 func (f *flags) pipeline(cmd *cobra.Command) {
 	f.viewers(cmd)
+	f.known.add(cmd)
 	cmd.Flags().BoolVar(&f.partialOK, "partial-ok", false, "exit with 0 where nothing was found and nothing is missing but cells that had no turn within --budget; all else that is unknown stays 2")
 }
 
 func (f *flags) viewers(cmd *cobra.Command) {
+	f.evidence.add(cmd)
+	cmd.Flags().StringVar(&f.html, "html", "", "write the result as one page that needs no network to `FILE`")
 	cmd.Flags().StringVar(&f.junit, "junit", "", "write the result as JUnit XML to `FILE`, for the test reports of Jenkins, GitLab and others")
 }
 

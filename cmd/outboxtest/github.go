@@ -110,7 +110,7 @@ func (o output) tellJob(r report.Result) error {
 		return fmt.Errorf("open the job's summary: %w", err)
 	}
 	defer f.Close()
-	err = report.WriteMarkdown(f, r)
+	err = report.WriteMarkdown(f, o.evidence.of(r))
 	if err == nil && o.partialOK && r.Verdict == properties.UnknownResult {
 		_, err = fmt.Fprintf(f, "The result %s.\n\n", report.Partial(r))
 	}

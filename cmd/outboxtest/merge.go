@@ -73,5 +73,5 @@ func (a *app) mergeAll(paths []string, f flags) (properties.Verdict, error) {
 	if err != nil {
 		return "", &inputError{err}
 	}
-	return out.settled(result), tell(f.out, out, result)
+	return tell(f.out, out, result)
 }

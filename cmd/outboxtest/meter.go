@@ -13,8 +13,9 @@ import (
 const (
 	// statusEvery is how often the status line of a terminal is written again.
 	statusEvery = 100 * time.Millisecond
-	// plainEvery is how often a line is written where there is no terminal.
+	// plainEvery is when the first line is written where there is no terminal. Each pause is twice the last, up to plainMost.
 	plainEvery = 5 * time.Second
+	plainMost  = time.Minute
 	// statusWidth keeps the status line on one line of a terminal.
 	statusWidth = 79
 )
@@ -26,8 +27,10 @@ type meter struct {
 	w     io.Writer
 	live  bool
 	now   func() time.Time
-	shown bool      // a status line stands on the terminal
-	last  time.Time // when something was written
+	shown bool          // a status line stands on the terminal
+	last  time.Time     // when something was written
+	pause time.Duration // before that
+	slow  bool          // the terminal was told why the sweep is
 
 	target, phase string
 	since         time.Time // when the phase began
@@ -57,18 +60,22 @@ func (m *meter) show(target string, p harness.Progress) {
 	if m.target != target || m.phase != p.Phase {
 		m.target, m.phase, m.since, m.before = target, p.Phase, now, p.Trials
 	}
-	every := plainEvery
+	every := min(max(plainEvery, 2*m.pause), plainMost)
 	if m.live {
 		every = statusEvery
 	}
 	if now.Sub(m.last) < every {
 		return
 	}
-	m.last = now
+	m.last, m.pause = now, every
 	text := progressText(target, p, p.Trials-m.before, now.Sub(m.since))
 	if !m.live {
-		fmt.Fprintln(m.w, text)
+		fmt.Fprintln(m.w, strings.TrimSuffix(text+"; "+p.Slow, "; "))
 		return
+	}
+	if p.Slow != "" && !m.slow { // the status line has no room for it
+		fmt.Fprintf(m.w, "\r\x1b[2K%s: %s\n", target, p.Slow)
+		m.slow = true
 	}
 	if len(text) > statusWidth {
 		text = text[:statusWidth]
@@ -96,6 +103,7 @@ func progressText(target string, p harness.Progress, trials int, took time.Durat
 	if p.Total > 0 {
 		fmt.Fprintf(&b, "/%d", p.Total)
 	}
+	b.WriteString(timeLeft(p, took))
 	switch p.Violations {
 	case 0:
 	case 1:
@@ -110,4 +118,16 @@ func progressText(target string, p harness.Progress, trials int, took time.Durat
 		fmt.Fprintf(&b, ", %.1f trials/s", float64(trials)/took.Seconds())
 	}
 	return b.String()
+}
+
+// timeLeft guesses from the pace of the phase so far, once that says something.
+func timeLeft(p harness.Progress, took time.Duration) string {
+	if took < 10*time.Second || p.Done == 0 || p.Done < p.Total/10 || p.Done >= p.Total {
+		return ""
+	}
+	left := took / time.Duration(p.Done) * time.Duration(p.Total-p.Done)
+	if left > 90*time.Second {
+		return fmt.Sprintf(", about %.0f min left", left.Minutes())
+	}
+	return fmt.Sprintf(", about %.0f s left", max(5, left.Round(5*time.Second).Seconds()))
 }

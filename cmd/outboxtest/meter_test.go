@@ -22,12 +22,12 @@ func clocked(live bool) (m *meter, said *bytes.Buffer, pass func(time.Duration))
 func TestPlainLinesComeNowAndThen(t *testing.T) {
 	m, said, pass := clocked(false)
 	show := m.of("polling")
-	for i := range 120 {
-		show(harness.Progress{Phase: "sweep", Done: i, Total: 400, Trials: i + 5, Violations: i / 60})
+	for i := range 300 {
+		show(harness.Progress{Phase: "sweep", Done: i, Total: 400, Trials: i + 5, Violations: i / 100, Slow: strings.Repeat("leases", i/100)})
 		pass(100 * time.Millisecond)
 	}
 	m.clear()
-	want := "polling: sweep 50/400, 10.0 trials/s\npolling: sweep 100/400, 1 violation, 10.0 trials/s\n"
+	want := "polling: sweep 50/400, 10.0 trials/s\npolling: sweep 150/400, about 25 s left, 1 violation, 10.0 trials/s; leases\n"
 	if said.String() != want {
 		t.Errorf("got:\n%swant:\n%s", said, want)
 	}

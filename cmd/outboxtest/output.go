@@ -11,13 +11,15 @@ import (
 
 // output is where the text and the JSON object of a command go.
 type output struct {
-	text  io.Writer
-	color bool
-	json  io.Writer // nil when it goes to a file, or nowhere
-	file  string
-	junit string // the file, or nowhere
+	text    io.Writer
+	color   bool
+	json    io.Writer // nil when it goes to a file, or nowhere
+	file    string
+	viewers []viewer
+	known   knownFailures
 	// partialOK: a result that its budget ended counts as a pass.
 	partialOK bool
+	evidence  evidence
 }
 
 // results opens what a command writes that comes to a result.
@@ -26,8 +28,12 @@ func (a *app) results(f flags) (output, error) {
 	if err != nil {
 		return o, err
 	}
-	o.junit, o.partialOK = f.junit, f.partialOK
-	return o, clearJUnit(f)
+	o.known, o.partialOK, o.evidence = f.known, f.partialOK, f.evidence
+	if o.viewers, err = clearViewers(f); err != nil {
+		return o, err
+	}
+	err = o.known.load()
+	return o, err
 }
 
 // output opens what --json asks for. A file is checked now, before a long run,

@@ -102,10 +102,10 @@ func (a *app) replayOne(cmd *cobra.Command, what string, f replayFlags) (propert
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s on %s: %s\n", title, name, tally(replayed))
-	tellReplayed(&b, kept)
+	tellReplayed(&b, kept, f.evidence)
 	_, printed := out.text.Write(b.Bytes())
 	result := kept.result(name, f.command(what), sc, time.Since(begin))
-	return replayed.Judgement.Verdict, untold(unkept, printed, out.object(kept), out.writeJUnit(result), out.tellJob(result))
+	return replayed.Judgement.Verdict, untold(unkept, printed, out.object(kept), out.writeViewers(result), out.tellJob(result))
 }
 
 // scenario reads what is to be replayed, and on what.

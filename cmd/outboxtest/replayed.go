@@ -51,8 +51,8 @@ func tally(r harness.Replayed) string {
 
 // tellReplayed writes the worst judgement, why others are unknown, and where the
 // histories are. Of one that is unknown itself the judgement says why.
-func tellReplayed(b *bytes.Buffer, r keptReplay) {
-	tellJudgement(b, r.Judgement)
+func tellReplayed(b *bytes.Buffer, r keptReplay, e evidence) {
+	e.tell(b, r.Judgement, r.History)
 	if r.Replayed.Unknown > 1 || r.Unknown != "" {
 		for _, line := range report.Unknown(r.Replayed.Unknown, r.Runs, r.Why) {
 			fmt.Fprintln(b, line)

@@ -80,7 +80,7 @@ func told(t *testing.T, out string, r harness.Replayed) (keptReplay, string) {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	tellReplayed(&b, kept)
+	tellReplayed(&b, kept, evidence{})
 	return kept, b.String()
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
 )
 
 // result is a replay in the form of a run, for those who read results: its trials are the
@@ -17,6 +18,7 @@ func (r keptReplay) result(target, command string, sc scenario.Scenario, took ti
 		Version: report.Version, Target: target, Verdict: j.Verdict, Seconds: took.Seconds(), Trials: r.Runs, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat,
 		Points: report.Points{Total: r.Runs, Exercised: r.Failed + r.Passed},
 	}
+	text, _ := scenario.Format(sc) // it was executed, so it is valid
 	struck := faults.FormatFaults(sc.AllFaults())
 	if r.WithoutFaults {
 		struck = ""
@@ -26,6 +28,7 @@ func (r keptReplay) result(target, command string, sc scenario.Scenario, took ti
 		for _, v := range p.Violations {
 			property.Violations = append(property.Violations, report.Violation{
 				Summary: v.Summary, Order: v.Order, Evidence: v.Evidence, Fault: struck, Command: command,
+				Story: story.Tell(r.History, p.Property, v), ScenarioText: string(text),
 				History: r.Judged, Logs: r.Logs, Reproduced: report.Reproduced{Failed: r.Failed, Runs: r.Runs}, Cells: 1,
 			})
 		}

@@ -105,9 +105,9 @@ func (a *app) runOne(cmd *cobra.Command, name string, f runFlags) (properties.Ve
 		return "", err
 	}
 	// What was found before an interruption, or an error, is not lost.
-	told := tell(o.Out, out, result)
+	verdict, told := tell(o.Out, out, result)
 	if err == nil {
-		return out.settled(result), told
+		return verdict, told
 	}
 	return result.Verdict, errors.Join(err, told)
 }
@@ -144,6 +144,9 @@ func (f *runFlags) runOptions(a *app, cmd *cobra.Command) (harness.Options, erro
 		if o.Shard, err = harness.ParseShard(f.shard); err != nil {
 			return o, badInput("--shard: %w", err)
 		}
+	}
+	if f.stop && f.known.file != "" {
+		return o, badInput("--stop-at-first would end the run at a violation that is --known: leave one of them out")
 	}
 	if f.explore < 0 {
 		return o, badInput("--explore %v: give a time that is not negative, such as 5m", f.explore)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -29,27 +30,32 @@ func untold(errs ...error) error {
 }
 
 // tell leaves the result of a run in its folder, prints the report, and writes
-// the JSON object and the JUnit file that were asked for. What cannot be written keeps nothing else from
-// being told. Without a folder nothing is left.
-func tell(dir string, out output, result harness.Result) error {
+// the JSON object and the other files that were asked for. What cannot be written keeps nothing else from
+// being told. Without a folder nothing is left. It returns the verdict that the exit status tells.
+func tell(dir string, out output, result harness.Result) (properties.Verdict, error) {
+	last, unlisted := out.known.hold(&result)
 	var coverage, object error
 	if dir != "" {
 		coverage, object = leave(dir, result)
 	}
-	printed := report.Write(out.text, result, out.color)
+	printed := report.Write(out.text, out.evidence.of(result), out.color)
 	if len(result.Matrix) > 0 && dir != "" && coverage == nil && printed == nil {
 		_, printed = fmt.Fprintf(out.text, "cell by cell: %s\n", filepath.Join(dir, report.CoverageFile))
 	}
-	if out.partialOK && result.Verdict == properties.UnknownResult && printed == nil {
-		_, printed = fmt.Fprintln(out.text, report.Partial(result))
+	excused := report.Excuse(result)
+	if out.partialOK && excused.Verdict == properties.UnknownResult {
+		last = append(last, report.Partial(excused))
+	}
+	if len(last) > 0 && printed == nil {
+		_, printed = fmt.Fprintln(out.text, strings.Join(last, "\n"))
 	}
 	if printed != nil {
 		printed = fmt.Errorf("print the report: %w", printed)
 	}
-	return untold(object, coverage, printed, out.object(result), out.writeJUnit(result), out.tellJob(result))
+	return out.settled(excused), untold(unlisted, object, coverage, printed, out.object(result), out.writeViewers(result), out.tellJob(result))
 }
 
-// settled is the verdict that the exit status tells.
+// settled is the verdict of a result where partial ones may pass.
 func (o output) settled(r harness.Result) properties.Verdict {
 	if o.partialOK && report.EndedByBudget(r) {
 		return properties.Pass

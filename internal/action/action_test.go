@@ -34,7 +34,7 @@ func TestABrokenTargetAndItsMending(t *testing.T) {
 		t.Errorf("the summary is %q", summary)
 	}
 	report := filepath.Join(s.artifacts, "outboxtest-save-then-send")
-	for _, name := range []string{"result.json", "coverage.txt", "junit.xml", "failures/save-then-send-no-lost-event-1.yaml"} {
+	for _, name := range []string{"result.json", "coverage.txt", "junit.xml", "report.html", "failures/save-then-send-no-lost-event-1.yaml"} {
 		if text(filepath.Join(report, name)) == "" {
 			t.Errorf("the artifact has no %s", name)
 		}

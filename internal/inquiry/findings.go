@@ -28,8 +28,10 @@ type Findings struct {
 	caveat    string // of the first trial that has one
 	found     map[string]*report.Violation
 	list      []*finding
-	more      map[string][]beyond // by property
-	ends      *finding            // the first one that a run ends at which stops at the first
+	more      map[string][]beyond      // by property
+	seen      map[string][]report.Seen // by property
+	doubts    Reasons                  // of the trials without a verdict, and of the run
+	ends      *finding                 // the first one that a run ends at which stops at the first
 }
 
 type finding struct {
@@ -53,7 +55,7 @@ func (x *finding) always() bool {
 // NewFindings returns those of a run without a trial.
 func NewFindings() *Findings {
 	return &Findings{claimed: map[string]bool{}, verdict: map[string]properties.Verdict{}, why: map[string]*Reasons{},
-		found: map[string]*report.Violation{}, more: map[string][]beyond{}}
+		found: map[string]*report.Violation{}, more: map[string][]beyond{}, seen: map[string][]report.Seen{}}
 }
 
 func (f *Findings) lock(do func()) {
@@ -75,7 +77,12 @@ func (f *Findings) Failed(property string) (failed bool) {
 }
 
 // Doubt adds a reason why the run is no pass.
-func (f *Findings) Doubt(why string) { f.lock(func() { f.other.Add("", why) }) }
+func (f *Findings) Doubt(why string) {
+	f.lock(func() {
+		f.other.Add("", why)
+		f.doubts.Add("", why)
+	})
+}
 
 // Undecided counts a trial without a verdict whose reason is told elsewhere.
 func (f *Findings) Undecided() { f.lock(func() { f.undecided++ }) }
@@ -118,10 +125,10 @@ func (f *Findings) tally(j properties.Judgement, whence string) {
 func (f *Findings) Result(ended string) report.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Why: f.other.Told(), Look: f.look, Wrong: f.wrong, Blame: f.blame}
+	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Why: f.other.Told(), Doubts: f.doubts.Told(), Look: f.look, Wrong: f.wrong, Blame: f.blame}
 	slices.SortStableFunc(f.list, func(a, b *finding) int { return a.violation.Compare(*b.violation) })
 	for _, name := range f.order {
-		p := report.Property{Name: name, Claimed: f.claimed[name], Verdict: f.verdict[name], Why: f.why[name].Told(), Violations: []report.Violation{}}
+		p := report.Property{Name: name, Claimed: f.claimed[name], Verdict: f.verdict[name], Why: f.why[name].Told(), Violations: []report.Violation{}, Seen: slices.Clone(f.seen[name])}
 		for _, x := range f.list {
 			if x.property == name {
 				if !x.refined {

@@ -7,9 +7,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -50,6 +53,7 @@ func (q *Inquiry) Take(ctx context.Context, v Visit, where string) error {
 		f.tally(v.Judgement, Whence(where, v))
 		if v.Judgement.Verdict == properties.UnknownResult {
 			f.undecided++
+			f.doubts.Add(Whence(where, v), cmp.Or(strings.Join(v.Reasons(), "; "), "no reason was given"))
 			f.look = cmp.Or(f.look, q.Command(v.Scenario))
 		}
 	})
@@ -57,7 +61,10 @@ func (q *Inquiry) Take(ctx context.Context, v Visit, where string) error {
 	var news []*finding
 	for _, p := range v.Judgement.Results {
 		for _, violation := range p.Violations {
+			seen := sight(v, p.Property, violation)
+			f.lock(func() { f.seen[p.Property] = report.See(f.seen[p.Property], seen) })
 			if into := q.open(p.Property, v); into != nil {
+				into.Sighting = seen
 				news = append(news, q.writeDown(v, p.Property, violation, into))
 			}
 		}
@@ -68,6 +75,14 @@ func (q *Inquiry) Take(ctx context.Context, v Visit, where string) error {
 		}
 	}
 	return nil
+}
+
+func sight(v Visit, property string, violation properties.Violation) report.Sighting {
+	cause := ""
+	if told := story.Tell(v.History, property, violation); told != nil && told.Cause != nil {
+		cause = told.Cause.Name
+	}
+	return report.Sight(faults.FormatFaults(v.Scenario.Near(violation.Order)), cause)
 }
 
 // open returns the record for a violation that is to be looked into. Any other one is counted to its like.

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -184,8 +185,11 @@ func (q *Inquiry) tell(x *finding, v Visit, violation properties.Violation, k ke
 	if !k.scenario {
 		command = q.Command(v.Scenario)
 	}
+	told := story.Tell(v.History, x.property, violation)
+	text, _ := scenario.Format(v.Scenario) // what cannot be written is told as unkept
 	q.Findings.lock(func() {
 		into := x.violation
+		into.Story, into.ScenarioText = told, string(text)
 		into.Summary, into.Order, into.Evidence = violation.Summary, violation.Order, violation.Evidence
 		into.Point, into.Fault, into.Others = point, faults.FormatFaults(near), len(all)-len(near)
 		into.Scenario, into.History, into.Logs, into.Unkept, into.Command = "", "", "", unkept, command

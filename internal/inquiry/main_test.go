@@ -46,7 +46,7 @@ func loss() properties.Judgement {
 // lost is a trial in which a kill lost the only event.
 func lost(t *testing.T, point string) Visit {
 	t.Helper()
-	history := []properties.Event{{Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
+	history := []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
 	return Visit{Outcome: trial.Outcome{History: history, Logs: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
 }
 

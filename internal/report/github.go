@@ -19,11 +19,17 @@ func Annotations(r Result, file string) []string {
 			continue
 		}
 		for _, v := range p.Violations {
+			if p.known(v) != "" {
+				continue
+			}
 			at := ""
 			if file != "" {
 				at = "file=" + commandProperty(file) + ",line=1,"
 			}
 			text := v.Summary + "\nfault: " + faultText(v)
+			if v.Story != nil && v.Story.Cause != nil {
+				text += "\ncause: " + v.Story.Cause.What + "\nmend: " + v.Story.Cause.Mend
+			}
 			if line := ReplayLine(v); line != "" {
 				text += "\nreplay it: " + line
 			}
@@ -72,6 +78,9 @@ func WriteMarkdown(w io.Writer, r Result) error {
 			put(&lines, Fold("", reason))
 		}
 		b.WriteString("\nWhat is not known, and why:\n\n" + codeBlock(lines.String()))
+	}
+	if len(r.Gone) > 0 || Excuse(r).Verdict != r.Verdict {
+		b.WriteString("\n" + codeBlock(strings.Join(Known(r), "\n")+"\n"))
 	}
 	b.WriteString("\n")
 	_, err := w.Write(b.Bytes())

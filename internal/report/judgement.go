@@ -3,13 +3,14 @@ package report
 import (
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // Judgement is what the properties say of one history, indented by two: a line
-// a property, below it each violation with its evidence, and the reasons for
-// what is unknown.
-func Judgement(j properties.Judgement) []string {
+// a property, below it each violation with its story and evidence, and the reasons for
+// what is unknown. Brief leaves out the wire's log.
+func Judgement(j properties.Judgement, h []properties.Event, brief bool) []string {
 	width := 0
 	for _, r := range j.Results {
 		width = max(width, len(r.Property))
@@ -17,8 +18,15 @@ func Judgement(j properties.Judgement) []string {
 	var lines []string
 	for _, r := range j.Results {
 		lines = append(lines, verdictLine(r.Property, width, string(r.Verdict), r.Claimed))
-		for _, v := range r.Violations {
+		for i, v := range r.Violations {
 			lines = append(lines, Fold("    ", v.Summary)...)
+			if brief && i > 0 { // it has the same story as a rule
+				continue
+			}
+			lines = append(lines, storyLines("      ", story.Tell(h, r.Property, v))...)
+			if brief {
+				v.Evidence = ofLedgers(v.Evidence)
+			}
 			for _, e := range v.Evidence {
 				lines = append(lines, Fold("      ", e)...)
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
@@ -53,10 +54,15 @@ type (
 // or was skipped: nothing of it shows as passed. An error is that of w.
 func WriteJUnit(w io.Writer, r Result) error {
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
+	excused := Excuse(r)
 	for _, p := range r.Properties {
+		if excused.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // coverage has the doubts that count
+			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: words("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
+			continue
+		}
 		out.add(r.Target, p.Name, propertyCases(r, p))
 	}
-	out.add(r.Target, "coverage", coverageCases(r))
+	out.add(r.Target, "coverage", coverageCases(excused))
 	text, err := xml.MarshalIndent(out, "", "  ")
 	if err != nil {
 		return fmt.Errorf("make XML of the result: %w", err)
@@ -116,22 +122,31 @@ func propertyCases(r Result, p Property) []junitCase {
 		p.Violations = []Violation{{Summary: "violated"}}
 	}
 	var cases []junitCase
+	var last *junitWords // failure
 	for _, v := range p.Violations {
 		c := junitCase{Name: "without any fault"}
 		if v.Fault != "" || v.Others > 0 {
 			c.Name = faultText(v)
 		}
-		if p.Claimed {
-			c.Failure = words(p.Name, violationLines(v)...)
-		} else {
+		switch {
+		case !p.Claimed:
 			c.Skipped = words(p.Name, append([]string{"for information, the target does not claim it: " + v.Summary}, violationLines(v)...)...)
+		case p.known(v) != "":
+			c.Skipped = words(p.Name, append([]string{"known: " + p.known(v)}, violationLines(v)...)...)
+		default:
+			c.Failure = words(p.Name, violationLines(v)...)
+			last = c.Failure
 		}
 		cases = append(cases, c)
 	}
-	if len(p.More) > 0 && p.Claimed {
+	if last == nil && p.Claimed && !p.excused() { // the new ones were not looked into
+		last = words(p.Name, Known(Result{Properties: []Property{p}})...)
+		cases = append(cases, junitCase{Name: "not known", Failure: last})
+	}
+	if len(p.More) > 0 && last != nil {
 		var b bytes.Buffer
 		writeMore(&b, p.More)
-		cases[len(cases)-1].Failure.Text += "\n" + strings.TrimRight(b.String(), "\n")
+		last.Text += "\n" + strings.TrimRight(b.String(), "\n")
 	}
 	return cases
 }
@@ -139,7 +154,7 @@ func propertyCases(r Result, p Property) []junitCase {
 // violationLines are what a person needs to believe a violation and to see it again. The
 // evidence is as it was observed.
 func violationLines(v Violation) []string {
-	lines := []string{v.Summary, "  fault: " + faultText(v)}
+	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}

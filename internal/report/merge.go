@@ -38,12 +38,19 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Blame = cmp.Or(out.Blame, p.Blame)
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong = cmp.Or(out.Wrong, p.Wrong)
+		out.Doubts = append(out.Doubts, p.Doubts...)
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {
 			out.Seed = 0
 		}
 		if p.PlanDigest != out.PlanDigest {
 			out.PlanDigest = ""
+		}
+		for on, seconds := range p.Time {
+			if out.Time == nil {
+				out.Time = map[string]float64{}
+			}
+			out.Time[on] += seconds
 		}
 		if x := p.Explored; x != nil {
 			if out.Explored == nil {
@@ -75,7 +82,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.name(), why))
 		}
 	}
-	out.Why = append(out.Why, why...)
+	out.Why, out.Doubts = append(out.Why, why...), append(out.Doubts, why...)
 	if len(out.Why) > 0 || !out.Complete() {
 		out.Verdict = out.Verdict.Worse(properties.UnknownResult)
 	}
@@ -202,6 +209,9 @@ func joinProperties(into, from []Property) []Property {
 		}
 		for _, v := range p.Violations {
 			known.Violations = joinViolation(known.Violations, v)
+		}
+		for _, s := range p.Seen {
+			known.Seen = See(known.Seen, s.Sighting)
 		}
 		known.More = onlyNew(append(known.More, p.More...), known.Violations)
 	}

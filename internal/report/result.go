@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -40,6 +41,10 @@ type Result struct {
 	Environment Environment `json:"environment"`
 	// Why lists the reasons for an unknown verdict that belong to no property.
 	Why []string `json:"why,omitempty"`
+	// Doubts are why the run would be unknown if no trial had failed.
+	Doubts []string `json:"doubts,omitempty"`
+	// Gone names the known failures that a whole sweep no longer shows.
+	Gone []string `json:"gone,omitempty"`
 	// Look is a command that executes one trial again that came to no verdict; empty
 	// where there is none, or no line says it.
 	Look string `json:"look,omitempty"`
@@ -61,6 +66,8 @@ type Result struct {
 	// PlanDigest stands for the list of the cells that all shards share among
 	// themselves: the same list has the same digest.
 	PlanDigest string `json:"plan_digest,omitempty"`
+	// Time is how many seconds all trials together spent on what.
+	Time map[string]float64 `json:"time,omitempty"`
 	// Matrix says of every cell what became of it.
 	Matrix []Row `json:"matrix,omitempty"`
 
@@ -98,6 +105,8 @@ type Property struct {
 	// More are faults that violated the property, too, and were not looked into: several
 	// by faults on the same role had come back every time.
 	More []More `json:"more,omitempty"`
+	// Seen are the kinds of all its violations, looked into or not.
+	Seen []Seen `json:"seen,omitempty"`
 }
 
 // More is a violation that was seen in its trial and not replayed.
@@ -111,6 +120,10 @@ type More struct {
 type Violation struct {
 	Summary string `json:"summary"`
 	Order   string `json:"order"`
+	// Sighting is its kind as it was first seen, before it was shrunk.
+	Sighting Sighting `json:"sighting,omitzero"`
+	// Story tells it for people; nil in the results of older releases.
+	Story *story.Story `json:"story,omitempty"`
 	// Point is where the fault struck; "no fault" when it took none.
 	Point string `json:"point"`
 	Fault string `json:"fault"`
@@ -120,6 +133,8 @@ type Violation struct {
 	// the file could not be written.
 	Scenario string `json:"scenario"`
 	History  string `json:"history"`
+	// ScenarioText is the scenario itself, for a reader who lacks the file.
+	ScenarioText string `json:"scenario_text,omitempty"`
 	// Logs is the folder with what the processes of its trial wrote, in the same way.
 	Logs string `json:"logs,omitempty"`
 	// Unkept says which of its files could not be written, and why; empty as a

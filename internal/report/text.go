@@ -62,11 +62,11 @@ func counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// Details are the lines below a violation's summary, indented by two: the
+// Details are the lines below a violation's summary, indented by two: the story, the
 // fault and its point, the evidence, how many replays failed again, and the
 // line that replays it.
 func Details(v Violation) []string {
-	lines := Fold("  ", "fault: "+faultText(v))
+	lines := append(storyLines("  ", v.Story), Fold("  ", "fault: "+faultText(v))...)
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 		for _, e := range v.Evidence {

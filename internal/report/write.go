@@ -42,12 +42,6 @@ func Write(w io.Writer, r Result, color bool) error {
 		b.WriteString("\n")
 		put(&b, Fold("", recovered(*p)))
 	}
-	if len(r.LeftOut) > 0 {
-		b.WriteString("\nleft out, not worth a trial:\n")
-		for _, l := range r.LeftOut {
-			put(&b, Fold("  ", fmt.Sprintf("%s: %s", l, l.Reason)))
-		}
-	}
 	if n := with(r.NotTried, ReasonStopped); n.Cells > 0 {
 		b.WriteString("\n")
 		put(&b, Fold("", fmt.Sprintf("not tried: %s: %s", n, ReasonStopped)))
@@ -90,11 +84,17 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partly bool, p
 		line += ", in what was tried"
 	}
 	b.WriteString(line + "\n")
-	for i, v := range property.Violations {
+	told := 0
+	for _, v := range property.Violations {
 		b.WriteString("\n")
 		put(b, Fold("  ", v.Summary))
+		if reason := property.known(v); reason != "" {
+			put(b, Fold("    ", "known: "+reason))
+			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
+			continue
+		}
 		lines := Details(v)
-		if i >= mostEvidence {
+		if told++; told > mostEvidence {
 			lines = append(Fold("  ", "fault: "+faultText(v)), closing(v)...)
 		}
 		for _, line := range lines {

@@ -1,0 +1,45 @@
+package docs
+
+import (
+	"flag"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+var update = flag.Bool("update", false, "write reference.md anew")
+
+func TestTheReferenceIsThatOfTheCode(t *testing.T) {
+	var b strings.Builder
+	b.WriteString("# Rules, faults and causes\n\n`go test ./docs -update` writes this page from the code.\n\n## Rules\n\n")
+	item := func(name, text string) {
+		b.WriteString(strings.Join(report.Fold("", "- **"+name+"**: "+text), "\n") + "\n")
+	}
+	for _, r := range properties.All() {
+		if !r.Always {
+			r.Name += ", when claimed"
+		}
+		item(r.Name, r.About)
+	}
+	b.WriteString("\n## Faults\n\n")
+	for _, k := range faults.Kinds() {
+		item(string(k.Kind), k.About+".")
+	}
+	b.WriteString("\n## Causes\n\n")
+	for _, c := range story.Causes() {
+		item(c.Name, c.What+" "+c.Mend)
+	}
+	if *update {
+		if err := os.WriteFile("reference.md", []byte(b.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if page, err := os.ReadFile("reference.md"); err != nil || string(page) != b.String() {
+		t.Errorf("reference.md is out of date: go test ./docs -update (%v)", err)
+	}
+}

@@ -1,0 +1,114 @@
+// Package known is a team's list of the failures that it has seen and not mended yet.
+package known
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	version = 1
+	// longest bounds the file, in bytes.
+	longest = 1 << 20
+)
+
+// List is the file of known failures.
+type List struct {
+	Version  int     `yaml:"version"`
+	Known    []Entry `yaml:"known"`
+	comments yaml.CommentMap
+}
+
+// Entry accepts the violations of a property that have its cause, or no other one and one of its faults.
+type Entry struct {
+	Property string   `yaml:"property"`
+	Cause    string   `yaml:"cause,omitempty"`
+	Reason   string   `yaml:"reason"`
+	Faults   []string `yaml:"faults"`
+}
+
+// Load reads the list of a file.
+func Load(path string) (*List, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, longest+1))
+	if err != nil {
+		return nil, err
+	}
+	return parse(text)
+}
+
+func parse(text []byte) (*List, error) {
+	if len(text) > longest {
+		return nil, fmt.Errorf("it is longer than %d MiB, which no list of known failures is", longest>>20)
+	}
+	text = bytes.ReplaceAll(manifest.UTF8(text), []byte("\r\n"), []byte("\n"))
+	if line, _, deep := manifest.TooDeep(text); deep {
+		return nil, fmt.Errorf("line %d: lists and mappings are in each other more than %d deep", line, manifest.Deepest)
+	}
+	l, comments := &List{}, yaml.CommentMap{}
+	documents := yaml.NewDecoder(bytes.NewReader(text), yaml.Strict(), yaml.CommentToMap(comments))
+	if err := documents.Decode(l); err != nil && !errors.Is(err, io.EOF) {
+		return nil, errors.New(strings.TrimSpace(yaml.FormatError(err, false, true)))
+	}
+	if err := documents.Decode(new(any)); !errors.Is(err, io.EOF) {
+		return nil, errors.New("it has a second document behind ---; put all entries into one list")
+	}
+	if l.Version != version && (l.Version != 0 || len(l.Known) > 0) {
+		return nil, fmt.Errorf("it has version %d, and this harness reads version %d", l.Version, version)
+	}
+	for i, e := range l.Known {
+		if err := e.validate(); err != nil {
+			return nil, fmt.Errorf("entry %d: %w", i+1, err)
+		}
+	}
+	l.comments = comments
+	return l, nil
+}
+
+func (e Entry) validate() error {
+	switch {
+	case !slices.ContainsFunc(properties.All(), func(r properties.Rule) bool { return r.Name == e.Property }):
+		return fmt.Errorf("there is no property %q; outboxtest list names them", e.Property)
+	case e.Cause != "" && !slices.ContainsFunc(story.Causes(), func(c story.Cause) bool { return c.Name == e.Cause }):
+		return fmt.Errorf("there is no cause %q; docs/reference.md names them", e.Cause)
+	case strings.TrimSpace(e.Reason) == "":
+		return errors.New("it has no reason; write why this failure may stay for now")
+	case len(e.Faults) == 0:
+		return errors.New("it has no faults; --accept writes them")
+	}
+	return nil
+}
+
+func (l *List) format() ([]byte, error) {
+	l.Version = version
+	return yaml.MarshalWithOptions(l, yaml.WithComment(l.comments), yaml.IndentSequence(true))
+}
+
+// Save writes the list with the comments that it had. The file stays as it was unless the new text reads back the same.
+func (l *List) Save(path string) error {
+	text, err := l.format()
+	if err != nil {
+		return err
+	}
+	if again, err := parse(text); err != nil || !reflect.DeepEqual(again.Known, l.Known) {
+		return errors.Join(errors.New("the list would not read back as it is; give a reason in plain words"), err)
+	}
+	return whole.Bytes(path, text)
+}

@@ -1,0 +1,157 @@
+package story
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func (t *trace) streams() bool {
+	return t.saw(func(x exchange) bool {
+		return x.Label == "xlogdata" || x.Answer != nil && x.Answer.Wire.Slot != "" || history.MakesSlot(x.Label)
+	})
+}
+
+// orderAlone: a fault met the app, the order's row is all that it committed, and nobody reads that row.
+func (t *trace) orderAlone() bool {
+	table := t.trial.OrderTable
+	return t.struck("app") != nil && len(t.named) == 1 && t.placed.changes() == "insert "+table && !t.streams() &&
+		!t.saw(func(x exchange) bool { return x.Label == "select "+table || x.Label == "update "+table })
+}
+
+// touches are the publisher's commits that changed the order's row in a table that its transaction had added to.
+// The log names no order in a deleted row: that one counts where it is the only candidate or nothing is left.
+func (t *trace) touches() (list []commit) {
+	for _, c := range t.commits {
+		if c.At > t.placed.At && c.by.Of(t.publisher) && slices.ContainsFunc(c.rows(), func(r history.Changed) bool {
+			own := slices.Contains(r.Orders, t.Order) || r.Kind == "delete" && r.Orders == nil && (len(t.committed) == 1 || t.drained())
+			return own && !r.Adds() && t.placed.addsTo(r.Table)
+		}) {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+func (t *trace) drained() bool { return t.pending != nil && *t.pending == 0 }
+
+// marked: a fault met the publisher, and it took the row off the outbox.
+func (t *trace) marked() bool {
+	touches := t.touches()
+	return len(touches) > 0 && t.struck(t.publisher) != nil && (t.drained() || strings.Contains(touches[len(touches)-1].changes(), "delete "))
+}
+
+// markedFirst: it was done with the row before the fault, and before any publish.
+func (t *trace) markedFirst() bool {
+	if !t.marked() {
+		return false
+	}
+	touches := t.touches()
+	at := touches[len(touches)-1].At
+	return at <= t.blows[0].At && (len(t.publishes) == 0 || at < t.publishes[0].First.At)
+}
+
+// claimed: the row was changed once before a kill and is still pending, while polls find nothing.
+func (t *trace) claimed() bool {
+	touches, kill := t.touches(), t.struck(t.publisher, faults.Kill)
+	return len(touches) == 1 && kill != nil && touches[0].At <= kill.At && t.pending != nil && *t.pending > 0 && t.drain.Polls > 0
+}
+
+func (t *trace) passedOver() bool {
+	return len(t.blows) == 0 && t.overtaker() != "" && len(t.placed.rows()) > 1 && len(t.touches())+len(t.publishes) == 0 && !t.streams() && t.drain.Polls > 0
+}
+
+func (t *trace) confirmed() bool {
+	return t.struck(t.publisher) != nil && len(t.touches()) == 0 && t.streamed() &&
+		t.saw(func(x exchange) bool {
+			return x.Label == "status" && x.Request != nil && x.Position >= t.placed.Position
+		})
+}
+
+func (t *trace) streamed() bool {
+	return t.saw(func(x exchange) bool {
+		return x.Label == "xlogdata" && x.Request != nil && slices.Contains(x.Orders, t.Order)
+	}) && !t.slotTooLate()
+}
+
+func (t *trace) slotTooLate() bool {
+	return t.saw(func(x exchange) bool {
+		return history.MakesSlot(x.Label) && x.succeeded() && x.at > t.placed.At && !strings.HasSuffix(x.label(), " idle")
+	})
+}
+
+// waitsForEver: since its connections fell silent the role has got nothing through to that server.
+func (t *trace) waitsForEver(role string) bool {
+	e := t.struck(role, faults.Silence)
+	return e != nil && e.Fault.Unaware > 0 && t.quiet(e.Fault.On, e.At)
+}
+
+func (t *trace) neverLooks() bool {
+	e := t.struck("relay", faults.Cut)
+	return e != nil && !t.streams() && t.quiet("relay.", t.ended-t.drain.Time/2)
+}
+
+// quiet reports whether nothing was answered on the links of that beginning from a time on.
+func (t *trace) quiet(link string, from time.Duration) bool {
+	return !t.saw(func(x exchange) bool { return strings.HasPrefix(x.Link, link) && x.at > from && x.Heard })
+}
+
+// rowWithoutOrder: the app committed a row for the order before its event went out.
+func (t *trace) rowWithoutOrder() bool {
+	return len(t.named) > 0 && t.named[0].by.Of("app") && len(t.publishes) > 0 && t.named[0].At < t.publishes[0].at
+}
+
+func (t *trace) sentByApp() bool {
+	return len(t.publishes) > 0 && t.publishes[0].Of("app") && !slices.ContainsFunc(t.commits, func(c commit) bool {
+		return c.by.Of("app") && c.At > t.asked && c.At < t.publishes[0].at
+	})
+}
+
+// newID: the log has the order's one row under two ids.
+func (t *trace) newID() bool {
+	ids := map[string]bool{}
+	for _, m := range t.log {
+		if m.Order == t.Order {
+			ids[m.EventID] = true
+		}
+	}
+	return t.Consumer == "" && t.trial.Baseline != nil && len(ids) > max(1, t.trial.Baseline.Events[t.Order]) && t.struck(t.publisher) != nil
+}
+
+func (t *trace) repeated() bool { return t.effects() > 1 && len(t.deliveries) > 1 }
+
+// givenAway: the consumer acknowledged the event without an effect, and does not apply from a table of its own.
+func (t *trace) givenAway() bool {
+	return t.effects() == 0 && (t.trial.Baseline == nil || t.trial.Baseline.Later == 0) && t.saw(func(x exchange) bool { return t.acknowledges(x) && x.Request != nil })
+}
+
+// tookForRepeat: after the last delivery an insert of the consumer's met its like.
+func (t *trace) tookForRepeat() bool {
+	return t.saw(func(x exchange) bool {
+		met := strings.HasSuffix(x.label(), " idle") || x.Answer != nil && strings.Contains(x.Answer.Wire.Error, uniqueViolation)
+		return x.Of("consumer") && x.at > t.deliveries[len(t.deliveries)-1].at && strings.HasPrefix(x.Label, "insert ") && met
+	})
+}
+
+const uniqueViolation = "23505"
+
+func (t *trace) recordShared() bool {
+	return t.givenAway() && len(t.deliveries) == 1 && t.struck("consumer") == nil && t.tookForRepeat() &&
+		slices.ContainsFunc(t.applied, func(e properties.Effect) bool { return e.EventID == t.EventID && e.Count > 0 })
+}
+
+// recordedFirst: between the first delivery and the fault the consumer committed one row, which names no order.
+func (t *trace) recordedFirst() bool {
+	e := t.struck("consumer")
+	return e != nil && t.givenAway() && t.tookForRepeat() && slices.ContainsFunc(t.commits, func(c commit) bool {
+		return c.by.Of("consumer") && c.At > t.deliveries[0].at && c.At <= e.At && len(c.Rows) == 0 && len(c.Others) == 1
+	})
+}
+
+func (t *trace) ackedFirst() bool {
+	return t.struck("consumer") != nil && t.givenAway() && len(t.deliveries) == 1 && !t.tookForRepeat()
+}

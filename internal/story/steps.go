@@ -1,0 +1,187 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Step is one line of a picture with a lane for each role and server.
+type Step struct {
+	At time.Duration `json:"at_ns"`
+	// Who is an instance. From and To are lanes; they are the same for what happens to the instance itself.
+	Who  string `json:"who"`
+	From string `json:"from"`
+	To   string `json:"to"`
+	Text string `json:"text"`
+	// Mark is [Fault], [Lost] or empty.
+	Mark string `json:"mark,omitempty"`
+}
+
+// The marks of a step.
+const (
+	Fault = "fault"
+	Lost  = "lost" // a message that never arrived
+)
+
+// Lanes are in the order of an event's way.
+func Lanes() []string { return []string{"app", "postgres", "relay", "broker", "consumer"} }
+
+// stepsMost keeps a picture on one screen with its story.
+const stepsMost = 14
+
+// deed is a step that may be worth telling.
+type deed struct {
+	Step
+	// done says it for a sentence; empty where it left nothing on a server.
+	done string
+	// own: it is about the violated order.
+	own bool
+}
+
+// steps are the faults, and of the other deeds those nearest to a fault or to the order, its own first.
+func (t *trace) steps() (list []Step) {
+	all := slices.CompactFunc(t.deeds(), func(a, b deed) bool { return a.Who == b.Who && a.Text == b.Text })
+	anchors := []time.Duration{t.asked}
+	for _, e := range t.blows {
+		anchors = append(anchors, e.At)
+	}
+	distance := func(d deed) time.Duration {
+		nearest := t.ended
+		for _, at := range anchors {
+			nearest = min(nearest, (d.At - at).Abs())
+		}
+		if !d.own {
+			nearest += t.ended
+		}
+		return nearest
+	}
+	slices.SortStableFunc(all, func(a, b deed) int { return cmp.Compare(distance(a), distance(b)) })
+	for _, d := range all[:min(len(all), stepsMost)] {
+		list = append(list, d.Step)
+	}
+	slices.SortStableFunc(list, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	return list
+}
+
+// deeds are all that left something on a server, went wrong, or happened to a process, in their order.
+func (t *trace) deeds() []deed {
+	list, made := t.happenings(), map[history.Exchange]bool{}
+	for _, c := range t.commits {
+		if made[c.by] = true; c.by.Request != nil {
+			list = append(list, t.commitDeed(c))
+		}
+	}
+	for _, x := range t.exchanges {
+		if d, worth := t.exchangeDeed(x); worth && !made[x.Exchange] {
+			list = append(list, d)
+		}
+	}
+	list = slices.DeleteFunc(list, func(d deed) bool {
+		aside := history.RoleOf(d.Who) == "consumer" && t.property != properties.AppliedOnce
+		return d.Mark != Fault && (aside || d.At > t.ended || d.At < t.asked && !d.own)
+	})
+	slices.SortStableFunc(list, func(a, b deed) int { return cmp.Compare(a.At, b.At) })
+	return list
+}
+
+// happenings are the calls, the faults, and the lives of the processes.
+func (t *trace) happenings() (list []deed) {
+	started := map[string]bool{}
+	for _, e := range t.h {
+		add := func(who, text, mark string, own bool) {
+			role := history.RoleOf(who)
+			list = append(list, deed{Step: Step{e.At, history.InstanceOf(who), role, role, text, mark}, own: own})
+		}
+		switch {
+		case e.Call != nil && (e.Call.Op == "place" || t.property == properties.NoGhostEvent):
+			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == t.Order)
+		case e.Fault != nil && e.Fault.What == "fired":
+			add(e.Fault.On, suffered(e.Fault), Fault, true)
+		case e.Process != nil && e.Process.What == "exited":
+			add(e.Process.Instance, "exited", "", true)
+		case e.Process != nil && e.Process.What == "started":
+			if started[e.Process.Instance] {
+				add(e.Process.Instance, "was started again", "", true)
+			}
+			started[e.Process.Instance] = true
+		}
+	}
+	return list
+}
+
+func (t *trace) commitDeed(c commit) deed {
+	var orders []string
+	for _, r := range c.Rows {
+		orders = append(orders, r.Orders...)
+	}
+	slices.Sort(orders)
+	done := "committed " + c.changes() + of(slices.Compact(orders))
+	d := deed{Step{At: c.At, Who: c.who(), From: history.RoleOf(c.who()), To: "postgres", Text: done}, done, c.Names(t.Order)}
+	if !c.by.Heard {
+		d.Text += ", answer lost"
+	}
+	return d
+}
+
+func of(orders []string) string {
+	if len(orders) == 0 {
+		return ""
+	}
+	return " (" + brief(strings.Join(orders, ", ")) + ")"
+}
+
+func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
+	d.Step = Step{At: x.at, Who: history.InstanceOf(x.Link), From: history.RoleOf(x.Link), To: history.ServerOf(x.Link)}
+	d.own = slices.Contains(x.orders(), t.Order) || t.acknowledges(x)
+	d.done = t.done(x)
+	d.Text, worth = cmp.Or(d.done, "sent "+strconv.Quote(x.Label)), d.done != ""
+	if x.Label == "deliver" || x.Label == "xlogdata" || x.What == properties.WirePush {
+		d.From, d.To = d.To, d.From
+	}
+	switch {
+	case x.Label == "" || x.Label == "pull":
+		return d, false
+	case x.Request == nil:
+		d.Text, d.Mark, d.done = "lost "+strconv.Quote(x.Label)+of(x.orders())+" on the way", Lost, ""
+	case x.Answer != nil && !x.succeeded():
+		d.Text, d.done = "failed to "+x.Label+of(x.orders())+": "+brief(x.Answer.Wire.Error), ""
+	case x.Answer != nil && !x.Heard:
+		d.Text += ", answer lost"
+	default:
+		return d, worth
+	}
+	return d, true
+}
+
+// done says what an exchange does when it gets through; empty for one that changes nothing for others.
+func (t *trace) done(x exchange) string {
+	orders := brief(strings.Join(x.orders(), ", "))
+	switch label := x.label(); {
+	case orders != "" && label == "publish":
+		return "published " + orders
+	case orders != "" && label == "xlogdata":
+		return "read " + orders + " from its slot"
+	case orders != "" && label == "deliver":
+		return strings.TrimSuffix("received "+orders+" as "+x.Consumer, " as ")
+	case t.acknowledges(x):
+		return "acknowledged " + t.Order
+	case label == "status":
+		return "confirmed a position on its slot"
+	case history.MakesSlot(label):
+		return "made a replication slot"
+	case label == "rollback" && (!x.Of("app") || t.property == properties.NoGhostEvent):
+		return "rolled back"
+	case strings.HasPrefix(label, "insert ") && strings.HasSuffix(label, " idle"):
+		return "added no row by " + x.Label
+	case t.commits == nil && x.succeeded() && x.Answer.Wire.Ended == "commit" && !strings.HasSuffix(label, " idle"):
+		return "committed"
+	}
+	return ""
+}

@@ -1,0 +1,156 @@
+package story
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// recorded is a history that outboxtest run wrote of a mutant or a library, with its first violation of a claim.
+func recorded(t testing.TB, name string) ([]properties.Event, string, properties.Violation) {
+	t.Helper()
+	h, err := properties.Read(bytes.NewReader(unpacked(t, name)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	results := properties.Judge(h).Results
+	r := results[slices.IndexFunc(results, func(r properties.Result) bool { return r.Claimed && len(r.Violations) > 0 })]
+	return h, r.Property, r.Violations[0]
+}
+
+func unpacked(t testing.TB, name string) []byte {
+	t.Helper()
+	packed, err := os.ReadFile("testdata/" + name + ".jsonl.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func nameOf(s *Story) string { return cmp.Or(s.Cause, &Cause{}).Name }
+
+// Each cause is named by its trace, and is not when a part of that is missing.
+func TestCauses(t *testing.T) {
+	fault := func(e properties.Event) bool { return e.Fault != nil }
+	ledger := func(name string) func(properties.Event) bool {
+		return func(e properties.Event) bool { return e.Ledger != nil && e.Ledger.Name == name }
+	}
+	label := func(label string) func(properties.Event) bool {
+		return func(e properties.Event) bool { return e.Wire != nil && strings.HasPrefix(e.Wire.Label, label) }
+	}
+	for name, c := range map[string]struct {
+		cause   string
+		without func(properties.Event) bool
+	}{
+		"save-then-send":                    {"no-outbox-row", fault},
+		"mark-before-publish":               {"marked-before-publish", ledger(properties.LedgerPending)},
+		"publish-without-ack":               {"marked-without-ack", label("commit")},
+		"last-id-cursor":                    {"late-commit-skipped", ledger(properties.LedgerLog)},
+		"confirm-while-publishing":          {"position-before-publish", label("status")},
+		"faststream-outbox":                 {"no-timeout", fault},
+		"send-then-save":                    {"published-uncommitted", label("publish")},
+		"send-inside-transaction":           {"published-uncommitted", ledger(properties.LedgerCommits)},
+		"dedupe-on-broker-id":               {"repeat-applied", label("deliver")},
+		"dedupe-shared-between-consumers":   {"record-shared", label("insert deduplication")},
+		"effect-outside-dedupe-transaction": {"recorded-before-effect", label("ack")},
+		"confirm-only-own":                  {"", fault},
+	} {
+		h, property, v := recorded(t, name)
+		if got := nameOf(Tell(h, property, v)); got != c.cause {
+			t.Errorf("%s: the cause is %q, want %q", name, got, c.cause)
+		}
+		if got := nameOf(Tell(slices.DeleteFunc(h, c.without), property, v)); got != "" {
+			t.Errorf("%s: without its trace the cause is %q", name, got)
+		}
+	}
+}
+
+func TestAStory(t *testing.T) {
+	ms := time.Millisecond
+	got := Tell(recorded(t, "mark-before-publish"))
+	for i := range got.Steps {
+		got.Steps[i].At = got.Steps[i].At.Truncate(ms)
+	}
+	none := map[string]int{"billing": 0, "kitchen": 0}
+	want := &Story{
+		Sentences: []string{
+			"o1 was committed at +127 ms (insert orders, insert outbox).",
+			"At +278 ms relay.0 was killed, after it had committed update outbox (o1).",
+			"o1's event never came, in 2s with everything up and 153 polls that found nothing to do.",
+		},
+		Cause: got.Cause,
+		Steps: []Step{
+			{70 * ms, "app.0", "app", "app", "was asked to place o1", ""},
+			{127 * ms, "app.0", "app", "postgres", "committed insert orders, insert outbox (o1)", ""},
+			{277 * ms, "relay.0", "relay", "postgres", "committed update outbox (o1), answer lost", ""},
+			{278 * ms, "relay.0", "relay", "relay", "was killed", Fault},
+			{299 * ms, "relay.0", "relay", "relay", "was started again", ""},
+		},
+		Ledgers: []Account{{"o1", true, 0, none}, {"x1", false, 0, none}},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
+// In this history a relay and a consumer commit at the same moment.
+func TestACommitIsOfWhoeverAskedForItsChanges(t *testing.T) {
+	steps := Tell(recorded(t, "effect-outside-dedupe-transaction")).Steps
+	if i := slices.IndexFunc(steps, func(s Step) bool { return strings.Contains(s.Text, "update outbox") }); i < 0 || steps[i].Who != "relay.0" {
+		t.Errorf("the relay does not mark the row in %+v", steps)
+	}
+}
+
+func TestTimeIsAllAccountedFor(t *testing.T) {
+	h, _, _ := recorded(t, "faststream-outbox")
+	spent, all := Time(h), time.Duration(0)
+	for _, long := range spent {
+		all += long
+	}
+	if all != h[len(h)-1].At || spent[Recovery] < 100*time.Second || spent[Outages].Round(time.Second) != 2*time.Second || spent[Starts] < 2*time.Second {
+		t.Errorf("of %v: %v", h[len(h)-1].At, spent)
+	}
+}
+
+// Whatever history outboxtest check reads, its stories are short and in the order of time.
+func FuzzTell(f *testing.F) {
+	f.Add(unpacked(f, "dedupe-on-broker-id"))
+	f.Add(unpacked(f, "send-then-save"))
+	old, _ := filepath.Glob("../../properties/testdata/*.jsonl")
+	for _, path := range old {
+		text, _ := os.ReadFile(path)
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		h, err := properties.Read(bytes.NewReader(text))
+		if err != nil {
+			return
+		}
+		for _, r := range properties.Judge(h).Results {
+			for _, v := range r.Violations {
+				s := Tell(h, r.Property, v)
+				if len(s.Sentences) < 2 || len(s.Steps) > stepsMost || !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) }) {
+					t.Errorf("%+v", s)
+				}
+			}
+		}
+	})
+}
