@@ -129,9 +129,12 @@ func (d *drain) reconnected() time.Duration {
 }
 
 // wentRound reports whether what the relays did while everything was healthy counts as
-// polls.
+// polls. The rules count back from the end of this turn, so their window may begin later by all that a turn can take.
 func (d *drain) wentRound() bool {
 	h, _ := d.rec.history()
 	now := d.now.Sub(d.rec.start)
-	return history.WentRound(h, d.t.relayRole(), properties.Promise(d.t.proof()), now-d.waited(), now)
+	from := func(at time.Duration) bool {
+		return history.WentRound(h, d.t.relayRole(), properties.Promise(d.t.proof()), at, now)
+	}
+	return from(now-d.waited()) && from(now-d.waited()+history.StallLeast)
 }

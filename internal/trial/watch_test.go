@@ -144,3 +144,21 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 		}
 	}
 }
+
+// The rules find the rounds on which the wait has ended, also when its last turn took long.
+func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
+	c := &clock{at: time.Unix(0, 0), step: time.Millisecond}
+	d := waiting(t, c, &ledgers{committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
+	d.refresh = func(context.Context) error {
+		d.rec.observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: properties.WireReply, Label: "select outbox"})
+		c.at = c.at.Add(100 * time.Millisecond)
+		return nil
+	}
+	drained, _, err := d.settle(t.Context())
+	c.at = c.at.Add(history.StallLeast / 2)
+	h, _ := d.rec.history()
+	end := c.at.Sub(d.rec.start)
+	if rounds := history.Rounds(h, "relay", end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < promiseTimes {
+		t.Errorf("the wait ended on %q, and the rules count %d rounds: %v", drained.Basis, rounds, err)
+	}
+}
