@@ -74,6 +74,16 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 	if err := c.give(secret); err != nil {
 		return err
 	}
+	// An initdb that is interrupted leaves the shared memory of its backend.
+	release, err := server.Undo(c.guard, undoSegment, data)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if removeSegment(data) == nil {
+			release()
+		}
+	}()
 	// md5 is the cheapest method that wants the password and that every driver
 	// knows; scram costs more than the rest of the connection.
 	return c.run(ctx, filepath.Join(c.bin.dir, "initdb"), "--pgdata", data,
