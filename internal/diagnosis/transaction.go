@@ -58,8 +58,8 @@ func TransactionOf(h []properties.Event, m targets.Manifest) Transaction {
 	prepared := func(i int) bool {
 		return by[i].Request != nil && strings.HasPrefix(by[i].Request.Wire.Label, "commit prepared")
 	}
-	if prepared(orders) && prepared(events) {
-		t.State, t.What = NotTold, fmt.Sprintf("%s and %s are of two prepared transactions: a run shows whether the recovery keeps them together", x.order, row)
+	if prepared(max(orders, events)) {
+		t.State, t.What = NotTold, fmt.Sprintf("%s and %s are of two transactions, of which the later one was prepared: a run shows whether the recovery keeps them together", x.order, row)
 	}
 	for _, i := range []int{min(orders, events), max(orders, events)} {
 		t.Evidence = append(t.Evidence, commitShown(commits[i], by[i]))
