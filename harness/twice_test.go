@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
@@ -61,6 +62,9 @@ func TestTwoDeliveriesAtOnce(t *testing.T) {
 			var cells []search.Cell
 			for i := 0; len(cells) == 0 && i < 30; i++ { // whom the repeat goes to is the broker's choice
 				v, err := r.try(t.Context(), 0, parse(t, "workload: [{place: {order: o1}}]\nfaults: [{at: 'relay.0/broker \"publish\" #1 unanswered', do: kill}]\n"))
+				if err == nil && want == properties.Fail && inquiry.Violates(v.Judgement, properties.AppliedOnce) {
+					continue // a slow consumer is given the message again, and the race comes by itself
+				}
 				if err != nil || v.Judgement.Verdict != properties.Pass {
 					t.Fatalf("one after another: %s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 				}
