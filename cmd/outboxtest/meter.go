@@ -122,7 +122,7 @@ func progressText(target string, p harness.Progress, trials int, took time.Durat
 
 // timeLeft guesses from the pace of the phase so far, once that says something.
 func timeLeft(p harness.Progress, took time.Duration) string {
-	if took < 10*time.Second || p.Done == 0 || p.Done < p.Total/10 || p.Done >= p.Total {
+	if took < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total {
 		return ""
 	}
 	left := took / time.Duration(p.Done) * time.Duration(p.Total-p.Done)

@@ -29,7 +29,7 @@ func signs() []sign {
 		{lost, (*trace).orderAlone, Cause{"no-outbox-row", "The order commits by itself, and only the app's memory knows that an event is owed.", together}},
 		{lost, (*trace).markedFirst, Cause{"marked-before-publish", "The row is marked before the broker has the event.", "Publish first, wait for the acknowledgement, then mark. A claim needs an expiry."}},
 		{lost, (*trace).marked, Cause{"marked-without-ack", "The row is marked though the broker never acknowledged the event.", "Mark only what the broker has acknowledged, and keep trying the rest."}},
-		{lost, (*trace).claimed, Cause{"claim-never-ends", "No relay takes up a row that a dead relay has claimed.", "Let claims expire, within the manifest's drain.seconds."}},
+		{lost, (*trace).claimed, Cause{"claim-never-ends", "No relay takes up a row that was claimed before the fault.", "Let claims expire within drain.seconds, by a loop that outlives errors."}},
 		{lost, (*trace).passedOver, Cause{"late-commit-skipped", "The relay passes over a row that commits after a younger one.", "Select the rows that are not marked: ids and times are not in the order of commits."}},
 		{lost, (*trace).confirmed, Cause{"position-before-publish", "The slot's position is confirmed before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}},
 		{lost, (*trace).slotTooLate, Cause{"slot-made-too-late", "The replication slot is made after the order's commit, and begins behind it.", "Make one lasting slot before the first order, and never make it anew."}},

@@ -55,10 +55,10 @@ func (t *trace) markedFirst() bool {
 	return at <= t.blows[0].At && (len(t.publishes) == 0 || at < t.publishes[0].First.At)
 }
 
-// claimed: the row was changed once before a kill and is still pending, while polls find nothing.
+// claimed: the row was changed once before a kill or a cut and is still pending, while polls find nothing.
 func (t *trace) claimed() bool {
-	touches, kill := t.touches(), t.struck(t.publisher, faults.Kill)
-	return len(touches) == 1 && kill != nil && touches[0].At <= kill.At && t.pending != nil && *t.pending > 0 && t.drain.Polls > 0
+	touches, blow := t.touches(), t.struck(t.publisher, faults.Kill, faults.Cut)
+	return len(touches) == 1 && blow != nil && touches[0].At <= blow.At && t.pending != nil && *t.pending > 0 && t.drain.Polls > 0
 }
 
 func (t *trace) passedOver() bool {

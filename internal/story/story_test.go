@@ -72,6 +72,8 @@ func TestCauses(t *testing.T) {
 		"dedupe-shared-between-consumers":   {"record-shared", label("insert deduplication")},
 		"effect-outside-dedupe-transaction": {"recorded-before-effect", label("ack")},
 		"confirm-only-own":                  {"", fault},
+		"graphile-worker":                   {"", fault},
+		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)
 		if got := nameOf(Tell(h, property, v)); got != c.cause {

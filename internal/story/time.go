@@ -1,6 +1,7 @@
 package story
 
 import (
+	"maps"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -20,6 +21,12 @@ const (
 func Time(h []properties.Event) map[string]time.Duration {
 	spent, otherwise := map[string]time.Duration{}, Orders
 	starting, inForce := map[string]bool{}, map[int]bool{}
+	tellsReady := map[string]bool{} // the start of any other instance ends with its first connection
+	for _, e := range h {
+		if e.Process != nil && e.Process.What == "ready" {
+			tellsReady[e.Process.Instance] = true
+		}
+	}
 	var last time.Duration
 	for _, e := range h {
 		on := otherwise
@@ -30,11 +37,13 @@ func Time(h []properties.Event) map[string]time.Duration {
 		}
 		spent[on], last = spent[on]+max(0, e.At-last), max(last, e.At)
 		switch {
-		case e.Process != nil && e.Process.What == "started" && history.RoleOf(e.Process.Instance) != "app":
+		case e.Process != nil && e.Process.What == "started":
 			starting[e.Process.Instance] = true
-		case e.Call != nil: // an app may not connect before it is asked
-			starting[e.Call.Instance] = true
-		case e.Wire != nil:
+		case e.Answer != nil: // a second app may not connect before it is asked
+			maps.DeleteFunc(starting, func(instance string, _ bool) bool { return history.RoleOf(instance) == "app" })
+		case e.Process != nil && e.Process.What == "ready":
+			delete(starting, e.Process.Instance)
+		case e.Wire != nil && !tellsReady[history.InstanceOf(e.Wire.Link)]:
 			delete(starting, history.InstanceOf(e.Wire.Link))
 		case e.Fault != nil && e.Fault.What == "fired":
 			inForce[e.Fault.Index], otherwise = true, Recovery
