@@ -21,7 +21,7 @@ func starved(pid int) time.Duration {
 	tasks := "/proc/" + strconv.Itoa(pid) + "/task"
 	longest := time.Duration(0)
 	var r reader
-	for _, thread := range numbersIn(tasks) {
+	for _, thread := range numbersIn(tasks, 0) {
 		line, err := r.read(tasks + "/" + strconv.Itoa(thread) + "/schedstat")
 		if err != nil {
 			continue // gone since

@@ -3,6 +3,7 @@ package proc
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -155,7 +156,11 @@ func holds(env []byte, entry string) bool {
 func (r *reader) living(least int) []status {
 	self := os.Getpid()
 	var all []status
-	for _, pid := range numbersIn("/proc") {
+	pids := numbersIn("/proc", least)
+	if least > 0 && !slices.Contains(pids, least) { // this /proc may count its places otherwise
+		pids = numbersIn("/proc", 0)
+	}
+	for _, pid := range pids {
 		if pid == self || pid < least {
 			continue
 		}
@@ -166,13 +171,15 @@ func (r *reader) living(least int) []status {
 	return all
 }
 
-// numbersIn lists the processes or threads that a folder of /proc has a folder for.
-func numbersIn(folder string) []int {
+// numbersIn lists the processes or threads that a folder of /proc has a folder for, from a place on.
+// The place of a process is a little above its number, so the servers of all jobs are passed over at no cost.
+func numbersIn(folder string, from int) []int {
 	dir, err := os.Open(folder)
 	if err != nil {
 		return nil
 	}
-	names, _ := dir.Readdirnames(-1) // what was read before an error counts
+	_, _ = dir.Seek(int64(from), io.SeekStart) // or all are read
+	names, _ := dir.Readdirnames(-1)           // what was read before an error counts
 	_ = dir.Close()
 	var numbers []int
 	for _, name := range names {

@@ -14,7 +14,7 @@ func (p *Process) Toil() (time.Duration, bool) {
 	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
 		tasks := "/proc/" + strconv.Itoa(member.pid) + "/task"
 		var r reader
-		for _, thread := range numbersIn(tasks) {
+		for _, thread := range numbersIn(tasks, 0) {
 			task := tasks + "/" + strconv.Itoa(thread)
 			line, err := r.read(task + "/schedstat")
 			if err != nil {
