@@ -82,7 +82,7 @@ type run struct {
 
 	mu          sync.Mutex // for what the jobs change of the following
 	trials      int
-	spent       spent
+	spent       timesheet
 	judged      map[string]properties.Judgement // of fault-free trials, by calmKey
 	begin       time.Time
 	budget      budget

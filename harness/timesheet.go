@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// spent is how many seconds all trials so far have spent on what.
-type spent map[string]float64
+// timesheet is how many seconds all trials so far have spent on what.
+type timesheet map[string]float64
 
-func (s *spent) add(trial map[string]time.Duration, again bool) {
+func (s *timesheet) add(trial map[string]time.Duration, again bool) {
 	if *s == nil {
-		*s = spent{}
+		*s = timesheet{}
 	}
 	for on, long := range trial {
 		if again {
@@ -21,7 +21,7 @@ func (s *spent) add(trial map[string]time.Duration, again bool) {
 }
 
 // slow says what takes most of the time of so many cells, where that is a second or more for each.
-func (s spent) slow(cells int) string {
+func (s timesheet) slow(cells int) string {
 	const telling = 20 // cells
 	all := 0.0
 	for _, seconds := range s {
