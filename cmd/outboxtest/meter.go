@@ -120,9 +120,9 @@ func progressText(target string, p harness.Progress, trials int, took time.Durat
 	return b.String()
 }
 
-// timeLeft guesses from the pace of the phase so far, once that says something.
+// timeLeft guesses from the pace of the phase so far, once that says something. The last cells are those that take long.
 func timeLeft(p harness.Progress, took time.Duration) string {
-	if took < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total {
+	if took < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
 		return ""
 	}
 	left := took / time.Duration(p.Done) * time.Duration(p.Total-p.Done)

@@ -83,9 +83,15 @@ func (t *trace) deeds() []deed {
 			list = append(list, d)
 		}
 	}
+	from := t.asked // or from the earlier order on that the fault met
+	for _, e := range t.h {
+		if e.Call != nil && len(t.blows) > 0 && e.At < t.blows[0].At {
+			from = min(t.asked, e.At)
+		}
+	}
 	list = slices.DeleteFunc(list, func(d deed) bool {
 		aside := history.RoleOf(d.Who) == "consumer" && t.property != properties.AppliedOnce
-		return d.Mark != Fault && (aside || d.At > t.ended || d.At < t.asked && !d.own)
+		return d.Mark != Fault && (aside || d.At > t.ended || d.At < from && !d.own)
 	})
 	slices.SortStableFunc(list, func(a, b deed) int { return cmp.Compare(a.At, b.At) })
 	return list
@@ -164,6 +170,14 @@ func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
 func (t *trace) done(x exchange) string {
 	orders := brief(strings.Join(x.orders(), ", "))
 	switch label := x.label(); {
+	case orders != "" && label == "publish" && x.Batch != nil:
+		return "added " + orders + " to a batch"
+	case orders != "" && label == "publish" && x.Transaction != "":
+		return "added " + orders + " to a transaction of the broker"
+	case strings.HasPrefix(label, "prepare transaction"):
+		return "prepared a transaction"
+	case strings.HasPrefix(label, "rollback prepared"):
+		return "rolled back a prepared transaction"
 	case orders != "" && label == "publish":
 		return "published " + orders
 	case orders != "" && label == "xlogdata":

@@ -72,11 +72,14 @@ func (t *trace) blow() string {
 	first := t.blows[0]
 	who, last := history.InstanceOf(first.Fault.On), ""
 	for _, d := range t.deeds() {
-		if d.Who == who && d.done != "" && d.At >= t.asked && d.At <= first.At {
+		if d.Who == who && d.done != "" && d.At <= first.At {
 			last = d.done
 		}
 	}
 	text := fmt.Sprintf("At %s %s %s", since(first.At), who, suffered(first.Fault))
+	if first.At < t.placed.At {
+		text = "Before that, a" + text[1:]
+	}
 	if last != "" {
 		text += ", after it had " + last
 	}

@@ -12,7 +12,7 @@ import (
 const (
 	Starts   = "processes that start"
 	Outages  = "faults that last"
-	Recovery = "the outbox's recovery (leases, retries)"
+	Recovery = "waits after a fault (leases, retries, drain.seconds)"
 	Orders   = "orders and their events"
 	Readings = "the last reading of the ledgers"
 )
