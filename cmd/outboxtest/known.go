@@ -29,7 +29,7 @@ func (k *knownFailures) add(cmd *cobra.Command) {
 
 // load reads the list, before a long run.
 func (k *knownFailures) load() (err error) {
-	if k.accept != nil && (k.file == "" || strings.TrimSpace(*k.accept) == "") {
+	if k.accept != nil && (k.file == "" || strings.TrimSpace(*k.accept) == "" || strings.HasPrefix(*k.accept, "--")) {
 		return badInput("--accept takes a reason and a list: --known known.yaml --accept 'ticket 123'")
 	}
 	if k.file == "" {

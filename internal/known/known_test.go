@@ -116,3 +116,19 @@ func FuzzList(f *testing.F) {
 		}
 	})
 }
+
+func TestAShardThatSweptNothingIsNotExcused(t *testing.T) {
+	for sweeps, want := range map[bool]properties.Verdict{true: properties.Pass, false: properties.UnknownResult} {
+		one, two := swept(), swept(report.Sight("", ""))
+		one.Shard, two.Shard = &report.Shard{Index: 1, Of: 2}, &report.Shard{Index: 2, Of: 2}
+		if !sweeps {
+			two.Matrix, two.Points = nil, report.Points{}
+		}
+		r, err := report.Merge([]report.Result{one, two}, []string{"one", "two"})
+		var l List
+		l.Accept(r, "a race")
+		if l.Mark(&r); err != nil || report.Excuse(r).Verdict != want {
+			t.Errorf("got %s, want %s: %v", report.Excuse(r).Verdict, want, err)
+		}
+	}
+}

@@ -39,6 +39,9 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong = cmp.Or(out.Wrong, p.Wrong)
 		out.Doubts = append(out.Doubts, p.Doubts...)
+		if p.Verdict == properties.Fail && struckNothing(p) {
+			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.name()))
+		}
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {
 			out.Seed = 0
