@@ -68,18 +68,11 @@ func quotePoints(data []byte) []byte {
 
 // Parse reads a scenario file. Errors name the line and the mend.
 func Parse(data []byte) (Scenario, error) {
-	data = manifest.UTF8(data)
-	if line, _, deep := manifest.TooDeep(data); deep {
-		return Scenario{}, fmt.Errorf("not a scenario: line %d: lists and mappings are in each other more than %d deep", line, manifest.Deepest)
-	}
 	var f file
-	documents := yaml.NewDecoder(bytes.NewReader(quotePoints(data)), yaml.Strict())
-	if err := documents.Decode(&f); err != nil && !errors.Is(err, io.EOF) {
-		return Scenario{}, fmt.Errorf("not a scenario: %s", strings.TrimSpace(yaml.FormatError(err, false, true)))
-	}
-	var second any
-	if err := documents.Decode(&second); !errors.Is(err, io.EOF) && (err != nil || second != nil) {
-		return Scenario{}, errors.New("not a scenario: it has a second document behind ---; write one scenario a file")
+	if err := manifest.Document(quotePoints(manifest.UTF8(data)), &f); errors.Is(err, manifest.ErrSecondDocument) {
+		return Scenario{}, fmt.Errorf("not a scenario: %w; write one scenario a file", err)
+	} else if err != nil {
+		return Scenario{}, fmt.Errorf("not a scenario: %w", err)
 	}
 	if f.Version != Version {
 		return Scenario{}, fmt.Errorf("version: this file has version %d, this harness reads version %d", f.Version, Version)

@@ -59,16 +59,9 @@ func parse(text []byte) (*List, error) {
 		return nil, fmt.Errorf("it is longer than %d MiB, which no list of known failures is", longest>>20)
 	}
 	text = bytes.ReplaceAll(manifest.UTF8(text), []byte("\r\n"), []byte("\n"))
-	if line, _, deep := manifest.TooDeep(text); deep {
-		return nil, fmt.Errorf("line %d: lists and mappings are in each other more than %d deep", line, manifest.Deepest)
-	}
 	l, comments := &List{}, yaml.CommentMap{}
-	documents := yaml.NewDecoder(bytes.NewReader(text), yaml.Strict(), yaml.CommentToMap(comments))
-	if err := documents.Decode(l); err != nil && !errors.Is(err, io.EOF) {
-		return nil, errors.New(strings.TrimSpace(yaml.FormatError(err, false, true)))
-	}
-	if err := documents.Decode(new(any)); !errors.Is(err, io.EOF) {
-		return nil, errors.New("it has a second document behind ---; put all entries into one list")
+	if err := manifest.Document(text, l, yaml.CommentToMap(comments)); err != nil {
+		return nil, err
 	}
 	if l.Version != version && (l.Version != 0 || len(l.Known) > 0) {
 		return nil, fmt.Errorf("it has version %d, and this harness reads version %d", l.Version, version)
