@@ -40,7 +40,8 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 		}
 	}
 	own := faults.Link{} // the one that the point is on
-	all, publisher := exchanges(rec.History), publisherOf(rec.History)
+	d := newDeriver(rec, o)
+	all, publisher := d.all, publisherOf(rec.History)
 	for _, e := range all {
 		if e.link.Role != publisher || e.label != "publish" || e.blind {
 			continue
@@ -59,7 +60,7 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 	if effects := firstEffects(all); len(effects) > 0 {
 		add(effects[0], outage, own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
 	}
-	for _, p := range newDeriver(rec, o).claims() {
+	for _, p := range d.claims() {
 		cells = append(cells, rec.cell(faults.Fault{At: p, Do: faults.Cut, For: outage}))
 	}
 	return cells
@@ -72,10 +73,7 @@ func (d *deriver) claims() (points []*faults.Point) {
 	published := slices.IndexFunc(d.all, func(e exchange) bool { return e.label == "publish" })
 	var taken, applied []*faults.Point
 	for i, e := range d.all {
-		kind := e.link.Role + " " + e.label
-		if e.label == "commit" {
-			kind += " " + d.lastBefore(i)
-		}
+		kind := e.link.Role + " " + d.kindOf(i)
 		commits := e.committed || e.ended && (e.write || e.label == "commit")
 		given, consumes := begins["consumer"]
 		switch {

@@ -128,11 +128,7 @@ func Recovery(rec Recording, bound int) []Cell {
 		if e.link.Role != struck.Role || e.sent <= at || e.idle() || setup(e.label) || len(d.cells) >= bound {
 			continue
 		}
-		kind := e.label
-		if kind == "commit" { // of the kind of what it commits
-			kind += " " + d.lastBefore(i)
-		}
-		if !seen[kind] {
+		if kind := d.kindOf(i); !seen[kind] {
 			seen[kind] = true
 			d.add(faults.Fault{At: e.point(e.processed(), d.shared[e.link.Role]), Do: faults.Kill}, d.rankKill(i, e))
 		}
@@ -149,6 +145,14 @@ func Recovery(rec Recording, bound int) []Cell {
 // afterFirst is how the cells are called that come from a trial with a first fault.
 func afterFirst(rec Recording) string {
 	return fmt.Sprintf("%s, after %s", rec.Run.Name, rec.Run.Scenario.Faults[0])
+}
+
+// kindOf is the label of an exchange. A commit is of the kind of what it commits.
+func (d *deriver) kindOf(i int) string {
+	if label := d.all[i].label; label != "commit" {
+		return label
+	}
+	return "commit " + d.lastBefore(i)
 }
 
 // lastBefore is what the connection of an exchange was asked before it.
