@@ -49,10 +49,11 @@ func TestMain(m *testing.M) {
 // started again. The variations read manifests, which takes a quarter of the start
 // of a role: most roles do without.
 func played() []targets.Target {
-	list, role := append(builtin.Roles(), ofOneRole(targets.Target{Go: polling.Roles()})...), os.Getenv(roles.Variable)
+	role := os.Getenv(roles.Variable)
 	if !strings.HasPrefix(role, "target/") {
 		return nil
 	}
+	list := append(builtin.Roles(), ofOneRole(targets.Target{Go: polling.Roles()})...)
 	for _, t := range list {
 		for name := range t.Go {
 			if roles.Target(t.Name, name) == role {

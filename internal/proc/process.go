@@ -56,8 +56,7 @@ type Process struct {
 	token string
 	pid   int
 	born  uint64 // start time in kernel ticks, zero where unknown
-	// started is just before the process was.
-	forks int // of the machine, before this process
+	forks int    // of the machine, before this process
 	guard *Guard
 	tree  bool
 	cmd   *exec.Cmd

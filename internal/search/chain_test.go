@@ -188,31 +188,32 @@ func TestOnePollBeforeTheFirstOrderIsStruckOnEmptyTables(t *testing.T) {
 	idle.exchange("relay.0/postgres", 4, 2, "update leases idle", 1, "", false)
 	rec := twoSteps()
 	rec.History = append(idle.events, rec.History[1:]...)
-	cells, _ := Cells(rec, Options{Chained: true})
-	for cell, chained := range map[string]bool{
+	wantChained(t, rec, map[string]bool{
 		`kill at relay.0/postgres "select outbox idle" #1 unanswered`: false,
 		`cut at relay.0/postgres "select outbox idle" #1 unanswered`:  false,
 		`kill at relay.0/postgres "update leases idle" #1 unanswered`: true,
 		`cut at relay.0/postgres "update leases idle" #1 unanswered`:  true,
-	} {
-		if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != chained {
-			t.Errorf("%s is missing, or chained is not %t", cell, chained)
-		}
-	}
+	})
 }
 
 // A relay without a checkpoint may send what it finds at its first start by other code, as a snapshot.
 func TestTheFirstPublishOfABatchIsStruckOnEmptyTables(t *testing.T) {
 	rec := twoSteps()
 	rec.Run.Name, rec.Run.Scenario.Pace = RunBatch, scenario.Batch
-	cells, _ := Cells(rec, Options{Chained: true})
-	for cell, chained := range map[string]bool{
+	wantChained(t, rec, map[string]bool{
 		`cut at relay.0/broker "publish" #1 before`:      false,
 		`kill at relay.0/broker "publish" #1 unanswered`: false,
 		`cut at relay.0/broker "publish" #1 after`:       true,
 		`cut at relay.0/broker "publish" #2 before`:      true,
 		`cut at relay.0/postgres "commit" #1 before`:     true,
-	} {
+	})
+}
+
+// wantChained checks that the run has each of the cells, and whether a chain visits it.
+func wantChained(t *testing.T, rec Recording, want map[string]bool) {
+	t.Helper()
+	cells, _ := Cells(rec, Options{Chained: true})
+	for cell, chained := range want {
 		if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != chained {
 			t.Errorf("%s is missing, or chained is not %t", cell, chained)
 		}

@@ -140,8 +140,8 @@ func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
 // the next statement of the transaction.
 func (d *deriver) leftByAnother(i int, f faults.Fault) bool {
 	e := d.all[i]
-	for j, x := range d.all[:i] {
-		if e.idle() && x.idle() && x.link.Role == e.link.Role && x.link.Server == e.link.Server && d.asked(x, f.Do) && !d.superseded(j, f.Do) {
+	for j := 0; j < i && e.idle(); j++ {
+		if x := d.all[j]; x.idle() && x.link.Role == e.link.Role && x.link.Server == e.link.Server && d.asked(x, f.Do) && !d.superseded(j, f.Do) {
 			return true
 		}
 	}

@@ -47,9 +47,9 @@ func (t *trial) holdCommit(ctx context.Context, app faults.Instance, order strin
 		t.job.committer = c
 	}
 	c := t.job.committer
-	either := c.label == "commit" && c.table != ""
-	inServer := either && c.settled && c.beside
-	if either && crossed && !inServer {
+	gateFits := c.label == "commit" && c.table != ""
+	inServer := gateFits && c.settled && c.beside
+	if gateFits && crossed && !inServer {
 		if inServer, err = t.db.DefersTriggers(ctx); err != nil {
 			return nil, err
 		}

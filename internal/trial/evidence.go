@@ -19,10 +19,9 @@ func (d *drain) certain(ctx context.Context, budget time.Duration) (bool, error)
 	if busy, err := d.t.orphansBusy(ctx); err != nil || busy {
 		return false, err
 	}
-	if err := d.ledgers.read(ctx); err != nil {
+	if err := d.ledgers.readNow(ctx); err != nil {
 		return false, err
 	}
-	d.ledgers.record(false)
 	missing, unapplied := d.ledgers.outstanding(d.t.job.consumers())
 	return missing == 0 && unapplied == 0, nil
 }

@@ -68,10 +68,18 @@ func (l *ledgers) refresh(ctx context.Context) error {
 	} else if time.Since(l.at) < min(max(staleLeast, time.Since(l.stirred)/4), staleMost) {
 		return nil
 	}
-	if err := l.read(ctx); err != nil {
+	if err := l.readNow(ctx); err != nil {
 		return err
 	}
 	l.effects, l.at = effects, time.Now()
+	return nil
+}
+
+// readNow takes a reading whatever the wire has shown, and records what is new in it.
+func (l *ledgers) readNow(ctx context.Context) error {
+	if err := l.read(ctx); err != nil {
+		return err
+	}
 	l.record(false)
 	return nil
 }

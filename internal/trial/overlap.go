@@ -112,8 +112,7 @@ func (t *trial) landed(ctx context.Context, app faults.Instance, open []stack.Ba
 		return fmt.Errorf("wait for a late commit: %w", err)
 	}
 	// The wire shows no reply to a commit that the app has given up on, so no reading may be spared.
-	t.ledgers.at = time.Time{}
-	return t.ledgers.refresh(ctx)
+	return t.ledgers.readNow(ctx)
 }
 
 // either waits for one of two things.
