@@ -53,7 +53,8 @@ func (ix *index) drained(order string) string {
 		return why
 	}
 	d, p := ix.drain.Drain, ix.trial.Promise
-	arrived := history.Arrived(ix.h[:ix.drain.Seq-1], ix.stalls, ix.publisher(), ix.drain.At)
+	outlook := history.Outlook{
+		Events: ix.h[:ix.drain.Seq-1], Stalls: ix.stalls, At: ix.drain.At, Publisher: ix.publisher(), Promise: p, Waited: ix.waited(), Polls: d.Polls}
 	switch d.Basis {
 	case BasisPendingZero:
 		switch {
@@ -63,22 +64,22 @@ func (ix *index) drained(order string) string {
 			return "the wait for the outbox ended on pending, and the target has no pending query"
 		case ix.final.pending != nil && *ix.final.pending.Ledger.Pending != 0:
 			return "the wait for the outbox ended on pending, and its final reading is not 0"
-		case arrived < p.Time:
+		case outlook.Arrived() < p.Time:
 			return "the promised drain was not spent " + sinceArrived
 		}
 	case BasisPromise:
-		switch {
+		const unspent = "ten times the promised drain was not spent"
+		switch short := outlook.Shortfall(); {
 		case p.Time <= 0:
 			return "the target promises no time for its drain"
-		case ix.waited()/10 < p.Time, d.Polls/10 < p.Polls && !ix.fellSilent() && !ix.wentRound():
-			if len(ix.stalls) > 0 {
-				return "ten times the promised drain was not spent " + sinceStall
-			}
-			return "ten times the promised drain was not spent"
-		case arrived/10 < p.Time:
-			return "ten times the promised drain was not spent " + sinceArrived
-		case history.Reconnected(ix.h[:ix.drain.Seq-1], ix.stalls, ix.publisher(), ix.drain.At)/10 < p.Time:
-			return "ten times the promised drain was not spent " + sinceReconnected
+		case short == history.ShortWait && len(ix.stalls) > 0:
+			return unspent + " " + sinceStall
+		case short == history.ShortWait:
+			return unspent
+		case short == history.ShortArrived:
+			return unspent + " " + sinceArrived
+		case short == history.ShortReconnected:
+			return unspent + " " + sinceReconnected
 		}
 	case BasisComplete:
 		return "the wait for the outbox ended as complete, and an event is missing: the order committed later, or the log lost it"
@@ -104,15 +105,6 @@ func (ix *index) waited() time.Duration {
 // wait that not even the promise was spent once after it.
 func (ix *index) stoodStill() bool {
 	return len(ix.stalls) > 0 && ix.waited() < ix.trial.Promise.Time
-}
-
-func (ix *index) fellSilent() bool {
-	return ix.waited() >= history.SilentLeast && history.FellSilent(ix.h[:ix.drain.Seq-1], ix.stalls, ix.publisher(), ix.trial.Promise, ix.drain.At)
-}
-
-// wentRound is [history.WentRound] for the part of the wait for the outbox that counts.
-func (ix *index) wentRound() bool {
-	return history.WentRound(ix.h[:ix.drain.Seq-1], ix.publisher(), ix.trial.Promise, ix.drain.At-ix.waited(), ix.drain.At)
 }
 
 // committedInTime says why the order may have committed too late for the wait

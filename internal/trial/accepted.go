@@ -57,7 +57,7 @@ func (t *trial) awaitCommitted(ctx context.Context, in *instance, order string) 
 
 // struckSinceStart reports whether a fault has fired since the start of the process that was asked for the order.
 func (t *trial) struckSinceStart(in *instance, order string) (struck bool) {
-	h, _ := t.rec.history()
+	h := t.rec.history()
 	asked := false
 	for _, e := range h {
 		switch {

@@ -64,7 +64,7 @@ func (t *trial) holdCommit(ctx context.Context, app faults.Instance, order strin
 // committerOf finds how an order was committed; without one, the last that was placed while no
 // other one was, and while no fault struck.
 func (t *trial) committerOf(commits []properties.Commit, order string) (c committer, found bool) {
-	h, _ := t.rec.history()
+	h := t.rec.history()
 	by := history.CommittedBy(h, commits)
 	alone := ""
 	asked := map[string]int{} // where in the history, of those without an answer
@@ -92,8 +92,7 @@ func (t *trial) committerOf(commits []properties.Commit, order string) (c commit
 // eventCommit is the place of the app's transaction that has an order's event, or else the order: where the two
 // are of several transactions, the relay reads the event's. It is -1 where the server's log does not name the order.
 func (t *trial) eventCommit(order string, commits []properties.Commit, by []history.Exchange) int {
-	h, _ := t.rec.history()
-	tables := history.TablesOf(h, t.relayRole(), orderTable(t.job.target.Committed), t.job.target.Pending)
+	tables := history.TablesOf(t.rec.history(), t.relayRole(), orderTable(t.job.target.Committed), t.job.target.Pending)
 	own := make([]properties.Commit, len(commits))
 	for i, c := range commits {
 		if c.Names(order) && by[i].Of(targets.RoleApp) {
@@ -152,7 +151,7 @@ func (t *trial) committerDuring(call []properties.Event, commits []properties.Co
 // when the trial is worth another try, which knows how the app committed the order here. An
 // order that was refused, or that a fault kept from its answer, had nothing to keep back.
 func (t *trial) learnCommitter() bool {
-	h, _ := t.rec.history()
+	h := t.rec.history()
 	t.missed = cmp.Or(t.missed, t.heldAnother(h))
 	if !slices.ContainsFunc(h, func(e properties.Event) bool {
 		return e.Answer != nil && e.Answer.Order == t.missed && e.Answer.Outcome == properties.OK

@@ -95,9 +95,8 @@ func (d *drain) lossProven(out properties.Drain, healthy bool) properties.Basis 
 	if !d.t.Again && d.since(tally.lastDial) < long {
 		long = max(long, dialingLeast)
 	}
-	// The calls read the whole history, so the time is looked at first.
-	if out.Time >= long && d.arrived() >= long && (out.Polls >= promiseTimes*promise.Polls || d.fellSilent() || d.wentRound()) &&
-		d.reconnected() >= promiseTimes*promise.Time {
+	// The outlook reads the whole history, so the time is looked at first.
+	if out.Time >= long && d.arrived() >= long && d.outlook(out).Shortfall() == history.NoShortfall {
 		return properties.BasisPromise
 	}
 	return ""
@@ -113,32 +112,16 @@ func (t *trial) outage() (long time.Duration) {
 	return long
 }
 
+// outlook is what the rules will see of the wait if it ends now. They count back from the end of this
+// turn, so their wait may begin later by all that a turn can take.
+func (d *drain) outlook(out properties.Drain) history.Outlook {
+	return history.Outlook{
+		Events: d.rec.history(), Stalls: d.stalls, At: d.now.Sub(d.rec.start), Publisher: d.t.relayRole(), Promise: d.t.proof(),
+		Waited: out.Time, Polls: out.Polls, Margin: history.StallLeast,
+	}
+}
+
 // arrived is how long all relays have been at work since they were started.
 func (d *drain) arrived() time.Duration {
-	h, _ := d.rec.history()
-	return history.Arrived(h, d.stalls, d.t.relayRole(), d.now.Sub(d.rec.start))
-}
-
-// reconnected is how long all relays have been answered by the servers again that faults
-// had parted them from.
-func (d *drain) reconnected() time.Duration {
-	h, _ := d.rec.history()
-	return history.Reconnected(h, d.stalls, d.t.relayRole(), d.now.Sub(d.rec.start))
-}
-
-// fellSilent asks what the rules will ask: a wait that ends sooner leaves a stalled relay without a verdict.
-func (d *drain) fellSilent() bool {
-	h, _ := d.rec.history()
-	return d.waited() >= silentLeast && history.FellSilent(h, d.stalls, d.t.relayRole(), properties.Promise(d.t.proof()), d.now.Sub(d.rec.start))
-}
-
-// wentRound reports whether what the relays did while everything was healthy counts as
-// polls. The rules count back from the end of this turn, so their window may begin later by all that a turn can take.
-func (d *drain) wentRound() bool {
-	h, _ := d.rec.history()
-	now := d.now.Sub(d.rec.start)
-	from := func(at time.Duration) bool {
-		return history.WentRound(h, d.t.relayRole(), properties.Promise(d.t.proof()), at, now)
-	}
-	return from(now-d.waited()) && from(now-d.waited()+history.StallLeast)
+	return history.Arrived(d.rec.history(), d.stalls, d.t.relayRole(), d.now.Sub(d.rec.start))
 }

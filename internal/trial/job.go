@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -91,20 +92,15 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	return j, nil
 }
 
-type promise struct {
-	Polls int
-	Time  time.Duration
-}
-
-func (t *trial) promise() promise {
-	return promise{Polls: t.job.target.Drain.Polls, Time: t.job.target.Drain.Time()}
+func (t *trial) promise() history.Promise {
+	return history.Promise{Polls: t.job.target.Drain.Polls, Time: t.job.target.Drain.Time()}
 }
 
 // sooner is how many times sooner a violation passes for one that is proven already.
 const sooner = 5
 
 // proof is the promise that what is missing is measured by.
-func (t *trial) proof() promise {
+func (t *trial) proof() history.Promise {
 	p := t.promise()
 	p.Time = t.toProve(p.Time)
 	return p

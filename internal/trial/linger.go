@@ -49,7 +49,7 @@ func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 
 // firstStart is how long an instance took to be ready the first time; 0 where nothing tells when it is.
 func (t *trial) firstStart(id faults.Instance) time.Duration {
-	h, _ := t.rec.history()
+	h := t.rec.history()
 	var started time.Duration
 	for _, e := range h {
 		switch p := e.Process; {

@@ -105,8 +105,7 @@ func (l *look) takes(subjects []string) {
 // tell lets whoever looks see how far the trial has come.
 func (t *trial) tell() {
 	if t.look.told != nil {
-		history, _ := t.rec.history()
-		t.look.told(slices.Clip(history))
+		t.look.told(slices.Clip(t.rec.history()))
 	}
 }
 
@@ -184,14 +183,13 @@ func (t *trial) awaitBlame(ctx context.Context) error {
 
 // unanswered reports whether nobody knows what became of an order.
 func (t *trial) unanswered() bool {
-	history, _ := t.rec.history()
+	history := t.rec.history()
 	return slices.ContainsFunc(history, func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
 }
 
 // placed reports whether the orders were answered ok, or taken, and are committed.
 func (t *trial) placed() bool {
-	history, _ := t.rec.history()
-	for _, e := range history {
+	for _, e := range t.rec.history() {
 		if e.Answer != nil && e.Answer.Outcome != properties.OK && !e.Answer.Accepted {
 			return false
 		}

@@ -23,7 +23,7 @@ type secondPhase struct {
 // relay can see its rows.
 func (d *drain) inDoubt(ctx context.Context, healthy bool) (bool, error) {
 	p := &d.phase
-	h, _ := d.rec.history()
+	h := d.rec.history()
 	p.used = p.used || slices.ContainsFunc(h[p.read:], func(e properties.Event) bool {
 		return e.Wire != nil && (strings.Contains(e.Wire.Label, "prepare transaction") || strings.HasSuffix(e.Wire.Label, "; ..."))
 	})

@@ -160,7 +160,7 @@ func TestALifeIsReadyByItself(t *testing.T) {
 	if relay.settled() || !relay.starting() {
 		t.Error("it is ready by the line of the life before")
 	}
-	events, _ := tr.rec.history()
+	events := tr.rec.history()
 	var what []string
 	for _, e := range events {
 		if e.Kind == properties.KindProcess {
@@ -177,7 +177,7 @@ func TestALifeIsReadyByItself(t *testing.T) {
 func TestExitsOnError(t *testing.T) {
 	limits := targets.Limits{ExitsOnError: true}
 	lives := func(tr *trial) (n int) {
-		events, _ := tr.rec.history()
+		events := tr.rec.history()
 		for _, e := range events {
 			if e.Process != nil && e.Process.What == "started" {
 				n++

@@ -29,7 +29,6 @@ type recorder struct {
 
 	mu       sync.Mutex
 	events   []properties.Event
-	overflow bool
 	changed  chan struct{}
 	relay    relayTally
 	relayApp bool
@@ -89,7 +88,6 @@ func (r *recorder) add(e properties.Event) {
 
 func (r *recorder) append(e properties.Event) {
 	if len(r.events) >= maxEvents && e.Kind == properties.KindWire {
-		r.overflow = true
 		return
 	}
 	e.Seq = len(r.events) + 1
@@ -106,13 +104,6 @@ func (r *recorder) wait() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.changed
-}
-
-// length is how many events there are.
-func (r *recorder) length() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.events)
 }
 
 // effectsSoFar counts what may have changed a ledger.
@@ -136,11 +127,11 @@ func (r *recorder) tally() relayTally {
 	return r.relay
 }
 
-// history returns everything recorded, and whether nothing was left out.
-func (r *recorder) history() (events []properties.Event, whole bool) {
+// history returns everything recorded.
+func (r *recorder) history() []properties.Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.events, !r.overflow
+	return r.events
 }
 
 // observe takes what the board saw. It runs under the board's lock and calls

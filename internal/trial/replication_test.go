@@ -30,7 +30,7 @@ func TestWhatAStreamSays(t *testing.T) {
 			r.orders = manifest.FindOrders([]string{"o1", "o2"})
 			r.observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: wire.Push, Label: "xlogdata",
 				Event: frame.Event{Kind: frame.Push, Label: "xlogdata", Replication: &frame.Replication{Position: 70, Text: c.text}}})
-			history, _ := r.history()
+			history := r.history()
 			if w := history[0].Wire; w.Position != 70 || !slices.Equal(w.Orders, c.orders) {
 				t.Errorf("got %+v, want the orders %v", w, c.orders)
 			}
@@ -39,7 +39,7 @@ func TestWhatAStreamSays(t *testing.T) {
 	r := newRecorder(nil, false, time.Now)
 	r.observe(wire.Observation{What: wire.Reply, Label: "start_replication",
 		Event: frame.Event{Kind: frame.Reply, Replication: &frame.Replication{Slot: "s", Unread: "no"}}})
-	history, _ := r.history()
+	history := r.history()
 	if w := history[0].Wire; w.Slot != "s" || w.Unread != "no" || w.Orders != nil {
 		t.Errorf("got %+v", w)
 	}

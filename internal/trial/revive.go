@@ -33,8 +33,7 @@ func (w *warden) revive(ctx context.Context, in *instance) {
 		w.fail(&TargetError{Stage: StageExit, Instance: in.id.String(), What: "exited by itself, without a fault: it " + in.ended(), Mend: mend, Log: in.tail()})
 		return
 	}
-	h, _ := w.t.rec.history()
-	loop := history.CrashLoopOf(h, in.id.String())
+	loop := history.CrashLoopOf(w.t.rec.history(), in.id.String())
 	endless := w.endless(loop, in.id.Role)
 	w.mu.Lock()
 	w.down++

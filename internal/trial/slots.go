@@ -17,8 +17,7 @@ func (t *trial) awaitPosition(ctx context.Context) error {
 		return nil
 	}
 	return t.awaitShown(ctx, func() bool {
-		history, _ := t.rec.history()
-		return properties.PositionShown(history)
+		return properties.PositionShown(t.rec.history())
 	})
 }
 

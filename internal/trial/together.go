@@ -29,7 +29,7 @@ func (t *trial) together(ctx context.Context, app faults.Instance, step scenario
 	t.introduce(ctx, t.instances[app], firstOrder, limit)
 	t.introduce(ctx, t.instances[app], secondOrder, limit)
 	if step.After > 0 {
-		from := t.rec.length()
+		from := len(t.rec.history())
 		firstAnswered := t.callAside(ctx, app, firstOp, firstOrder)
 		if err := t.awaitRequests(ctx, app, from, step.After, firstAnswered); err != nil {
 			return err
@@ -61,7 +61,7 @@ func (t *trial) awaitRequests(ctx context.Context, app faults.Instance, from, re
 	link := faults.Link{Instance: app, Server: faults.Postgres}.String()
 	for {
 		change := t.rec.wait()
-		history, _ := t.rec.history()
+		history := t.rec.history()
 		n := 0
 		for _, e := range history[from:] {
 			if e.Wire != nil && e.Wire.Link == link && e.Wire.What == properties.WireReply {
@@ -123,7 +123,7 @@ func (t *trial) nextWrite(app faults.Instance) string {
 // writes are the labels of what the app wrote for the first order that it was asked for.
 func (t *trial) writes(app faults.Instance) (labels []string) {
 	link := faults.Link{Instance: app, Server: faults.Postgres}.String()
-	history, _ := t.rec.history()
+	history := t.rec.history()
 	called := false
 	for _, e := range history {
 		switch {

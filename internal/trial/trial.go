@@ -271,7 +271,7 @@ func (t *trial) open(baseline *properties.Baseline) {
 	head := &properties.Trial{
 		Version: properties.Version, Target: target.Name,
 		Consumers: t.job.consumers(), Claims: target.Claims,
-		Promise:    properties.Promise(t.proof()),
+		Promise:    t.proof(),
 		OrderTable: orderTable(target.Committed), Pending: target.Pending != "", Roles: t.job.roles(),
 		Baseline: baseline,
 	}
@@ -294,11 +294,11 @@ func describe(head *properties.Trial, s scenario.Scenario) {
 // finish closes the history: orders named by a row's own id get their token,
 // and the last event says that the trial came to its end.
 func (t *trial) finish() []properties.Event {
-	if _, whole := t.rec.history(); !whole {
+	if len(t.rec.history()) >= maxEvents {
 		t.rec.problem(fmt.Sprintf("the links carried more than %d messages: the wire is not recorded to its end", maxEvents))
 	}
 	t.rec.add(properties.Event{Kind: properties.KindEnd})
-	events, _ := t.rec.history()
+	events := t.rec.history()
 	describe(events[0].Trial, t.judged())
 	for _, e := range events {
 		t.ledgers.settle(e)

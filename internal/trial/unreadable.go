@@ -49,7 +49,7 @@ func (d *drain) idle() bool {
 // named is the history so far, with the orders' tokens where the events of the log name them
 // otherwise.
 func (t *trial) named() []properties.Event {
-	history, _ := t.rec.history()
+	history := t.rec.history()
 	history = slices.Clone(history)
 	for i, e := range history {
 		if e.Ledger == nil || e.Ledger.Name != properties.LedgerLog {

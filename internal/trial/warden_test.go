@@ -58,7 +58,7 @@ func killing(then faults.Restart) wire.Firing {
 // afterwards tells what became of the relay and of the fault.
 func afterwards(t *testing.T, tr *trial, relay *instance) (lives, healed int) {
 	t.Helper()
-	events, _ := tr.rec.history()
+	events := tr.rec.history()
 	fired, ends := 0, 0
 	for _, e := range events {
 		switch {

@@ -64,7 +64,7 @@ func waiting(t *testing.T, c *clock, ledgers *ledgers, promise targets.Drain) *d
 // it counts to those who read the history.
 func ended(t *testing.T, rec *recorder) (drained *properties.Drain, counted time.Duration) {
 	t.Helper()
-	events, _ := rec.history()
+	events := rec.history()
 	var stalls []properties.Stall
 	var at time.Duration
 	for _, e := range events {
@@ -156,7 +156,7 @@ func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 	}
 	drained, _, err := d.settle(t.Context())
 	c.at = c.at.Add(history.StallLeast / 2)
-	h, _ := d.rec.history()
+	h := d.rec.history()
 	end := c.at.Sub(d.rec.start)
 	if rounds := history.Rounds(h, "relay", end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < promiseTimes {
 		t.Errorf("the wait ended on %q, and the rules count %d rounds: %v", drained.Basis, rounds, err)
