@@ -78,14 +78,6 @@ func stepOf(e *trial.TargetError, history []properties.Event) string {
 	return diagnosis.App
 }
 
-func messages(list []trial.Sighting) []diagnosis.Message {
-	var out []diagnosis.Message
-	for _, m := range list {
-		out = append(out, diagnosis.Message{Link: m.Link, Conn: m.Conn, Exchange: m.Exchange, Position: m.Position, Subject: m.Subject, Header: m.Header, Body: m.Body})
-	}
-	return out
-}
-
 // logsIn are the ends of the logs in a folder, by the names of their instances.
 func logsIn(dir string) map[string]string {
 	logs := map[string]string{}

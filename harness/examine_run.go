@@ -12,7 +12,7 @@ import (
 // factsOf are what a trial without faults showed beside its history, as a diagnosis takes it.
 func factsOf(m targets.Manifest, seen trial.Look) diagnosis.Facts {
 	return diagnosis.Facts{
-		Manifest: m, Published: messages(seen.Published), Stored: messages(seen.Stored), Subjects: seen.Subjects,
+		Manifest: m, Published: seen.Published, Stored: seen.Stored, Subjects: seen.Subjects,
 		Idle: seen.Idle, Resting: seen.Resting,
 	}
 }

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -71,17 +72,7 @@ type Failure struct {
 }
 
 // Message is a message of the broker.
-type Message struct {
-	// Link, Conn and Exchange are of its publish in the history; zero for one of the
-	// log.
-	Link     string
-	Conn     int
-	Exchange uint64
-	Position uint64
-	Subject  string
-	Header   map[string][]string
-	Body     []byte // or its beginning
-}
+type Message = history.Sighting
 
 // Facts are what is known beside the history of a trial.
 type Facts struct {

@@ -3,7 +3,6 @@ package trial
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/properties"
@@ -27,8 +26,8 @@ func (t *trial) awaitCommitted(ctx context.Context, in *instance, order string) 
 			}
 			return later(err.Error())
 		}
-		if slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order }) {
-			t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &properties.Ledger{Name: properties.LedgerCommitted, Committed: rows}})
+		if hasOrder(rows, order) {
+			t.rec.ledger(properties.Ledger{Name: properties.LedgerCommitted, Committed: rows})
 			return answer{outcome: properties.OK, accepted: true}
 		}
 		if !t.warden.hurting(in.id) {

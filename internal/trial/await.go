@@ -2,11 +2,9 @@ package trial
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -23,10 +21,9 @@ func (t *trial) awaitEvent(ctx context.Context, order string, calledFor func() b
 	promise := t.promise()
 	begin, startPolls := time.Now(), t.rec.tally().idle
 	limit := max(silentLeast, promiseTimes*promise.Time)
-	for {
-		change := t.rec.wait()
+	return t.until(ctx, func() (bool, error) {
 		if err := t.ledgers.refresh(ctx); err != nil {
-			return err
+			return false, err
 		}
 		tally := t.rec.tally()
 		sent := 0
@@ -36,19 +33,13 @@ func (t *trial) awaitEvent(ctx context.Context, order string, calledFor func() b
 			}
 		}
 		// An order that a fault has kept from its commit has no event to wait for.
-		committed := slices.ContainsFunc(t.ledgers.committed, func(r properties.Row) bool { return r.Order == order })
-		failed := sent == 0 && !committed && t.warden.struck() && tally.idle-startPolls > promise.Polls
+		failed := sent == 0 && !hasOrder(t.ledgers.committed, order) && t.warden.struck() && tally.idle-startPolls > promise.Polls
 		turned := tally.idleSinceWork > 0 || time.Since(tally.lastAny) > quietTime
 		_, healthy, failure := t.warden.health()
 		polled := tally.idle-startPolls > 3*promise.Polls && time.Since(begin) > promise.Time
 		hurt := !healthy && time.Since(begin) > stepHurt
-		if failure != nil || t.warden.lost() != "" || calledFor() || sent > 0 && turned || sent > sentMost || failed || polled || hurt || time.Since(begin) > limit {
-			return failure
-		}
-		if err := pace(ctx, change); err != nil {
-			return err
-		}
-	}
+		return t.warden.lost() != "" || calledFor() || sent > 0 && turned || sent > sentMost || failed || polled || hurt || time.Since(begin) > limit, failure
+	})
 }
 
 // awaitRelays has the first order come when the relays have looked for one, as it does in every
@@ -60,21 +51,27 @@ func (t *trial) awaitRelays(ctx context.Context) error {
 		return nil
 	}
 	end, came := time.Now().Add(come), false
-	for time.Now().Before(end) {
-		change := t.rec.wait()
+	return t.until(ctx, func() (bool, error) {
 		t.resting() // how long they have been is asked for later
 		tally := t.rec.tally()
-		if tally.idle > 0 || !tally.never && time.Since(tally.lastAny) > quietTime {
-			return nil
-		}
 		if !tally.never && !came {
 			end, came = time.Now().Add(look), true
+		}
+		return tally.idle > 0 || came && time.Since(tally.lastAny) > quietTime || time.Now().After(end), nil
+	})
+}
+
+// until asks at each news of the recorder, and now and then, until the answer is yes or an error.
+func (t *trial) until(ctx context.Context, over func() (bool, error)) error {
+	for {
+		change := t.rec.wait()
+		if yes, err := over(); yes || err != nil {
+			return err
 		}
 		if err := pace(ctx, change); err != nil {
 			return err
 		}
 	}
-	return nil
 }
 
 // pace waits for something to happen, or a moment, but never reads the ledgers

@@ -60,10 +60,5 @@ func (r *recorder) turnedSince(id faults.Instance, since time.Time) bool {
 // relaysBack reports whether every relay has turned to its work again after what
 // disturbed it.
 func (t *trial) relaysBack() bool {
-	for _, in := range t.order {
-		if in.id.Role == t.relayRole() && !t.rec.back(in.id) {
-			return false
-		}
-	}
-	return true
+	return !t.anyOf(t.relayRole(), func(in *instance) bool { return !t.rec.back(in.id) })
 }

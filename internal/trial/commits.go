@@ -61,6 +61,6 @@ func (t *trial) recordCommits(ctx context.Context) (err error) {
 	if reading.Commits, err = t.commits(ctx); err != nil {
 		return err
 	}
-	t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
+	t.rec.ledger(reading)
 	return nil
 }

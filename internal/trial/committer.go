@@ -159,7 +159,7 @@ func (t *trial) learnCommitter() bool {
 		return false
 	}
 	c, found := t.committerOf(history.Commits(h), t.missed)
-	if !found && (t.watched || !slices.ContainsFunc(t.ledgers.committed, func(r properties.Row) bool { return r.Order == t.missed })) {
+	if !found && (t.watched || !hasOrder(t.ledgers.committed, t.missed)) {
 		return false // the app has committed nothing of it, which the rules tell
 	}
 	t.rec.problem(fmt.Sprintf("the orders were to overlap, and the commit of %s could not be kept back", t.missed))

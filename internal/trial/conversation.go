@@ -118,7 +118,7 @@ func (t *trial) reach(ctx context.Context, in *instance, called *properties.Even
 			refused = fmt.Errorf("%s took no order for %v: %w", in.id, answerLimit, err)
 			up, change, again = nil, nil, time.After(knock)
 		}
-		if _, _, failure := t.warden.health(); failure != nil {
+		if failure := t.warden.failed(); failure != nil {
 			return nil, nil, failure
 		}
 		if lost := t.warden.lost(); lost != "" {
@@ -189,7 +189,7 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 // keepsBack reports whether something that the instance sent to Postgres is held now, at its proxy or there:
 // an app that waits for us is not silent.
 func (t *trial) keepsBack(in faults.Instance) bool {
-	return t.board.State(faults.Link{Instance: in, Server: faults.Postgres}).Held > 0 || slices.Contains(t.backends(in), t.gated.Load())
+	return t.state(in, faults.Postgres).Held > 0 || slices.Contains(t.backends(in), t.gated.Load())
 }
 
 // silent notes an app that does not speak the protocol. Without a fault there

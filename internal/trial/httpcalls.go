@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -161,9 +162,7 @@ func (l *httpLine) run(op string, o scenario.Order) answer {
 			return l.failed(answer{outcome: properties.Failed, why: fmt.Sprintf("the answer to %s with HTTP %d: %v", r.HTTP, got.status, err)},
 				fmt.Sprintf("answered %s with HTTP %d: %v", r.HTTP, got.status, err), "correct the request's save")
 		}
-		for name, value := range saved {
-			addresses.Saved[name] = value
-		}
+		maps.Copy(addresses.Saved, saved)
 		a.accepted = last && op == opPlace && got.status == http.StatusAccepted
 	}
 	if op == opIntroduce {
@@ -241,15 +240,7 @@ func (l *httpLine) failed(a answer, what, mend string) answer {
 func (l *httpLine) beginning(body []byte, addresses manifest.Addresses) string {
 	const most = 200
 	text := strings.ToValidUTF8(string(body), "?")
-	secrets := slices.Clone(l.calls.in.spec.Secrets)
-	for _, value := range addresses.Saved {
-		secrets = append(secrets, value)
-	}
-	for _, secret := range secrets {
-		if secret != "" {
-			text = strings.ReplaceAll(text, secret, "***")
-		}
-	}
+	text = hide(text, slices.AppendSeq(slices.Clone(l.calls.in.spec.Secrets), maps.Values(addresses.Saved)))
 	text = strings.Join(strings.Fields(text), " ")
 	if len(text) > most {
 		text = strings.ToValidUTF8(text[:most], "") + "..."

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -149,38 +150,24 @@ func (l *ledgers) readCommitted(ctx context.Context) error {
 // committedRows returns the rows of the committed query, those of the trial's
 // orders by their tokens. It may be called beside any other reading.
 func (l *ledgers) committedRows(ctx context.Context) (list []properties.Row, err error) {
-	rows, err := l.t.db.Conn().Query(ctx, l.t.job.target.Committed)
-	if err != nil {
-		return nil, &TargetError{Stage: StageCommitted, What: "the committed query fails: " + err.Error(), Mend: "it returns the order's token and optionally the row's own id"}
-	}
-	defer rows.Close()
-	for rows.Next() {
-		values, err := rows.Values()
+	q := query{StageCommitted, l.t.job.target.Committed, 1, 2, "the order's token and optionally the row's own id"}
+	err = q.each(ctx, l.t.db.Conn(), func(values []any) error {
+		token, err := l.orders.find(text(values[0]))
 		if err != nil {
-			return nil, &TargetError{Stage: StageCommitted, What: "the committed query's rows cannot be read: " + err.Error()}
+			return &TargetError{Stage: StageCommitted, What: "the first column of the committed query: " + err.Error()}
 		}
-		if len(values) < 1 || len(values) > 2 {
-			return nil, &TargetError{Stage: StageCommitted, What: fmt.Sprintf("the committed query returns %d columns", len(values)), Mend: "it returns the order's token and optionally the row's own id"}
-		}
-		row := properties.Row{Order: text(values[0])}
-		token, err := l.orders.find(row.Order)
-		switch {
-		case err != nil:
-			return nil, &TargetError{Stage: StageCommitted, What: "the first column of the committed query: " + err.Error()}
-		case token != "":
-			row.Order = token
-		}
+		row := properties.Row{Order: cmp.Or(token, text(values[0]))}
 		if len(values) == 2 {
 			row.ID = text(values[1])
 		}
-		if list = append(list, row); len(list) > maxRows {
-			return nil, &TargetError{Stage: StageCommitted, What: fmt.Sprintf("the committed query returns more than %d rows", maxRows)}
-		}
-	}
-	if err := rows.Err(); err != nil {
-		return nil, &TargetError{Stage: StageCommitted, What: "the committed query fails: " + err.Error()}
-	}
-	return list, nil
+		list = append(list, row)
+		return nil
+	})
+	return list, err
+}
+
+func hasOrder(rows []properties.Row, order string) bool {
+	return slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order })
 }
 
 func (l *ledgers) readLog(ctx context.Context) error {
@@ -223,34 +210,16 @@ func (l *ledgers) readWhole(ctx context.Context) error {
 }
 
 func (l *ledgers) readApplied(ctx context.Context) error {
-	query := l.t.job.appliedQuery()
-	rows, err := l.t.db.Conn().Query(ctx, query)
-	if err != nil {
-		return &TargetError{Stage: StageApplied, What: "the applied query fails: " + err.Error(), Mend: "it returns event id, consumer and the number of effects"}
-	}
-	defer rows.Close()
+	q := query{StageApplied, l.t.job.appliedQuery(), 3, 3, "event id, consumer and the number of effects"}
 	l.applied = nil
-	for rows.Next() {
-		values, err := rows.Values()
-		if err != nil {
-			return &TargetError{Stage: StageApplied, What: "the applied query's rows cannot be read: " + err.Error()}
-		}
-		if len(values) != 3 {
-			return &TargetError{Stage: StageApplied, What: fmt.Sprintf("the applied query returns %d columns", len(values)), Mend: "it returns event id, consumer and the number of effects"}
-		}
+	return q.each(ctx, l.t.db.Conn(), func(values []any) error {
 		n, ok := number(values[2])
 		if !ok {
 			return &TargetError{Stage: StageApplied, What: fmt.Sprintf("the applied query's third column is %v, no number of effects", values[2])}
 		}
 		l.applied = append(l.applied, properties.Effect{EventID: text(values[0]), Consumer: text(values[1]), Count: int(n)})
-		if len(l.applied) > maxRows {
-			return &TargetError{Stage: StageApplied, What: fmt.Sprintf("the applied query returns more than %d rows", maxRows)}
-		}
-	}
-	if err := rows.Err(); err != nil {
-		return &TargetError{Stage: StageApplied, What: "the applied query fails: " + err.Error()}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (l *ledgers) readPending(ctx context.Context) (*int64, error) {
@@ -314,5 +283,5 @@ func (l *ledgers) put(reading properties.Ledger) {
 		}
 		l.recorded[key] = true
 	}
-	l.t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
+	l.t.rec.ledger(reading)
 }

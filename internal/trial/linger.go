@@ -65,15 +65,11 @@ func (t *trial) firstStart(id faults.Instance) time.Duration {
 
 // await waits for something of which the recorder has news, and reports whether it came
 // within the limit.
-func (w *warden) await(ctx context.Context, limit time.Duration, came func() bool) bool {
-	for begin := w.t.rec.clock(); w.t.rec.clock().Sub(begin) < limit; {
-		change := w.t.rec.wait()
-		if came() {
-			return true
-		}
-		if pace(ctx, change) != nil {
-			return false
-		}
-	}
-	return false
+func (w *warden) await(ctx context.Context, limit time.Duration, came func() bool) (yes bool) {
+	begin := w.t.rec.clock()
+	err := w.t.until(ctx, func() (bool, error) {
+		yes = came()
+		return yes || w.t.rec.clock().Sub(begin) >= limit, nil
+	})
+	return yes && err == nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -25,25 +26,11 @@ const (
 	sightingShown = 64 << 10
 )
 
-// Sighting is a message of the broker as a look saw it. A history has only what the
-// manifest's rules made of it.
-type Sighting struct {
-	// Link, Conn and Exchange are those of the message's publish in the history;
-	// zero for one of the log.
-	Link     string
-	Conn     int
-	Exchange uint64
-	Position uint64 // of one of the log
-	Subject  string
-	Header   map[string][]string
-	Body     []byte // its beginning, at most 64 KiB
-}
-
 // Look is what a trial saw that only looked, beside its history.
 type Look struct {
 	// Published are the first messages that were published on links, Stored the
 	// first ones of the log.
-	Published, Stored []Sighting
+	Published, Stored []history.Sighting
 	// Subjects are what the trial's stream takes, where the broker keeps nothing else.
 	Subjects []string
 	// AckWait is the longest that a consumer of the target has the broker wait for an
@@ -160,25 +147,13 @@ func (t *trial) awaitBlame(ctx context.Context) error {
 		return nil // it is started again
 	}
 	// An app that gave no answer may have ended without anybody having noticed yet.
-	for _, in := range t.order {
-		for begin := t.rec.clock(); in.id.Role == targets.RoleApp && t.unanswered() && in.exited() == 0 && t.rec.clock().Sub(begin) < time.Second; {
-			if err := pace(ctx, t.rec.wait()); err != nil {
-				return err
-			}
+	begin := t.rec.clock()
+	return t.until(ctx, func() (bool, error) {
+		if t.anyOf(targets.RoleApp, func(in *instance) bool { return in.exited() > 0 }) {
+			return false, t.warden.failed()
 		}
-	}
-	for _, in := range t.order {
-		for in.id.Role == targets.RoleApp && in.exited() > 0 {
-			change := t.rec.wait()
-			if _, _, failure := t.warden.health(); failure != nil {
-				return failure
-			}
-			if err := pace(ctx, change); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+		return !t.unanswered() || t.rec.clock().Sub(begin) >= time.Second, nil
+	})
 }
 
 // unanswered reports whether nobody knows what became of an order.
@@ -189,34 +164,20 @@ func (t *trial) unanswered() bool {
 
 // placed reports whether the orders were answered ok, or taken, and are committed.
 func (t *trial) placed() bool {
-	for _, e := range t.rec.history() {
-		if e.Answer != nil && e.Answer.Outcome != properties.OK && !e.Answer.Accepted {
-			return false
-		}
-		if e.Answer != nil && !slices.ContainsFunc(t.ledgers.committed, func(r properties.Row) bool { return r.Order == e.Answer.Order }) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(t.rec.history(), func(e properties.Event) bool {
+		a := e.Answer
+		return a != nil && (a.Outcome != properties.OK && !a.Accepted || !hasOrder(t.ledgers.committed, a.Order))
+	})
 }
 
 // awaitConsumers is awaitReady for consumers, which do not keep a look from going on.
 func (t *trial) awaitConsumers(ctx context.Context) error {
-	for _, in := range t.order {
-		for in.id.Role == targets.RoleConsumer && in.running() && !in.settled() {
-			change := t.rec.wait()
-			if _, _, failure := t.warden.health(); failure != nil {
-				return failure
-			}
-			if in.settled() || !in.running() {
-				break
-			}
-			if err := pace(ctx, change); err != nil {
-				return err
-			}
+	return t.until(ctx, func() (bool, error) {
+		if t.anyOf(targets.RoleConsumer, func(in *instance) bool { return in.running() && !in.settled() }) {
+			return false, t.warden.failed()
 		}
-	}
-	return nil
+		return true, nil
+	})
 }
 
 // postpone keeps an error of a target's consumer or of a query that is asked early,
@@ -256,7 +217,7 @@ func (l *look) published(o wire.Observation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.seen.Published) < sightings {
-		l.seen.Published = append(l.seen.Published, Sighting{
+		l.seen.Published = append(l.seen.Published, history.Sighting{
 			Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: bodyStart(m.Data),
 		})
 	}
@@ -269,9 +230,9 @@ func (l *look) stored(m broker.Message) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	known := slices.ContainsFunc(l.seen.Stored, func(s Sighting) bool { return s.Position == m.Sequence })
+	known := slices.ContainsFunc(l.seen.Stored, func(s history.Sighting) bool { return s.Position == m.Sequence })
 	if !known && len(l.seen.Stored) < sightings {
-		l.seen.Stored = append(l.seen.Stored, Sighting{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
+		l.seen.Stored = append(l.seen.Stored, history.Sighting{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
 	}
 }
 

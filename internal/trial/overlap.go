@@ -201,7 +201,7 @@ func (t *trial) awaitLock(ctx context.Context, matches func(faults.Instance) boo
 
 // backends are Postgres's own numbers of an instance's connections so far.
 func (t *trial) backends(in faults.Instance) []uint64 {
-	return t.board.State(faults.Link{Instance: in, Server: faults.Postgres}).Backends
+	return t.state(in, faults.Postgres).Backends
 }
 
 // heldUntil reports whether a hold of the scenario keeps something back until an

@@ -46,10 +46,9 @@ func (d *drain) inDoubt(ctx context.Context, healthy bool) (bool, error) {
 		p.since = d.now
 	}
 	if !p.open { // the history is to show what it committed before the promise begins
-		if err := d.ledgers.read(ctx); err != nil {
+		if err := d.ledgers.readNow(ctx); err != nil {
 			return false, err
 		}
-		d.ledgers.record(false)
 		d.tick()
 	}
 	d.anew()

@@ -190,20 +190,10 @@ func (in *instance) blamePort(err error) error {
 	return err
 }
 
-// anyStarting reports whether an instance may yet be ready in time.
-func (t *trial) anyStarting() bool {
-	for _, in := range t.order {
-		if in.starting() {
-			return true
-		}
-	}
-	return false
-}
-
 // isLate reports whether an instance of a role was not ready in time, and is not
 // yet.
 func (t *trial) isLate(role string) bool {
-	return slices.ContainsFunc(t.order, func(in *instance) bool { return in.id.Role == role && in.lateness() != "" })
+	return t.anyOf(role, func(in *instance) bool { return in.lateness() != "" })
 }
 
 // late says which instances were not ready in time or keep exiting, and how, as an addition to
@@ -238,28 +228,11 @@ func (t *trial) startBudget() time.Duration {
 // would ask them for anything. One that a hold keeps back is not waited for: what ends the hold
 // may come of the orders alone. Only the app has to be there for those.
 func (t *trial) awaitReady(ctx context.Context, match func(role string) bool) error {
-	for _, in := range t.order {
-		for match(in.id.Role) && !in.settled() {
-			change := t.rec.wait()
-			if in.settled() {
-				break
-			}
-			if _, _, failure := t.warden.health(); failure != nil {
-				return failure
-			}
-			if t.warden.lost() != "" {
-				return nil // the wait for the outbox tells
-			}
-			if in.id.Role != targets.RoleApp && t.warden.holds(in.id) {
-				break
-			}
-			if err := pace(ctx, change); err != nil {
-				return err
-			}
-		}
+	awaited := func(in *instance) bool {
+		return match(in.id.Role) && !in.settled() && (in.id.Role == targets.RoleApp || !t.warden.holds(in.id))
 	}
-	if _, _, failure := t.warden.health(); failure != nil {
-		return failure
-	}
-	return nil
+	// Of an instance that is lost the wait for the outbox tells.
+	return t.until(ctx, func() (bool, error) {
+		return !slices.ContainsFunc(t.order, awaited) || t.warden.lost() != "", t.warden.failed()
+	})
 }

@@ -99,6 +99,10 @@ func (r *recorder) problem(text string) {
 	r.add(properties.Event{Kind: properties.KindProblem, Problem: text})
 }
 
+func (r *recorder) ledger(reading properties.Ledger) {
+	r.add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
+}
+
 // wait returns a channel that is closed at the next event.
 func (r *recorder) wait() <-chan struct{} {
 	r.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -107,52 +108,39 @@ func (t *trial) start(match func(role string) bool) error {
 	return nil
 }
 
+// anyOf reports whether an instance of the role is such a one.
+func (t *trial) anyOf(role string, such func(*instance) bool) bool {
+	return slices.ContainsFunc(t.order, func(in *instance) bool { return in.id.Role == role && such(in) })
+}
+
 // relaysUp reports whether every relay runs and is ready, and the relays have been seen on
 // their links. One that was seen and does not come back to a link that has been
 // healed is what the harness looks for; one that was never seen may go past its
 // proxies.
 func (t *trial) relaysUp() bool {
-	if t.rec.tally().never {
-		return false
-	}
-	for _, in := range t.order {
-		if in.id.Role == t.relayRole() && (!in.running() || !in.settled()) {
-			return false
-		}
-	}
-	return !t.isLate(t.relayRole())
+	return !t.rec.tally().never && !t.anyOf(t.relayRole(), func(in *instance) bool { return !in.running() || !in.settled() || in.lateness() != "" })
 }
 
 // relaysSeen reports whether every relay has carried something on both of its
-// links: what comes twice comes from a relay that has begun.
+// links: what comes twice comes from a relay that has begun. A client of SQS connects when it has something to send.
 func (t *trial) relaysSeen() bool {
-	for _, in := range t.order {
-		if in.id.Role != t.relayRole() {
-			continue
-		}
-		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
-			if server == faults.Broker && t.job.stack.Broker.Kind() == broker.SQS {
-				continue // a client of HTTP connects when it has something to send
-			}
-			if len(t.board.State(faults.Link{Instance: in.id, Server: server}).Completed) == 0 {
-				return false
-			}
-		}
-	}
-	return true
+	return !t.anyOf(t.relayRole(), func(in *instance) bool {
+		return len(t.state(in.id, faults.Postgres).Completed) == 0 ||
+			len(t.state(in.id, faults.Broker).Completed) == 0 && t.job.stack.Broker.Kind() != broker.SQS
+	})
 }
 
 // consumersConnected reports whether every consumer has a connection to the broker.
 func (t *trial) consumersConnected() bool {
-	for _, in := range t.order {
-		if in.id.Role != targets.RoleConsumer {
-			continue
-		}
-		if s := t.board.State(faults.Link{Instance: in.id, Server: faults.Broker}); s.Readable+s.Opaque == 0 {
-			return false
-		}
-	}
-	return true
+	return !t.anyOf(targets.RoleConsumer, func(in *instance) bool {
+		s := t.state(in.id, faults.Broker)
+		return s.Readable+s.Opaque == 0
+	})
+}
+
+// state is that of an instance's link to a server.
+func (t *trial) state(id faults.Instance, server faults.Server) wire.LinkState {
+	return t.board.State(faults.Link{Instance: id, Server: server})
 }
 
 // relayRole is the role whose processes publish.
@@ -173,7 +161,7 @@ func (t *trial) relaysInFlight() int {
 func (t *trial) publishesInFlight() (n int) {
 	for _, in := range t.order {
 		if in.id.Role == t.relayRole() {
-			n += t.board.State(faults.Link{Instance: in.id, Server: faults.Broker}).InFlight
+			n += t.state(in.id, faults.Broker).InFlight
 		}
 	}
 	return n
@@ -186,20 +174,18 @@ const nameless = 3 * time.Second
 // lookForBypasses records the server-side connections that no proxy carries, those that
 // stay.
 func (t *trial) lookForBypasses(ctx context.Context) error {
-	for begin := t.rec.clock(); ; {
-		change := t.rec.wait()
+	begin := t.rec.clock()
+	return t.until(ctx, func() (bool, error) {
 		bypassed, err := t.bypasses(ctx)
 		if err != nil {
-			return fmt.Errorf("look for connections past the proxies: %w", err)
+			return false, fmt.Errorf("look for connections past the proxies: %w", err)
 		}
-		if len(bypassed) == 0 || t.rec.clock().Sub(begin) > nameless {
-			t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &properties.Ledger{Name: properties.LedgerBackends, Bypassed: bypassed}})
-			return nil
+		over := len(bypassed) == 0 || t.rec.clock().Sub(begin) > nameless
+		if over {
+			t.rec.ledger(properties.Ledger{Name: properties.LedgerBackends, Bypassed: bypassed})
 		}
-		if err := pace(ctx, change); err != nil {
-			return err
-		}
-	}
+		return over, nil
+	})
 }
 
 func (t *trial) bypasses(ctx context.Context) (list []string, err error) {

@@ -35,7 +35,7 @@ func (t *trial) awaitSlots(ctx context.Context) error {
 	var unread unreadSlotsError
 	switch {
 	case errors.As(err, &unread) && ctx.Err() == nil:
-		t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &properties.Ledger{Name: properties.LedgerSlots, Unread: err.Error()}})
+		t.rec.ledger(properties.Ledger{Name: properties.LedgerSlots, Unread: err.Error()})
 	case err != nil:
 		return err
 	default:
@@ -48,23 +48,12 @@ func (t *trial) awaitSlots(ctx context.Context) error {
 // times the promise in good health. The error is that of the roles, or of ctx.
 func (t *trial) awaitShown(ctx context.Context, shown func() bool) error {
 	limit := max(silentLeast, promiseTimes*t.promise().Time)
-	for w := newWatch(t.rec); ; {
-		change := t.rec.wait()
+	w := newWatch(t.rec)
+	return t.until(ctx, func() (bool, error) {
 		healedAt, healthy, failure := t.warden.health()
-		if failure != nil {
-			return failure
-		}
 		w.turn(healedAt, healthy)
-		if shown() || t.warden.lost() != "" {
-			return nil
-		}
-		if w.waited() >= limit && !w.late() || w.past(max(budgetLeast, 2*limit)+t.startBudget()) {
-			return nil
-		}
-		if err := pace(ctx, change); err != nil {
-			return err
-		}
-	}
+		return shown() || t.warden.lost() != "" || w.waited() >= limit && !w.late() || w.past(max(budgetLeast, 2*limit)+t.startBudget()), failure
+	})
 }
 
 // unreadSlotsError is the server's refusal to tell about the slots. It ends no trial.
@@ -192,5 +181,5 @@ func (w *slotWait) record() {
 	for _, h := range slices.Concat(w.own, w.foreign) {
 		reading.Holders = append(reading.Holders, properties.Holder(h))
 	}
-	w.t.rec.add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
+	w.t.rec.ledger(reading)
 }

@@ -222,12 +222,5 @@ func alone(ctx context.Context, conn *pgx.Conn) error {
 // templateLogs is the folder for the logs of what makes the schema.
 func (j *Job) templateLogs() (string, error) {
 	dir := filepath.Join(j.dir, "template")
-	// The job of another target may have left its logs.
-	if err := os.RemoveAll(dir); err != nil {
-		return "", fmt.Errorf("remove another target's logs: %w", err)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", fmt.Errorf("make a folder for the logs of what makes the schema: %w", err)
-	}
-	return dir, nil
+	return dir, emptyFolder(dir)
 }

@@ -340,12 +340,16 @@ func (j *Job) logFolder() (string, error) {
 	}
 	j.trials++
 	j.lastLogs = filepath.Join(j.dir, fmt.Sprintf("trial-%d", j.trials))
-	// The job of another target may have left a folder of that name.
-	if err := os.RemoveAll(j.lastLogs); err != nil {
-		return "", fmt.Errorf("remove another target's logs: %w", err)
+	return j.lastLogs, emptyFolder(j.lastLogs)
+}
+
+// emptyFolder makes one for logs. The job of another target may have left a folder of that name.
+func emptyFolder(dir string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return fmt.Errorf("remove another target's logs: %w", err)
 	}
-	if err := os.MkdirAll(j.lastLogs, 0o755); err != nil {
-		return "", fmt.Errorf("make a folder for the trial's logs: %w", err)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("make a folder for logs: %w", err)
 	}
-	return j.lastLogs, nil
+	return nil
 }

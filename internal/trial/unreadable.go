@@ -99,7 +99,7 @@ func (t *trial) resting() time.Duration {
 
 // came reports whether an instance has ever had a connection to a server through its proxy.
 func (t *trial) came(id faults.Instance, server faults.Server) bool {
-	s := t.board.State(faults.Link{Instance: id, Server: server})
+	s := t.state(id, server)
 	return s.Readable+s.Opaque+s.EverOpaque+len(s.Completed) > 0
 }
 

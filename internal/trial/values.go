@@ -1,12 +1,53 @@
 package trial
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/outboxtest/outboxtest/internal/stack"
 )
+
+// query is one of the manifest's. It returns from least to most columns.
+type query struct {
+	stage       Stage
+	sql         string
+	least, most int
+	returns     string // for people
+}
+
+// each hands over the values of every row.
+func (q query) each(ctx context.Context, conn *stack.Conn, take func(values []any) error) error {
+	wrong := func(what, mend string) error {
+		return &TargetError{Stage: q.stage, What: "the " + string(q.stage) + " query" + what, Mend: mend}
+	}
+	rows, err := conn.Query(ctx, q.sql)
+	if err != nil {
+		return wrong(" fails: "+err.Error(), "it returns "+q.returns)
+	}
+	defer rows.Close()
+	for n := 1; rows.Next(); n++ {
+		switch values, err := rows.Values(); {
+		case err != nil:
+			return wrong("'s rows cannot be read: "+err.Error(), "")
+		case len(values) < q.least || len(values) > q.most:
+			return wrong(fmt.Sprintf(" returns %d columns", len(values)), "it returns "+q.returns)
+		case n > maxRows:
+			return wrong(fmt.Sprintf(" returns more than %d rows", maxRows), "")
+		default:
+			if err := take(values); err != nil {
+				return err
+			}
+		}
+	}
+	if err := rows.Err(); err != nil {
+		return wrong(" fails: "+err.Error(), "")
+	}
+	return nil
+}
 
 // text is a column's value as the event's fields would spell it.
 func text(v any) string {

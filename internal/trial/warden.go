@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -181,7 +182,7 @@ func (w *warden) kill(ctx context.Context, f wire.Firing, in *instance) {
 	}
 	asked := w.t.course.asked()
 	restart := f.Fault.Then.Restart
-	backends := w.t.board.State(faults.Link{Instance: f.Instance, Server: faults.Postgres}).Backends
+	backends := w.t.state(f.Instance, faults.Postgres).Backends
 	w.t.board.Sever(f.Instance, restart == faults.BackendsLinger)
 	if ctx.Err() != nil {
 		return // it struck when the trial had come to its end
@@ -219,14 +220,8 @@ func (w *warden) kill(ctx context.Context, f wire.Firing, in *instance) {
 // later runs f after d, unless the trial ends before.
 func (w *warden) later(ctx context.Context, d time.Duration, f func()) {
 	w.timers.Go(func() {
-		timer := time.NewTimer(d)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-			if ctx.Err() == nil {
-				f()
-			}
-		case <-ctx.Done():
+		if sleep(ctx, d) == nil && ctx.Err() == nil {
+			f()
 		}
 	})
 }
@@ -263,10 +258,17 @@ func (w *warden) on(id faults.Instance, such func(faults.Fault) bool) bool {
 // it is so now. What may yet be ready in time is not healthy; what is late is no
 // different from what is up and does nothing.
 func (w *warden) health() (since time.Time, now bool, failure error) {
-	starting := w.t.anyStarting()
+	starting := slices.ContainsFunc(w.t.order, (*instance).starting)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lastHurt, len(w.inForce) == 0 && w.down == 0 && !starting, w.failure
+}
+
+// failed is why the trial cannot go on; nil when it can.
+func (w *warden) failed() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.failure
 }
 
 // struck reports whether a fault has struck yet.

@@ -52,7 +52,7 @@ func (t *trial) work(ctx context.Context, s scenario.Segment) error {
 				return err
 			}
 		}
-		if _, _, failure := t.warden.health(); failure != nil {
+		if failure := t.warden.failed(); failure != nil {
 			return failure
 		}
 		if err := ctx.Err(); err != nil {
@@ -72,12 +72,7 @@ func (t *trial) dawdle(ctx context.Context) error {
 	if !t.Again || t.job.trials%2 == 0 {
 		return nil
 	}
-	select {
-	case <-time.After(dawdling):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return sleep(ctx, dawdling)
 }
 
 // call asks one instance of the app for an order and records how it ended.
