@@ -95,23 +95,6 @@ func TestAnAcceptedOrderDiesWithItsApp(t *testing.T) {
 	}
 }
 
-// An app that takes a second to start finds the transaction of the dead one still open.
-func TestBackendsLingerUntilTheAppIsReady(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, faulted(twoOrders, killed(`app.0/postgres "insert outbox" #1 unanswered`, "while backends linger")))
-	var came []string
-	for _, e := range attempt(t, s, variation(t, "app-by-http-starts-slowly"), sc, 1)[0].History {
-		if e.Fault != nil {
-			came = append(came, e.Fault.What)
-		} else if e.Process != nil && e.Process.Instance == "app.0" && e.Process.What == "ready" {
-			came = append(came, e.Process.What)
-		}
-	}
-	if want := []string{"ready", "fired", "ready", "healed"}; !slices.Equal(came, want) {
-		t.Errorf("%q, want %q", came, want)
-	}
-}
-
 // TestLateCommitByHTTP: the answer to an order whose commit is kept back comes
 // when it has been let go.
 func TestLateCommitByHTTP(t *testing.T) {

@@ -120,10 +120,7 @@ func httpVariations() []targets.Target {
 	var broker parts.Broker // connects when it is first used
 	return []targets.Target{
 		byHTTP("app-by-http", right),
-		byHTTP("app-by-http-starts-slowly", func(ctx context.Context) error {
-			time.Sleep(time.Second)
-			return right(ctx)
-		}),
+		byHTTP("app-by-http-starts-slowly", startSlowly(right)),
 		byHTTP("app-by-http-publishes-in-the-handler", takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
 			event := parts.NewEvent(req.Order, req.Customer)
 			err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {

@@ -73,6 +73,7 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 		{"consumer-keeps-what-failed", targets.RoleConsumer, keepWhatFailed},
 		{"relay-fails-to-start", targets.RoleRelay, failToStart(polling.Relay)},
 		{"consumer-fails-to-start", targets.RoleConsumer, failToStart(polling.Consumer)},
+		{"consumer-starts-slowly", targets.RoleConsumer, startSlowly(polling.Consumer)},
 		{"relay-daemonizes", targets.RoleRelay, daemonize},
 		{"consumer-acknowledges-all-before", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy})},
 		{"consumer-acknowledges-each", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy})},

@@ -1,11 +1,15 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 const (
@@ -29,8 +33,12 @@ const (
 func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 	begin := w.t.rec.clock()
 	if f.Instance.Role != w.t.relayRole() {
-		// Of the other roles it is known only when they are ready, and that may wait for what the backends hold.
-		w.await(ctx, paceTimes*w.t.firstStart(f.Instance), func() bool { return !w.t.instances[f.Instance].starting() })
+		// Of the other roles it is known only when they are there, and that may wait for what the backends hold.
+		first, _ := w.t.arrival(f.Instance)
+		w.await(ctx, paceTimes*first, func() bool {
+			_, there := w.t.arrival(f.Instance)
+			return there
+		})
 		begin = w.t.rec.clock()
 	} else {
 		slow := paceTimes * w.t.rec.untilAnswered()
@@ -47,20 +55,21 @@ func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 	})
 }
 
-// firstStart is how long an instance took to be ready the first time; 0 where nothing tells when it is.
-func (t *trial) firstStart(id faults.Instance) time.Duration {
-	h := t.rec.history()
+// arrival tells how long an instance took to be there the first time, and whether it is there in its present life.
+// Its ready rule says when that is, and without one its first connection to a server.
+func (t *trial) arrival(id faults.Instance) (first time.Duration, there bool) {
+	name, ruled := id.String(), t.instances[id].ready != targets.Ready{}
 	var started time.Duration
-	for _, e := range h {
-		switch p := e.Process; {
-		case p == nil || p.Instance != id.String():
-		case p.What == "started":
-			started = e.At
-		case p.What == "ready":
-			return e.At - started
+	for _, e := range t.rec.history() {
+		switch p, w := e.Process, e.Wire; {
+		case p != nil && p.Instance == name && p.What == "started":
+			started, there = e.At, false
+		case p != nil && p.Instance == name && p.What == "ready",
+			w != nil && w.What == properties.WireOpen && !ruled && history.InstanceOf(w.Link) == name:
+			first, there = cmp.Or(first, e.At-started), true
 		}
 	}
-	return 0
+	return first, there
 }
 
 // await waits for something of which the recorder has news, and reports whether it came
