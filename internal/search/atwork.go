@@ -144,7 +144,7 @@ func (d *deriver) workBegins() map[string]int {
 			begins["consumer"] = e.done
 		case d.carries(e):
 			begins["relay"] = calls[len(calls)-2]
-		case e.link.Role == "relay" && e.link.Server == faults.Postgres && e.done > asked && !e.idle() && !setup(e.label):
+		case e.withPostgres("relay") && e.done > asked && !e.idle() && !setup(e.label):
 			calls = append(calls, e.done)
 		}
 	}

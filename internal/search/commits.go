@@ -25,8 +25,11 @@ func lateCommit(h []properties.Event, begun int) *commit {
 	return nextCommit(h, begun, h[begun].Call.Instance)
 }
 
-// earlyCommit finds the commit of the other order of an overlap.
+// earlyCommit finds the commit of the other order of an overlap; nil when the run has no overlap.
 func earlyCommit(h []properties.Event, begun int) *commit {
+	if begun == 0 {
+		return nil
+	}
 	for i, e := range h[begun:] {
 		if e.Call != nil && e.Call.Instance != h[begun].Call.Instance {
 			return nextCommit(h, begun+i, e.Call.Instance)

@@ -52,6 +52,11 @@ type exchange struct {
 
 func (e exchange) idle() bool { return !e.committed && strings.HasSuffix(e.label, " idle") }
 
+// withPostgres reports whether the exchange is between an instance of the role and Postgres.
+func (e exchange) withPostgres(role string) bool {
+	return e.link.Role == role && e.link.Server == faults.Postgres
+}
+
 // holdable reports whether a hold can keep the exchange back by its name.
 func (e exchange) holdable() bool { return e.shape != push && !e.blind }
 

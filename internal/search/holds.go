@@ -44,80 +44,71 @@ func Holds(history []properties.Event, s scenario.Scenario) []scenario.Scenario 
 	if len(s.Segments) > 0 {
 		return nil
 	}
-	p := &proposals{from: s, seen: map[string]bool{}}
-	if text, err := scenario.Format(s); err == nil {
-		p.seen[string(text)] = true // it did not fail every time
-	}
 	all := matters(history)
 	places := focus(history, all)
 	pins := pinned(history, s)
-	p.add(racesAgain(history, s)...)
 	near := min(len(pins), pinsNear)
-	p.add(pins[:near]...)
-	p.add(slowed(history, s, places)...)
-	p.add(pins[near:min(len(pins), pinsBound)]...)
-	if onTheClock(s) {
-		return p.list
+	list := slices.Concat(racesAgain(history, s), pins[:near], slowed(history, s, places), pins[near:min(len(pins), pinsBound)])
+	if !onTheClock(s) {
+		list = append(list, inOrder(s, orderings(nearby(all, places, holdsAround), places))...)
 	}
-	all = nearby(all, places, holdsAround)
-	list := orderings(all, places)
-	for _, o := range list {
+	return worthTrying(list, s)
+}
+
+// inOrder proposes the scenario with the holds that force each of the orderings.
+func inOrder(s scenario.Scenario, all []ordering) (list []scenario.Scenario) {
+	for _, o := range all {
 		if o.first.link.Role != o.then.link.Role {
 			break // those of one role come first
 		}
 		if o.mirror != nil {
-			p.with(o.hold(false), o.mirror.hold(false))
+			list = append(list, with(s, o.hold(false), o.mirror.hold(false)))
 		}
-		p.with(o.hold(true))
+		list = append(list, with(s, o.hold(true)))
 	}
-	for _, o := range list {
-		p.with(o.hold(false))
+	for _, o := range all {
+		list = append(list, with(s, o.hold(false)))
 	}
-	return p.list
+	return list
 }
 
-// proposals are scenarios, each once, at most [holdsBound].
-type proposals struct {
-	from scenario.Scenario
-	list []scenario.Scenario
-	seen map[string]bool
+// with is the scenario with more faults.
+func with(s scenario.Scenario, more ...faults.Fault) scenario.Scenario {
+	s.Faults = slices.Concat(s.Faults, more)
+	return s
 }
 
-// with proposes the scenario with holds more.
-func (p *proposals) with(holds ...faults.Fault) {
-	out := p.from
-	out.Faults = append(slices.Clone(out.Faults), holds...)
-	p.add(out)
-}
-
-// add proposes scenarios as they are.
-func (p *proposals) add(list ...scenario.Scenario) {
-	for _, s := range list {
-		p.one(s)
+// worthTrying are the proposals that can be carried out, each once, at most [holdsBound].
+func worthTrying(proposals []scenario.Scenario, from scenario.Scenario) (list []scenario.Scenario) {
+	seen := map[string]bool{}
+	if text, err := scenario.Format(from); err == nil {
+		seen[string(text)] = true // it did not fail every time
 	}
-}
-
-// one takes a scenario that can be carried out, once.
-func (p *proposals) one(s scenario.Scenario) {
-	if len(p.list) == holdsBound {
-		return
-	}
-	for i, f := range s.Faults {
-		if f.Do != faults.Hold {
+	for _, s := range proposals {
+		if len(list) == holdsBound {
+			break
+		}
+		if clashes(s.Faults) || s.Validate() != nil {
 			continue
 		}
-		for j, g := range s.Faults {
-			if i != j && g.At != nil && *g.At == *f.At && (g.Do != faults.Hold || *g.Until == *f.Until) {
-				return // a hold at the moment of a fault, or twice the same
+		if text, err := scenario.Format(s); err == nil && !seen[string(text)] {
+			seen[string(text)] = true
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// clashes reports whether a hold is at the moment of another fault, or is there twice.
+func clashes(list []faults.Fault) bool {
+	for i, f := range list {
+		for j, g := range list {
+			if f.Do == faults.Hold && i != j && g.At != nil && *g.At == *f.At && (g.Do != faults.Hold || *g.Until == *f.Until) {
+				return true
 			}
 		}
 	}
-	text, err := scenario.Format(s)
-	if err != nil || p.seen[string(text)] || s.Validate() != nil {
-		return
-	}
-	p.seen[string(text)] = true
-	p.list = append(p.list, s)
+	return false
 }
 
 func onTheClock(s scenario.Scenario) bool {
@@ -173,7 +164,7 @@ func orderings(all []exchange, places []int) (list []ordering) {
 	for i, then := range all {
 		// What only its reply tells cannot be held back by its name, and a
 		// server's own message is no request.
-		if then.blind || then.shape == push || then.had != faults.After {
+		if !then.holdable() || then.had != faults.After {
 			continue
 		}
 		last, lastAtTable := map[faults.Instance]bool{}, map[faults.Instance]bool{}
@@ -282,5 +273,5 @@ func (o ordering) turned(all []exchange) *ordering {
 // names or, if shared is set, on the points that the replicas share: whichever
 // gets there first is what a schedule decides.
 func (o ordering) hold(shared bool) faults.Fault {
-	return faults.Fault{At: o.then.point(faults.Before, shared), Do: faults.Hold, Until: o.first.point(o.first.had, shared)}
+	return hold(o.then.point(faults.Before, shared), o.first.point(o.first.had, shared))
 }

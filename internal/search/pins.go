@@ -115,17 +115,14 @@ func pinOf(history []properties.Event, all []exchange, armed scenario.Scenario, 
 			last.had = faults.Unanswered
 		}
 		if until && ahead != nil && !setup(last.label) && len(p.holds) < pinsMost {
-			at, to := ahead.point(faults.Before, shared), last.point(last.had, named)
-			p.holds = append(p.holds, faults.Fault{At: at, Do: faults.Hold, Until: to})
+			p.holds = append(p.holds, hold(ahead.point(faults.Before, shared), last.point(last.had, named)))
 		}
 		switch {
 		case next == nil || !next.holdable():
 		case mine && (f.Do == faults.Kill || f.Do == faults.Cut):
-			at := next.point(faults.Before, named)
-			p.drop = append(p.drop, *at)
+			p.drop = append(p.drop, *next.point(faults.Before, named))
 		case !mine && len(p.holds) < pinsMost:
-			at, to := next.point(faults.Before, named), f.At
-			p.holds = append(p.holds, faults.Fault{At: at, Do: faults.Hold, Until: to})
+			p.holds = append(p.holds, hold(next.point(faults.Before, named), f.At))
 		}
 	}
 	return p, len(p.holds)+len(p.drop) > 0

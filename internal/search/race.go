@@ -5,18 +5,22 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
 )
+
+// hold is the one rule for races: the request at a point is held until another point has passed.
+// The cells and the proposals of this package differ only in which two points they choose.
+func hold(request, until *faults.Point) faults.Fault {
+	return faults.Fault{At: request, Do: faults.Hold, Until: until}
+}
 
 // between are the holds by which the commit lands between two steps of another instance: what that one has
 // read is no longer true when it acts. Looked is nil where the workload has the commit come late enough.
 func (c *commit) between(looked, acts *faults.Point) (holds []faults.Fault) {
 	if looked != nil {
-		holds = append(holds, faults.Fault{At: c.before, Do: faults.Hold, Until: looked})
+		holds = append(holds, hold(c.before, looked))
 	}
-	return append(holds, faults.Fault{At: acts, Do: faults.Hold, Until: c.after})
+	return append(holds, hold(acts, c.after))
 }
 
 // races derives the cells in which an order commits just before a statement of a relay: the late order of
@@ -39,7 +43,8 @@ func (d *deriver) races() {
 func (d *deriver) race(c *commit, from, until int) {
 	var looked *faults.Point
 	for _, e := range d.all {
-		if c == nil || !e.relays() || e.sent < from || e.sent > until {
+		// Only Postgres can tell a relay of a commit.
+		if c == nil || !e.withPostgres("relay") || e.sent < from || e.sent > until {
 			continue
 		}
 		verb, _, _ := strings.Cut(e.label, " ")
@@ -53,45 +58,32 @@ func (d *deriver) race(c *commit, from, until int) {
 	}
 }
 
-// relays reports whether the exchange is a relay's with Postgres, which alone can tell it of a commit.
-func (e exchange) relays() bool { return e.link.Role == "relay" && e.link.Server == faults.Postgres }
-
-// racesAgain proposes a failing scenario with its relay's beginning behind the commit that it came behind,
-// the last one first. A relay begins where it makes a slot, and, for a fault at an idle poll, with its
-// first poll. Whether an order is there by then depends on how soon the relay is up.
-func racesAgain(h []properties.Event, s scenario.Scenario) (list []scenario.Scenario) {
-	var last *commit
-	next := nextCommit(h, 0, "")
-	for _, e := range read(h) {
-		polls := e.n == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
-			return f.At != nil && f.At.Link.Matches(e.link) && f.At.Label == e.label+" idle"
-		})
-		if e.blind || !polls && !history.MakesSlot(e.label) {
-			continue
-		}
-		for next != nil && next.at < e.done {
-			last, next = next, nextCommit(h, next.at+1, "")
-		}
-		if last == nil {
-			continue
-		}
-		struck := lastStruck(h[:last.at], s)
-		if struck != nil && struck.Link.Instance == last.before.Link.Instance {
-			struck = nil
-		}
-		out := s
-		out.Faults = slices.Concat(s.Faults, last.between(struck, e.point(faults.Before, false)))
-		list = slices.Insert(list, 0, out)
+// LongTransaction derives the cell of the overlap run in which the first order's transaction
+// has been open for long when the second one comes, and commits last. A relay that looks some
+// time back for late commits, or stays that much behind the clock, passes over the first order.
+//
+// None where holds are not asked for, or only some points, and where the app ends no
+// transaction by itself.
+func LongTransaction(rec Recording, o Options) []Cell {
+	if !o.wants(faults.Hold) || o.Points != "" {
+		return nil
 	}
-	return list
-}
-
-// lastStruck is the point of the scenario's fault that struck last; nil if none did at a point.
-func lastStruck(h []properties.Event, s scenario.Scenario) *faults.Point {
-	for _, e := range slices.Backward(h) {
-		if e.Fault != nil && e.Fault.What == "fired" && e.Fault.Index < len(s.Faults) {
-			return s.Faults[e.Fault.Index].At
+	begun := overlapBegins(rec)
+	late, early := lateCommit(rec.History, begun), earlyCommit(rec.History, begun)
+	if late == nil || early == nil {
+		return nil
+	}
+	f := hold(late.before, early.after)
+	if !history.OnlyCommits(late.before.Label) {
+		// That request has to reach the server, where the overlap keeps it: the other one comes behind it.
+		f = hold(early.before, late.before)
+	}
+	steps := slices.Clone(rec.Run.Scenario.Workload)
+	for i := range steps {
+		if len(steps[i].Overlap) > 0 {
+			steps[i].Open = outlasting
 		}
 	}
-	return nil
+	rec.Run.Scenario.Workload = steps
+	return []Cell{rec.cell(f)}
 }

@@ -29,7 +29,7 @@ func (d *deriver) mingled() {
 		return
 	}
 	for i, e := range d.all {
-		if e.sent >= met && e.sent < parted && e.link.Role == "app" && e.link.Server == faults.Postgres {
+		if e.sent >= met && e.sent < parted && e.withPostgres("app") {
 			d.kills(i, e)
 		}
 	}
@@ -47,7 +47,7 @@ type written struct {
 func (d *deriver) written() (list []written) {
 	open := map[int]*written{} // by connection
 	for _, e := range d.all {
-		if e.link.Role != "app" || e.link.Server != faults.Postgres {
+		if !e.withPostgres("app") {
 			continue
 		}
 		t := open[e.conn]

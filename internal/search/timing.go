@@ -6,8 +6,49 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
+
+// The proposals of this file bring back what time decided in a failing trial: how soon a relay was up, and how late a reply came.
+
+// racesAgain proposes a failing scenario with its relay's beginning behind the commit that it came behind,
+// the last one first. A relay begins where it makes a slot, and, for a fault at an idle poll, with its
+// first poll. Whether an order is there by then depends on how soon the relay is up.
+func racesAgain(h []properties.Event, s scenario.Scenario) (list []scenario.Scenario) {
+	var last *commit
+	next := nextCommit(h, 0, "")
+	for _, e := range read(h) {
+		polls := e.n == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
+			return f.At != nil && f.At.Link.Matches(e.link) && f.At.Label == e.label+" idle"
+		})
+		if e.blind || !polls && !history.MakesSlot(e.label) {
+			continue
+		}
+		for next != nil && next.at < e.done {
+			last, next = next, nextCommit(h, next.at+1, "")
+		}
+		if last == nil {
+			continue
+		}
+		struck := lastStruck(h[:last.at], s)
+		if struck != nil && struck.Link.Instance == last.before.Link.Instance {
+			struck = nil
+		}
+		list = slices.Insert(list, 0, with(s, last.between(struck, e.point(faults.Before, false))...))
+	}
+	return list
+}
+
+// lastStruck is the point of the scenario's fault that struck last; nil if none did at a point.
+func lastStruck(h []properties.Event, s scenario.Scenario) *faults.Point {
+	for _, e := range slices.Backward(h) {
+		if e.Fault != nil && e.Fault.What == "fired" && e.Fault.Index < len(s.Faults) {
+			return s.Faults[e.Fault.Index].At
+		}
+	}
+	return nil
+}
 
 // slowMost bounds how many replies are made late, nearest to the violation first.
 const slowMost = 4
@@ -42,13 +83,10 @@ func slowed(history []properties.Event, s scenario.Scenario, places []int) (list
 	slices.SortStableFunc(waited, func(a, b exchange) int {
 		return cmp.Compare(distance(places, a.came), distance(places, b.came))
 	})
+	// A fault that found nothing to strike had no part in it.
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return firedAt(history, f) < 0 })
 	for _, x := range waited[:min(len(waited), slowMost)] {
-		at := x.point(faults.Unanswered, false)
-		out := s
-		// A fault that found nothing to strike had no part in it.
-		out.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return firedAt(history, f) < 0 })
-		out.Faults = append(out.Faults, faults.Fault{At: at, Do: faults.Hang})
-		list = append(list, out)
+		list = append(list, with(s, faults.Fault{At: x.point(faults.Unanswered, false), Do: faults.Hang}))
 	}
 	return list
 }
