@@ -56,12 +56,12 @@ func AtWork(rec Recording, o Options) []Cell {
 // while likelier cells have not had their turn. Of a silence it is one of Postgres, whose clients have no
 // heartbeats.
 func (d *deriver) putLast() {
-	publisher, early := publisherOf(d.rec.History), map[string]bool{}
+	early := map[string]bool{}
 	for i := range d.cells {
 		c := &d.cells[i]
 		on := c.Fault.Target()
 		kind := string(c.Fault.Do) + " " + on.Role
-		c.Last = early[kind] || on.Role == "app" && publisher != "app" || c.Fault.Do == faults.Silence && on.Server != faults.Postgres
+		c.Last = early[kind] || on.Role == "app" && d.publisher != "app" || c.Fault.Do == faults.Silence && on.Server != faults.Postgres
 		early[kind] = early[kind] || !c.Last
 	}
 }
@@ -74,12 +74,11 @@ func (d *deriver) anyones(e exchange, m faults.Moment) *faults.Point {
 // holding are the points at which a role has taken an event and is not done with it: on both sides of
 // the first publish, and before a consumer's first writes.
 func (d *deriver) holding() (points []*faults.Point) {
-	publisher := publisherOf(d.rec.History)
 	var published, delivered bool
 	var writes []string
 	for _, e := range d.all {
 		switch {
-		case e.link.Role == publisher && e.label == "publish" && !published:
+		case e.publishes(d.publisher) && !published:
 			published = true
 			points = append(points, d.anyones(e, e.moments()[0]), d.anyones(e, e.processed()))
 		case e.link.Role != "consumer":
@@ -102,7 +101,7 @@ func (d *deriver) carries(e exchange) bool {
 // one. That is the first exchange of each kind, and for the first order the second too, since a claim and a mark
 // have one name. Of an app that only places orders one call is enough. [Options.Points] may name any.
 func (d *deriver) firstWork(orders []stretch) (list []exchange) {
-	publisher, begins := publisherOf(d.rec.History), d.workBegins()
+	begins := d.workBegins()
 	calls := map[string]int{} // by role and server, and by their labels
 	for _, e := range d.all {
 		works := d.carries(e) || e.label == "ack" && e.shape == twoWay
@@ -115,7 +114,7 @@ func (d *deriver) firstWork(orders []stretch) (list []exchange) {
 			most = 0
 		case d.options.Points != "":
 			most = len(d.all)
-		case e.link.Role == "app" && publisher != "app":
+		case e.link.Role == "app" && d.publisher != "app":
 			most = 1
 		}
 		if e.link.Server == faults.Postgres && len(orders) > 0 && e.sent < orders[0].until {

@@ -34,20 +34,14 @@ func newPlain(recordings []Recording) plain {
 			p.first = max(0, sent)
 		}
 		p.last = max(p.last, done)
-		if !slices.Contains(p.links, x.link) {
-			p.links = append(p.links, x.link)
-		}
-		if !slices.Contains(p.instances, x.link.Instance) {
-			p.instances = append(p.instances, x.link.Instance)
-		}
+		p.links = appendNew(p.links, x.link)
+		p.instances = appendNew(p.instances, x.link.Instance)
 		// How often a relay polls is another number in every run.
 		if x.idle() && x.n > 1 {
 			continue
 		}
 		for _, m := range x.moments() {
-			if point := *x.point(m, d.shared[x.link.Role]); !slices.Contains(p.points, point) {
-				p.points = append(p.points, point)
-			}
+			p.points = appendNew(p.points, *d.point(x, m))
 		}
 	}
 	return p

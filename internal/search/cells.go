@@ -11,26 +11,30 @@ import (
 type deriver struct {
 	rec     Recording
 	options Options
-	shared  map[string]bool // roles with several replicas
-	all     []exchange
-	cells   []Cell
-	seen    map[string]bool
-	skipped map[string]bool
-	omitted []Omitted
+	// publisher is the role that publishes.
+	publisher string
+	replicas  bool // several relays ran
+	all       []exchange
+	cells     []Cell
+	seen      map[string]bool
+	skipped   map[string]bool
+	omitted   []Omitted
 	// elsewhere is why the exchange under way is visited in another run; empty
 	// when it is not.
 	elsewhere string
 }
 
 func newDeriver(rec Recording, o Options) *deriver {
-	d := &deriver{rec: rec, options: o, shared: map[string]bool{}, all: exchanges(rec.History), seen: map[string]bool{}, skipped: map[string]bool{}}
-	for _, e := range d.all {
-		if e.link.Index > 0 && e.link.Role == "relay" {
-			d.shared["relay"] = true
-		}
-	}
+	d := &deriver{rec: rec, options: o, publisher: publisherOf(rec.History), all: exchanges(rec.History), seen: map[string]bool{}, skipped: map[string]bool{}}
+	d.replicas = slices.ContainsFunc(d.all, func(e exchange) bool { return e.link.Role == "relay" && e.link.Index > 0 })
 	return d
 }
+
+// shared reports whether the instances of the exchange's role share their points.
+func (d *deriver) shared(e exchange) bool { return d.replicas && e.link.Role == "relay" }
+
+// point names a moment of an exchange as the cells of this run do.
+func (d *deriver) point(e exchange, m faults.Moment) *faults.Point { return e.point(m, d.shared(e)) }
 
 // Cells derives the cells of a recorded run, likeliest first, and those that
 // were left out and why.
@@ -92,11 +96,11 @@ func (d *deriver) add(f faults.Fault, rank int, needs ...faults.Fault) {
 		return
 	}
 	// Replicas that share a point share its cells.
-	if key := f.String(); d.seen[key] {
+	key := f.String()
+	if d.seen[key] {
 		return
-	} else {
-		d.seen[key] = true
 	}
+	d.seen[key] = true
 	s := d.rec.Run.Scenario
 	s.Faults = slices.Concat(needs, s.Faults, []faults.Fault{f})
 	d.cells = append(d.cells, Cell{Run: d.rec.Run.Name, Fault: f, Scenario: s, Rank: rank})
@@ -147,7 +151,7 @@ func startsAsStepwise(run string, e exchange) bool {
 // so each moment is another state of its own code.
 func (d *deriver) breaks(kind faults.Kind, i int, e exchange) {
 	for _, m := range e.moments() {
-		f := faults.Fault{At: e.point(m, d.shared[e.link.Role]), Do: kind}
+		f := faults.Fault{At: d.point(e, m), Do: kind}
 		switch {
 		case e.idle() && e.n > 1:
 			d.skip(f, ReasonIdle)
@@ -168,7 +172,7 @@ func (d *deriver) breaks(kind faults.Kind, i int, e exchange) {
 func (d *deriver) visitsNext(kind faults.Kind, i int) bool {
 	for _, next := range d.all[i+1:] {
 		if next.conn == d.all[i].conn {
-			return d.options.names(faults.Fault{At: next.point(next.moments()[0], d.shared[next.link.Role]), Do: kind})
+			return d.options.names(faults.Fault{At: d.point(next, next.moments()[0]), Do: kind})
 		}
 	}
 	return d.options.Points == ""

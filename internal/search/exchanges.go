@@ -57,6 +57,8 @@ func (e exchange) withPostgres(role string) bool {
 	return e.link.Role == role && e.link.Server == faults.Postgres
 }
 
+func (e exchange) publishes(role string) bool { return e.link.Role == role && e.label == "publish" }
+
 // holdable reports whether a hold can keep the exchange back by its name.
 func (e exchange) holdable() bool { return e.shape != push && !e.blind }
 

@@ -19,23 +19,22 @@ func Hazard(rec Recording, event string) (cells []Cell) {
 	ofEvent := func(e properties.Event) bool {
 		return e.Wire != nil && e.Wire.Label == "publish" && slices.ContainsFunc(e.Wire.Carried(), func(c properties.Carried) bool { return c.EventID == event })
 	}
-	at := slices.IndexFunc(d.all, func(e exchange) bool { return ofEvent(rec.History[e.sent]) && rec.History[e.done].Wire.Error == "" })
-	if at < 0 || len(rec.Run.Scenario.Segments) > 0 {
+	through := firstOf(d.all, func(e exchange) bool { return ofEvent(rec.History[e.sent]) && rec.History[e.done].Wire.Error == "" })
+	if through == nil || len(rec.Run.Scenario.Segments) > 0 {
 		return nil
 	}
-	through := d.all[at]
 	add := func(before []faults.Fault, at *faults.Point, later time.Duration) {
 		cells = append(cells, rec.cell(append(slices.Clone(before), faults.Fault{At: at, Do: faults.Kill, Later: later})...))
 	}
 	longer := func(than time.Duration) time.Duration {
 		return min(than.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
-	first := through.point(faults.Before, d.shared[through.link.Role])
+	first := d.point(*through, faults.Before)
 	first.N = 1
 	away := longer(rec.History[through.done].At)
 	add([]faults.Fault{{At: first, Do: faults.Cut, For: away + time.Second}}, first, away)
 	if own := rec.Run.Scenario.Faults; len(own) > 0 {
-		add(own, through.point(faults.Before, d.shared[through.link.Role]), longer(rec.History[through.done].At-rec.History[through.sent].At))
+		add(own, d.point(*through, faults.Before), longer(rec.History[through.done].At-rec.History[through.sent].At))
 	}
 	return cells
 }

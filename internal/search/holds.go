@@ -188,13 +188,7 @@ func orderings(all []exchange, places []int) (list []ordering) {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ordering) int {
-		if a.class == b.class && (a.mirror == nil) != (b.mirror == nil) {
-			if a.mirror != nil {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
+		return cmp.Or(cmp.Compare(a.class, b.class), trueFirst(a.mirror != nil, b.mirror != nil), cmp.Compare(a.distance, b.distance), cmp.Compare(a.gap, b.gap))
 	})
 	return list
 }

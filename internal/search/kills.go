@@ -10,10 +10,9 @@ import (
 // have received: of the moments between two messages that a server acts on,
 // one stands for all.
 func (d *deriver) kills(i int, e exchange) {
-	shared := d.shared[e.link.Role]
 	representative := e.processed()
 	for _, m := range e.moments() {
-		f := faults.Fault{At: e.point(m, shared), Do: faults.Kill}
+		f := faults.Fault{At: d.point(e, m), Do: faults.Kill}
 		switch {
 		case e.idle() && e.n > 1:
 			d.skip(f, ReasonIdle)
@@ -48,7 +47,7 @@ func (d *deriver) kill(i int, e exchange, f faults.Fault) {
 	d.add(f, d.rankKill(i, e))
 	for _, lost := range d.inFlight(e, f.At.Moment) {
 		dropped := f
-		dropped.Drop = []faults.Point{*lost.point(faults.Before, d.shared[lost.link.Role])}
+		dropped.Drop = []faults.Point{*d.point(lost, faults.Before)}
 		if lost.link == e.link {
 			d.skip(dropped, ReasonBeside)
 		} else {

@@ -37,21 +37,13 @@ func nearest(h []properties.Event, f faults.Fault) []faults.Point {
 	next := passed(h[struck:], f.On)
 	next = next[:min(after, len(next))]
 	var points []faults.Point
-	add := func(p faults.Point) {
-		if !slices.Contains(points, p) {
-			points = append(points, p)
-		}
-	}
 	for i, p := range was {
-		add(p)
+		points = appendNew(points, p)
 		if i%2 == 1 && i/2 < len(next) {
-			add(next[i/2])
+			points = appendNew(points, next[i/2])
 		}
 	}
-	for _, p := range next {
-		add(p)
-	}
-	return points
+	return appendNew(points, next...)
 }
 
 // passed lists the moments that passed on the links, in their order. An

@@ -44,23 +44,18 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 	}
 	own := faults.Link{} // the one that the point is on
 	d := newDeriver(rec, o)
-	all, publisher := d.all, publisherOf(rec.History)
-	for _, e := range all {
-		if e.link.Role != publisher || e.label != "publish" || e.blind {
-			continue
-		}
-		if streams(all) {
-			add(e, streamingOutage, own)
+	if e := firstOf(d.all, func(e exchange) bool { return e.publishes(d.publisher) && !e.blind }); e != nil {
+		if streams(d.all) {
+			add(*e, streamingOutage, own)
 		} else {
-			add(e, outage, own)
+			add(*e, outage, own)
 		}
-		if publisher == "relay" {
-			add(e, outage, faults.Link{Instance: e.link.Instance, Server: faults.Postgres})
+		if d.publisher == "relay" {
+			add(*e, outage, faults.Link{Instance: e.link.Instance, Server: faults.Postgres})
 			cells = append(cells, rec.cell(cells[len(cells)-1].Fault, faults.Fault{At: e.point(faults.Before, false), Do: faults.Cut}))
 		}
-		break
 	}
-	if effects := firstEffects(all); len(effects) > 0 {
+	if effects := firstEffects(d.all); len(effects) > 0 {
 		add(effects[0], outage, own, faults.Link{Instance: effects[0].link.Instance, Server: faults.Broker})
 	}
 	for _, p := range d.claims() {
@@ -72,7 +67,7 @@ func Outage(rec Recording, o Options) (cells []Cell) {
 // claims are the commits by which a role takes the first event upon itself, with the answer not there yet:
 // the publisher's last ones before its publish, and a consumer's first ones, each kind once.
 func (d *deriver) claims() (points []*faults.Point) {
-	publisher, begins, seen := publisherOf(d.rec.History), d.workBegins(), map[string]bool{}
+	begins, seen := d.workBegins(), map[string]bool{}
 	published := slices.IndexFunc(d.all, func(e exchange) bool { return e.label == "publish" })
 	var taken, applied []*faults.Point
 	for i, e := range d.all {
@@ -81,7 +76,7 @@ func (d *deriver) claims() (points []*faults.Point) {
 		given, consumes := begins["consumer"]
 		switch {
 		case !commits || seen[kind] || e.link.Server != faults.Postgres:
-		case e.link.Role == publisher && i < published && e.done >= begins[publisher]:
+		case e.link.Role == d.publisher && i < published && e.done >= begins[d.publisher]:
 			seen[kind], taken = true, append(taken, d.anyones(e, faults.Unanswered))
 		case e.link.Role == "consumer" && consumes && e.sent > given:
 			seen[kind], applied = true, append(applied, d.anyones(e, faults.Unanswered))

@@ -83,12 +83,7 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	s.Faults = slices.Clone(s.Faults)
 	for _, p := range pins {
 		f := &s.Faults[p.fault]
-		f.Drop = slices.Clone(f.Drop)
-		for _, d := range p.drop {
-			if !slices.Contains(f.Drop, d) {
-				f.Drop = append(f.Drop, d)
-			}
-		}
+		f.Drop = appendNew(slices.Clone(f.Drop), p.drop...)
 		s.Faults = append(s.Faults, p.holds...)
 	}
 	return s
@@ -204,36 +199,23 @@ func others(all []exchange, own exchange, r reach, place int) []exchange {
 		}
 	}
 	return slices.SortedFunc(maps.Values(last), func(a, b exchange) int {
-		if mine := a.link.Instance == own.link.Instance; mine != (b.link.Instance == own.link.Instance) {
-			if mine {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(b.done, a.done)
+		return cmp.Or(trueFirst(a.link.Instance == own.link.Instance, b.link.Instance == own.link.Instance), cmp.Compare(b.done, a.done))
 	})
 }
 
 // next is what a connection had not got through at a place: what it had asked
 // for, asked for later, or would have asked for.
 func (e exchange) next(all []exchange, place int) *exchange {
-	for i := range all {
-		y := &all[i]
-		if y.conn == e.conn && y.came > e.came && y.shape != push && (y.done < 0 || y.done > place) {
-			return y
-		}
+	open := func(y exchange) bool { return y.follows(e) && (y.done < 0 || y.done > place) }
+	if y := firstOf(all, open); y != nil {
+		return y
 	}
 	return e.foreseen(all, place)
 }
 
-// after finds what the connection of an exchange asked for next; nil if that was
-// nothing.
-func (e exchange) after(all []exchange) *exchange {
-	i := slices.IndexFunc(all, func(y exchange) bool { return y.conn == e.conn && y.came > e.came && y.shape != push })
-	if i < 0 {
-		return nil
-	}
-	return &all[i]
+// follows reports whether the connection of another exchange asked for this one later.
+func (e exchange) follows(other exchange) bool {
+	return e.conn == other.conn && e.came > other.came && e.shape != push
 }
 
 // foreseen is what the connection of an exchange would have asked for next, had
@@ -245,7 +227,7 @@ func (e exchange) foreseen(all []exchange, place int) *exchange {
 		if y.conn == e.conn || y.link.Role != e.link.Role || y.link.Server != e.link.Server || y.label != e.label {
 			continue
 		}
-		next := y.after(all)
+		next := firstOf(all, func(z exchange) bool { return z.follows(y) })
 		if next == nil || !next.holdable() {
 			continue
 		}

@@ -49,11 +49,11 @@ func (d *deriver) race(c *commit, from, until int) {
 		}
 		verb, _, _ := strings.Cut(e.label, " ")
 		if from > 0 && !e.idle() && !e.blind && !setup(e.label) || from == 0 && e.effect() && slices.Contains([]string{"truncate", "delete", "update"}, verb) {
-			holds := c.between(looked, e.point(faults.Before, d.shared["relay"]))
+			holds := c.between(looked, d.point(e, faults.Before))
 			d.add(holds[len(holds)-1], rankLate, holds[:len(holds)-1]...)
 		}
 		if from == 0 && verb == "select" {
-			looked = e.point(faults.After, d.shared["relay"])
+			looked = d.point(e, faults.After)
 		}
 	}
 }

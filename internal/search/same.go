@@ -29,7 +29,7 @@ func (d *deriver) sameStates() map[int]bool {
 	for i, e := range d.all {
 		// Up to its second order a batch is the stepwise run, for all but the relays, which start later.
 		if d.rec.Run.Name == RunBatch && e.link.Role != "relay" {
-			same[i] = len(places) < 2 || e.done < places[1] && publisherOf(d.rec.History) != "app"
+			same[i] = len(places) < 2 || e.done < places[1] && d.publisher != "app"
 		}
 		call, _ := slices.BinarySearch(calls, e.sent)
 		k := series{sharing{e.link.Role, e.link.Server, e.label}, call}

@@ -91,14 +91,8 @@ func Firsts(cells []Cell, bound int) []Cell {
 
 // plainer reports whether a stands for its kind of fault better than b.
 func plainer(a, b Cell) bool {
-	elsewhere := func(c Cell) int {
-		if c.Run == RunStepwise {
-			return 0
-		}
-		return 1
-	}
 	return cmp.Or(
-		cmp.Compare(elsewhere(a), elsewhere(b)),
+		trueFirst(a.Run == RunStepwise, b.Run == RunStepwise),
 		cmp.Compare(len(a.Fault.Drop), len(b.Fault.Drop)),
 		cmp.Compare(a.Fault.At.N, b.Fault.At.N),
 	) < 0
@@ -131,7 +125,7 @@ func Recovery(rec Recording, bound int) []Cell {
 		}
 		if kind := d.kindOf(i); !seen[kind] || i < retried && e.effect() {
 			seen[kind] = true
-			d.add(faults.Fault{At: e.point(e.processed(), d.shared[e.link.Role]), Do: faults.Kill}, d.rankKill(i, e))
+			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Kill}, d.rankKill(i, e))
 		}
 	}
 	if len(d.cells) > bound {
@@ -208,14 +202,13 @@ func (d *deriver) again(first faults.Fault, struck faults.Link, at int) {
 		if e.sent < at || e.link != struck {
 			continue
 		}
-		shared := d.shared[e.link.Role]
 		if !reconnected && e.label == "connect" {
 			reconnected = true
-			d.add(faults.Fault{At: e.point(e.processed(), shared), Do: first.Do}, rankBreak)
+			d.add(faults.Fault{At: d.point(e, e.processed()), Do: first.Do}, rankBreak)
 		}
 		if first.At != nil && !retried && e.label == first.At.Label && slices.Contains(e.moments(), first.At.Moment) {
 			retried = true
-			d.add(faults.Fault{At: e.point(first.At.Moment, shared), Do: first.Do}, e.rankBreak(first.At.Moment))
+			d.add(faults.Fault{At: d.point(e, first.At.Moment), Do: first.Do}, e.rankBreak(first.At.Moment))
 		}
 	}
 }

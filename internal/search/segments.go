@@ -112,7 +112,7 @@ func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
 			return nil
 		}
 		e := d.all[at]
-		s := stretchOf(all, e)
+		s := firstOf(all, func(s stretch) bool { return e.sent >= s.from && e.done < s.until })
 		if len(all) > 0 && e.idle() && e.done < all[0].from && len(points) == 1 && d.leftByAnother(at, f) {
 			in = &all[0] // a poll before the first order comes again when the relay is at rest
 			break
@@ -174,21 +174,11 @@ func (rec Recording) Shows(f faults.Fault) bool {
 	return true
 }
 
-// stretchOf returns the stretch that the whole of an exchange is in.
-func stretchOf(all []stretch, e exchange) *stretch {
-	for i := range all {
-		if e.sent >= all[i].from && e.done < all[i].until {
-			return &all[i]
-		}
-	}
-	return nil
-}
-
 // before counts the occurrences of the exchange's name before a place of the
 // history. It is not sure when one of them was under way there.
 func (d *deriver) before(e exchange, at int) (n int, sure bool) {
 	for _, x := range d.all {
-		if x.link.Server != e.link.Server || x.label != e.label || x.link.Instance != e.link.Instance && !(d.shared[e.link.Role] && x.link.Role == e.link.Role) {
+		if x.link.Server != e.link.Server || x.label != e.label || x.link.Instance != e.link.Instance && !(d.shared(e) && x.link.Role == e.link.Role) {
 			continue
 		}
 		switch {

@@ -39,11 +39,8 @@ func Slowly(rec Recording, o Options) (cells []Cell) {
 	switch rec.Run.Name {
 	case RunStepwise:
 		publisher := publisherOf(rec.History)
-		for _, e := range all {
-			if e.link.Role == publisher && e.label == "publish" && e.shape == twoWay {
-				add(e, outlasting)
-				break
-			}
+		if e := firstOf(all, func(e exchange) bool { return e.publishes(publisher) && e.shape == twoWay }); e != nil {
+			add(*e, outlasting)
 		}
 	case RunBatch:
 		for _, e := range firstEffects(all) {

@@ -28,20 +28,15 @@ func (e exchange) lockless() bool {
 // sequences, and the process has done the most that the wire does not show.
 func (d *deriver) superseded(i int, kind faults.Kind) bool {
 	e := d.all[i]
-	if !e.transient() {
+	next := firstOf(d.all[i+1:], func(x exchange) bool { return x.link.Instance == e.link.Instance })
+	if !e.transient() || next == nil {
 		return false
 	}
-	for _, next := range d.all[i+1:] {
-		if next.link.Instance != e.link.Instance {
-			continue
-		}
-		ordered := slices.ContainsFunc(d.rec.History[e.done:next.done], func(x properties.Event) bool { return x.Call != nil })
-		return !ordered && next.transient() && (next.acts() || next.n == 1) && d.asked(next, kind)
-	}
-	return false
+	ordered := slices.ContainsFunc(d.rec.History[e.done:next.done], func(x properties.Event) bool { return x.Call != nil })
+	return !ordered && next.transient() && (next.acts() || next.n == 1) && d.asked(*next, kind)
 }
 
 // asked reports whether the cell is asked for that strikes an exchange when the server has processed it.
 func (d *deriver) asked(e exchange, kind faults.Kind) bool {
-	return d.options.names(faults.Fault{At: e.point(e.processed(), d.shared[e.link.Role]), Do: kind})
+	return d.options.names(faults.Fault{At: d.point(e, e.processed()), Do: kind})
 }
