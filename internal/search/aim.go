@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -76,13 +75,6 @@ func (s Space) aimOf(seed uint64, i int) *aim {
 		walk, lap = s.all, 1+step/len(s.all)
 		step %= len(s.all)
 	}
-	lots := make(map[string]uint64, len(walk))
-	for _, a := range walk {
-		lots[a.name] = lot(seed, fmt.Sprint("lap ", lap, a.name))
-	}
-	walk = slices.Clone(walk)
-	slices.SortFunc(walk, func(a, b aim) int {
-		return cmp.Or(cmp.Compare(lots[a.name], lots[b.name]), cmp.Compare(a.name, b.name))
-	})
+	walk = shuffled(walk, seed, func(a aim) string { return fmt.Sprint("lap ", lap, a.name) })
 	return &walk[step]
 }

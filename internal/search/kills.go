@@ -80,10 +80,7 @@ func (d *deriver) inFlight(e exchange, m faults.Moment) []exchange {
 	}
 	heard := map[int]int{}
 	for _, x := range d.all {
-		if x.link.Instance != e.link.Instance {
-			continue
-		}
-		if x.shape != oneWay && x.done < moment {
+		if x.link.Instance == e.link.Instance && x.shape != oneWay && x.done < moment {
 			heard[x.conn] = max(heard[x.conn], x.done)
 		}
 	}
@@ -92,8 +89,7 @@ func (d *deriver) inFlight(e exchange, m faults.Moment) []exchange {
 		if x.link.Instance != e.link.Instance || x.conn == e.conn || x.shape == push || setup(x.label) || x.blind {
 			continue
 		}
-		answered := x.shape == twoWay && x.done < moment
-		if x.sent < moment && x.sent > heard[x.conn] && !answered && len(list) < bound {
+		if x.sent < moment && x.sent > heard[x.conn] && len(list) < bound {
 			list = append(list, x)
 		}
 	}

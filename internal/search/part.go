@@ -29,22 +29,15 @@ func Part(cells []Cell, i, n int) []Cell {
 // a say. A cell's place among others follows from the seed and its name alone:
 // cells that two targets have in common come in the same order for both.
 func Shuffled(cells []Cell, seed uint64) []Cell {
-	type ticket struct {
-		number uint64
-		cell   Cell
-	}
-	tickets := make([]ticket, 0, len(cells))
-	for _, c := range cells {
-		tickets = append(tickets, ticket{lot(seed, c.String()), c})
-	}
-	slices.SortStableFunc(tickets, func(a, b ticket) int {
-		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.cell.String(), b.cell.String()))
+	return shuffled(cells, seed, Cell.String)
+}
+
+// shuffled sorts a list by the lots that its elements draw with their names.
+func shuffled[T any](list []T, seed uint64, name func(T) string) []T {
+	return slices.SortedStableFunc(slices.Values(list), func(a, b T) int {
+		x, y := name(a), name(b)
+		return cmp.Or(cmp.Compare(lot(seed, x), lot(seed, y)), cmp.Compare(x, y))
 	})
-	list := make([]Cell, 0, len(cells))
-	for _, t := range tickets {
-		list = append(list, t.cell)
-	}
-	return list
 }
 
 // lot draws a number for a name: the same for the same seed.

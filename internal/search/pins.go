@@ -129,42 +129,32 @@ func struckAt(history []properties.Event, all []exchange, f faults.Fault, armed 
 	if f.At == nil || f.Do == faults.Hold {
 		return nil, 0
 	}
+	own = firstOf(all, func(x exchange) bool {
+		return f.At.Link.Matches(x.link) && x.label == f.At.Label && x.point(f.At.Moment, f.At.Link.Index == faults.Any).N == max(1, f.At.N)
+	})
 	place = firedAt(history, f)
-	for j := range all {
-		x := &all[j]
-		if !f.At.Link.Matches(x.link) || x.label != f.At.Label {
-			continue
-		}
-		if n := x.point(f.At.Moment, f.At.Link.Index == faults.Any).N; n != max(1, f.At.N) {
-			continue
-		}
-		if place < 0 && armed {
-			return nil, 0
-		}
-		// A point in the place of a time passed where it was.
-		if place < 0 {
-			if place = x.done; f.At.Moment == faults.Before || x.done < 0 {
-				place = x.came
-			}
-		}
-		return x, place
+	switch {
+	case own == nil || place < 0 && armed:
+		return nil, 0
+	case place >= 0:
+		return own, place
+	// A point in the place of a time passed where it was.
+	case f.At.Moment == faults.Before || own.done < 0:
+		return own, own.came
 	}
-	return nil, 0
+	return own, own.done
 }
 
 // aheadOf finds the request that a hold keeps back so that a fault at a moment
 // of the exchange comes later: the exchange's own, or the one ahead of it on its
 // connection. It is nil if there is none.
 func (e exchange) aheadOf(all []exchange, m faults.Moment) *exchange {
-	var found *exchange
-	for i := range all {
-		y := &all[i]
-		if y.conn != e.conn || y.came > e.came || y.came == e.came && m == faults.Before || !y.holdable() {
-			continue
+	for _, y := range slices.Backward(all) {
+		if y.conn == e.conn && y.holdable() && (y.came < e.came || y.came == e.came && m != faults.Before) {
+			return &y
 		}
-		found = y
 	}
-	return found
+	return nil
 }
 
 // others finds where the other connections within reach were at a place: the last
@@ -177,22 +167,15 @@ func others(all []exchange, own exchange, r reach, place int) []exchange {
 	}
 	last := map[party]exchange{}
 	for _, x := range all {
-		if x.came >= place || x.conn == own.conn || x.blind && x.idle() {
+		mine := x.link.Instance == own.link.Instance
+		within := r == reachAll || mine && (r == reachInstance || x.link.Server == own.link.Server)
+		passed := x.came < place && x.done >= 0 && x.done <= place
+		if !within || !passed || x.conn == own.conn || x.blind && x.idle() {
 			continue
 		}
-		key := party{x.link.Instance, x.conn}
-		switch {
-		case x.link.Instance == own.link.Instance:
-			if r == reachServer && x.link.Server != own.link.Server {
-				continue
-			}
-		case r != reachAll:
-			continue
-		default:
-			key.conn = 0
-		}
-		if x.done < 0 || x.done > place {
-			continue
+		key := party{Instance: x.link.Instance}
+		if mine {
+			key.conn = x.conn
 		}
 		if old, known := last[key]; !known || x.done > old.done {
 			last[key] = x

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -106,11 +107,8 @@ func plainer(a, b Cell) bool {
 // the next exchange of that label, and at the next reconnect of that link. Each
 // cell's scenario has both faults.
 func Recovery(rec Recording, bound int) []Cell {
-	if len(rec.Run.Scenario.Faults) == 0 {
-		return nil
-	}
 	struck, at, ok := strike(rec.History)
-	if !ok {
+	if !ok || len(rec.Run.Scenario.Faults) == 0 {
 		return nil
 	}
 	d := newDeriver(rec, Options{})
@@ -128,9 +126,7 @@ func Recovery(rec Recording, bound int) []Cell {
 			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Kill}, d.rankKill(i, e))
 		}
 	}
-	if len(d.cells) > bound {
-		d.cells = d.cells[:bound]
-	}
+	d.cells = d.cells[:min(len(d.cells), bound)]
 	for i := range d.cells {
 		d.cells[i].Run = afterFirst(rec)
 	}
@@ -165,33 +161,24 @@ func (d *deriver) kindOf(i int) string {
 	if label := d.all[i].label; label != "commit" {
 		return label
 	}
-	return "commit " + d.lastBefore(i)
-}
-
-// lastBefore is what the connection of an exchange was asked before it.
-func (d *deriver) lastBefore(i int) string {
 	for _, e := range slices.Backward(d.all[:i]) {
 		if e.link == d.all[i].link && e.conn == d.all[i].conn {
-			return e.label
+			return "commit " + e.label
 		}
 	}
-	return ""
+	return "commit "
 }
 
 // strike finds whom the first fault struck, and its place in the history. Of an
 // instance the link has no server.
-func strike(history []properties.Event) (on faults.Link, at int, ok bool) {
-	at = slices.IndexFunc(history, func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == "fired" })
+func strike(h []properties.Event) (on faults.Link, at int, ok bool) {
+	at = slices.IndexFunc(h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == "fired" })
 	if at < 0 {
 		return on, at, false
 	}
-	var err error
-	if text := history[at].Fault.On; strings.Contains(text, "/") {
-		on, err = faults.ParseLink(text)
-	} else {
-		on.Instance, err = faults.ParseInstance(text)
-	}
-	return on, at, err == nil
+	text := h[at].Fault.On
+	instance, err := faults.ParseInstance(history.InstanceOf(text))
+	return faults.Link{Instance: instance, Server: faults.Server(history.ServerOf(text))}, at, err == nil
 }
 
 // again adds the first fault once more: where its link tries again what was

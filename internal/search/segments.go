@@ -21,11 +21,9 @@ type stretch struct {
 // stretches cuts a recorded run at its calls.
 func stretches(rec Recording) []stretch {
 	calls := map[string]int{}
-	for at, e := range rec.History {
+	for at, e := range slices.Backward(rec.History) {
 		if e.Call != nil {
-			if _, known := calls[e.Call.Order]; !known {
-				calls[e.Call.Order] = at
-			}
+			calls[e.Call.Order] = at // in the end the first call of each order
 		}
 	}
 	var list []stretch

@@ -140,13 +140,11 @@ func fewerReplicas(s scenario.Scenario, history []properties.Event) (list []scen
 		out.Replicas = n
 		out.Faults = nil
 		for _, f := range s.Faults {
+			f.On.Instance = among(n, f.On.Instance)
 			out.Faults = append(out.Faults, moved(f, func(p faults.Point) faults.Point {
 				p.Link.Instance = among(n, p.Link.Instance)
 				return p
 			}))
-		}
-		for i := range out.Faults {
-			out.Faults[i].On.Instance = among(n, out.Faults[i].On.Instance)
 		}
 		list = append(list, out)
 	}
