@@ -100,7 +100,7 @@ func comments(x *finding, violation properties.Violation) []string {
 // writeFiles writes what is kept of a trial. Each file is there whole or not at all.
 func writeFiles(base string, v Visit, comment []string) kept {
 	saved := scenario.Save(base+scenarioEnd, v.Scenario, comment...)
-	judged := writeHistory(base+historyEnd, v.History)
+	judged := whole.File(base+historyEnd, func(w io.Writer) error { return properties.Write(w, v.History) })
 	logged := whole.Folder(base+logsEnd, v.Logs)
 	var failed []error
 	for _, f := range []struct {
@@ -139,10 +139,6 @@ func removeFiles(base string) (failed error) {
 		failed = errors.Join(failed, os.RemoveAll(base+end))
 	}
 	return failed
-}
-
-func writeHistory(path string, history []properties.Event) error {
-	return whole.File(path, func(w io.Writer) error { return properties.Write(w, history) })
 }
 
 // tell has a finding's violation be that of a trial, with the files that are kept

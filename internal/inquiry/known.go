@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -53,13 +54,13 @@ func kindOfPoint(s scenario.Scenario) string {
 		return noFault
 	}
 	var kinds []string
-	for _, f := range firstOccurrences(all) {
+	for _, f := range all {
 		if f.Do == faults.Silence { // a client that lacks one timeout lacks most, and each proof takes over a minute
 			kinds = append(kinds, fmt.Sprintf("%s %s/%s", f.Do, f.Target().Role, f.Target().Server))
 			continue
 		}
 		f.Drop = nil
-		kinds = append(kinds, f.String())
+		kinds = append(kinds, search.AtFirst(f).String())
 	}
 	return strings.Join(kinds, " and ")
 }

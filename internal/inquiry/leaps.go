@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/search"
 )
 
 // leaps are the scenario with one step of its workload alone, where that is much
@@ -30,7 +31,10 @@ func leaps(s scenario.Scenario, order string) (list []scenario.Scenario) {
 			steps = append(steps, step)
 		}
 	}
-	first := firstOccurrences(s.Faults)
+	var first []faults.Fault
+	for _, f := range s.Faults {
+		first = append(first, search.AtFirst(f))
+	}
 	add := func(step scenario.Step, of ...faults.Fault) {
 		alone := s
 		alone.Workload, alone.Faults = []scenario.Step{step}, of
@@ -77,26 +81,6 @@ func lastSegments(s scenario.Scenario, order string) (list []scenario.Scenario) 
 	})
 	for most := 2; end > 0 && most < 2*end && len(all) > 2; most *= 2 {
 		list = append(list, s.Made(all[max(0, end-most):end]))
-	}
-	return list
-}
-
-// firstOccurrences are the faults at the first occurrences of their exchanges.
-func firstOccurrences(of []faults.Fault) []faults.Fault {
-	list := slices.Clone(of)
-	for i, f := range list {
-		for _, p := range []**faults.Point{&f.At, &f.Until} {
-			if *p != nil {
-				first := **p
-				first.N = 1
-				*p = &first
-			}
-		}
-		f.Drop = slices.Clone(f.Drop)
-		for j := range f.Drop {
-			f.Drop[j].N = 1
-		}
-		list[i] = f
 	}
 	return list
 }

@@ -54,12 +54,9 @@ func (q *Inquiry) refine(ctx context.Context, x *finding, v Visit) error {
 	// in its place that brings the violation back, shrinking looks for one.
 	timed := slices.ContainsFunc(v.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
 	if !steady {
-		held, found, err := q.hold(ctx, x, v)
-		if err != nil {
+		var err error
+		if v, steady, err = q.hold(ctx, x, v); err != nil {
 			return err
-		}
-		if found {
-			v, steady = held, true
 		}
 	}
 	if !steady && !timed {
@@ -113,8 +110,8 @@ func (q *Inquiry) leftAsRecorded(v Visit) bool {
 }
 
 // hold looks for the order of exchanges that a failing trial's violation takes,
-// and writes down the first that brings it back every time.
-func (q *Inquiry) hold(ctx context.Context, x *finding, v Visit) (held Visit, found bool, err error) {
+// and writes down the first that brings it back every time. It returns the trial that is written down then.
+func (q *Inquiry) hold(ctx context.Context, x *finding, v Visit) (written Visit, found bool, err error) {
 	out := &report.Holds{}
 	end := time.Now().Add(holdTime)
 	proposals := search.Holds(v.History, v.Scenario)
@@ -128,15 +125,15 @@ func (q *Inquiry) hold(ctx context.Context, x *finding, v Visit) (held Visit, fo
 		out.Tried++
 		again, failed, err := q.replay(ctx, s, x.property, holdProof)
 		if err != nil {
-			return held, false, err
+			return v, false, err
 		}
 		if failed == holdProof {
 			out.Found = true
 			again.Random = v.Random
 			if err := q.replace(x, again, holdProof); err != nil {
-				return held, false, err
+				return v, false, err
 			}
-			held = again
+			v = again
 			break
 		}
 	}
@@ -145,7 +142,7 @@ func (q *Inquiry) hold(ctx context.Context, x *finding, v Visit) (held Visit, fo
 			x.violation.Holds = out
 		}
 	})
-	return held, out.Found, nil
+	return v, out.Found, nil
 }
 
 // shown reports whether a violation of the property comes back every time.
@@ -182,15 +179,13 @@ func (q *Inquiry) shrink(ctx context.Context, x *finding, v Visit, from report.S
 				return err
 			}
 		} else {
-			complete = false
+			smallest, complete = v.Scenario, false
 		}
 	}
 	if changed || !complete {
-		to := size(smallest)
-		if !changed {
-			to = size(v.Scenario)
-		}
-		q.Findings.lock(func() { x.violation.Shrunk = &report.Shrunk{Calls: k.calls, Complete: complete, From: from, To: to} })
+		q.Findings.lock(func() {
+			x.violation.Shrunk = &report.Shrunk{Calls: k.calls, Complete: complete, From: from, To: size(smallest)}
+		})
 	}
 	if changed {
 		return q.merge(x, smallest)

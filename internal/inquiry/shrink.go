@@ -78,12 +78,6 @@ func (q *Inquiry) newShrinker(property string, v Visit) *shrinker {
 // sameButOrders keeps what a cell of the sweep is: its fault, whatever its
 // occurrence, the pace and the number of relays.
 func sameButOrders(of scenario.Scenario) func(scenario.Scenario) bool {
-	drops := func(s scenario.Scenario) (n int) {
-		for _, f := range s.Faults {
-			n += len(f.Drop)
-		}
-		return n
-	}
 	return func(s scenario.Scenario) bool {
 		return kindOfPoint(s) == kindOfPoint(of) && drops(s) == drops(of) && s.Pace == of.Pace && s.Replicas == of.Replicas
 	}
@@ -92,18 +86,15 @@ func sameButOrders(of scenario.Scenario) func(scenario.Scenario) bool {
 // shrink looks for the smallest scenario that violates the property as the trial
 // does, and reports whether it has looked at all there are within its bounds.
 func (k *shrinker) shrink(ctx context.Context, v Visit, order string) (smallest scenario.Scenario, complete bool, err error) {
-	smallest, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
+	var out search.Shrunk
+	out.Scenario, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
 	if err == nil {
-		smallest, err = k.leap(ctx, smallest, leaps(smallest, order))
+		out.Scenario, err = k.leap(ctx, out.Scenario, leaps(out.Scenario, order))
 	}
-	if errors.Is(err, errEnough) {
-		return smallest, false, nil
+	if err == nil {
+		// The bounds are the oracle's: what it refuses without a trial costs nothing.
+		out, err = search.Shrink(ctx, out.Scenario, k.fails, search.ShrinkOptions{Calls: math.MaxInt, History: v.History})
 	}
-	if err != nil {
-		return smallest, false, err
-	}
-	// The bounds are the oracle's: what it refuses without a trial costs nothing.
-	out, err := search.Shrink(ctx, smallest, k.fails, search.ShrinkOptions{Calls: math.MaxInt, History: v.History})
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
@@ -175,14 +166,16 @@ func holds(s scenario.Scenario) (n int) {
 	return n
 }
 
-// keeps counts what keeps a schedule: the holds, and what faults drop.
-func keeps(s scenario.Scenario) int {
-	n := holds(s)
+// drops counts the messages that faults drop.
+func drops(s scenario.Scenario) (n int) {
 	for _, f := range s.AllFaults() {
 		n += len(f.Drop)
 	}
 	return n
 }
+
+// keeps counts what keeps a schedule.
+func keeps(s scenario.Scenario) int { return holds(s) + drops(s) }
 
 // size counts what a scenario is made of.
 func size(s scenario.Scenario) report.Size {

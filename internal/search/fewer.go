@@ -45,6 +45,9 @@ func lower(f faults.Fault, by int) faults.Fault {
 	})
 }
 
+// AtFirst is the fault at the first occurrences of its exchanges.
+func AtFirst(f faults.Fault) faults.Fault { return lower(f, latest(f)) }
+
 // lowered lowers the occurrences of all faults.
 func lowered(s scenario.Scenario, by int) scenario.Scenario {
 	s.Faults = slices.Clone(s.Faults)
