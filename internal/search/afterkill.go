@@ -87,8 +87,8 @@ func Parallel(rec Recording) bool {
 
 // Twice derives, from a trial in which a role was killed and an event was delivered once more,
 // the cell in which a consumer has both deliveries at hand at once: the first one's effect
-// waits until the second has looked whether there is one. Who looks first, and writes then,
-// applies both.
+// waits until the second has looked whether there is one. A consumer that looks first, and
+// writes then, applies both.
 //
 // None where a consumer writes without a look, so that Postgres tells the second of the
 // first, and where nobody is seen to have two deliveries at a time: both went to one instance,

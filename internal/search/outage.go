@@ -8,7 +8,7 @@ import (
 )
 
 // outage is how long a server is away: longer than five tries that are a second apart.
-// Who doubles his pause at every try has one of the same length still before him then.
+// A client that doubles its pause at every try has one of the same length still before it then.
 const outage = 8 * time.Second
 
 // streamingOutage is how long the broker is away from a relay that reads a replication stream: longer than

@@ -37,8 +37,8 @@ func Likely(cells []Cell) []Cell {
 	return list
 }
 
-// Repeated returns, of the second faults behind a kill, the same kill once more: who counts
-// his tries before he works, and dies twice, may have none left.
+// Repeated returns, of the second faults behind a kill, the same kill once more: a role that counts
+// its tries before it works, and dies twice, may have none left.
 func Repeated(seconds []Cell, first faults.Fault) []Cell {
 	at := slices.IndexFunc(seconds, func(c Cell) bool {
 		p := c.Fault.At
