@@ -43,10 +43,13 @@ func (i Instance) Matches(other Instance) bool {
 func (i Instance) MarshalText() ([]byte, error) { return []byte(i.String()), nil }
 
 // UnmarshalText reads what [Instance.MarshalText] writes.
-func (i *Instance) UnmarshalText(text []byte) error {
-	parsed, err := ParseInstance(string(text))
+func (i *Instance) UnmarshalText(text []byte) error { return unmarshal(i, text, ParseInstance) }
+
+// unmarshal leaves the value as it was where the text cannot be read.
+func unmarshal[T any](into *T, text []byte, parse func(string) (T, error)) error {
+	parsed, err := parse(string(text))
 	if err == nil {
-		*i = parsed
+		*into = parsed
 	}
 	return err
 }
@@ -91,13 +94,7 @@ func (l Link) Matches(other Link) bool {
 func (l Link) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
 // UnmarshalText reads what [Link.MarshalText] writes.
-func (l *Link) UnmarshalText(text []byte) error {
-	parsed, err := ParseLink(string(text))
-	if err == nil {
-		*l = parsed
-	}
-	return err
-}
+func (l *Link) UnmarshalText(text []byte) error { return unmarshal(l, text, ParseLink) }
 
 // ParseLink reads relay.0/postgres or relay.*/broker.
 func ParseLink(text string) (Link, error) {
@@ -150,13 +147,7 @@ func (p Point) String() string {
 func (p Point) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
 // UnmarshalText reads what [Point.MarshalText] writes.
-func (p *Point) UnmarshalText(text []byte) error {
-	parsed, err := ParsePoint(string(text))
-	if err == nil {
-		*p = parsed
-	}
-	return err
-}
+func (p *Point) UnmarshalText(text []byte) error { return unmarshal(p, text, ParsePoint) }
 
 // ParsePoint reads one line: LINK "LABEL" #N MOMENT. #N may be left out and is
 // then #1. An error says which part is wrong and what it should be.
