@@ -1,6 +1,9 @@
 package history
 
-import "time"
+import (
+	"maps"
+	"time"
+)
 
 // AbsentMost is the least time for which a process that was started may stay away from its
 // links before it counts as one that does not come: on a machine under load a start takes
@@ -64,11 +67,7 @@ func Reconnected(h []Event, stalls []Stall, role string, at time.Duration) time.
 				parted[f.On] = e.At
 			}
 		case p != nil && p.Ended():
-			for link := range parted {
-				if InstanceOf(link) == p.Instance {
-					delete(parted, link)
-				}
-			}
+			maps.DeleteFunc(parted, func(link string, _ time.Duration) bool { return InstanceOf(link) == p.Instance })
 		case w != nil && w.What == WireReply:
 			if _, is := parted[w.Link]; is {
 				delete(parted, w.Link)

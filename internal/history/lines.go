@@ -19,49 +19,26 @@ const MaxLine = 8 << 20
 // names the line and the mend. A history that stops early is read as far as it
 // goes: [Judge] says what that means.
 func Read(r io.Reader) ([]Event, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
+	in := bufio.NewScanner(r)
+	in.Buffer(nil, MaxLine+len("\n"))
 	var h []Event
-	for n := 1; ; n++ {
-		line, err := readLine(in)
-		if errors.Is(err, io.EOF) {
-			break
-		}
+	// After an error of r the scanner still hands out the line that it cut short.
+	for in.Scan() && in.Err() == nil {
+		e, err := parseLine(in.Bytes(), len(h)+1)
 		if err != nil {
-			return nil, fmt.Errorf("history line %d: %w", n, err)
-		}
-		e, err := parseLine(line, n)
-		if err != nil {
-			return nil, fmt.Errorf("history line %d: %w", n, err)
+			return nil, fmt.Errorf("history line %d: %w", len(h)+1, err)
 		}
 		h = append(h, e)
+	}
+	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return nil, fmt.Errorf("history line %d: longer than %d bytes; no trial writes that, use the file as the trial wrote it", len(h)+1, MaxLine)
+	} else if err != nil {
+		return nil, fmt.Errorf("history line %d: reading: %w", len(h)+1, err)
 	}
 	if len(h) == 0 {
 		return nil, errors.New("history: it is empty; give the .jsonl file that a trial wrote")
 	}
 	return h, nil
-}
-
-// readLine returns the next line without its newline, and io.EOF at the end.
-func readLine(in *bufio.Reader) ([]byte, error) {
-	var line []byte
-	for {
-		part, err := in.ReadSlice('\n')
-		line = append(line, part...)
-		if len(bytes.TrimSuffix(line, []byte("\n"))) > MaxLine {
-			return nil, fmt.Errorf("longer than %d bytes; no trial writes that, use the file as the trial wrote it", MaxLine)
-		}
-		switch {
-		case err == nil:
-			return line[:len(line)-1], nil
-		case errors.Is(err, bufio.ErrBufferFull):
-		case errors.Is(err, io.EOF) && len(line) > 0:
-			return line, nil
-		case errors.Is(err, io.EOF):
-			return nil, io.EOF
-		default:
-			return nil, fmt.Errorf("reading: %w", err)
-		}
-	}
 }
 
 func parseLine(line []byte, n int) (Event, error) {
