@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -39,17 +40,13 @@ type fileSegment struct {
 }
 
 type fileFault struct {
-	At    string   `yaml:"at"`
-	Do    string   `yaml:"do"`
-	Later string   `yaml:"later,omitempty"`
-	For   string   `yaml:"for,omitempty"`
-	Until string   `yaml:"until,omitempty"`
-	Drop  []string `yaml:"drop,omitempty"`
-	Then  fileThen `yaml:"then,omitempty"`
-}
-
-type fileThen struct {
-	Restart faults.Restart `yaml:"restart,omitempty"`
+	At    string      `yaml:"at"`
+	Do    string      `yaml:"do"`
+	Later string      `yaml:"later,omitempty"`
+	For   string      `yaml:"for,omitempty"`
+	Until string      `yaml:"until,omitempty"`
+	Drop  []string    `yaml:"drop,omitempty"`
+	Then  faults.Then `yaml:"then,omitempty"`
 }
 
 // barePoint finds points that are not in single quotes. In YAML the "#1" of a
@@ -182,14 +179,12 @@ func Format(s Scenario, comment ...string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-func (ff fileFault) fault() (faults.Fault, error) {
-	f := faults.Fault{Then: faults.Then{Restart: ff.Then.Restart}}
+func (ff fileFault) fault() (f faults.Fault, err error) {
+	f.Then = ff.Then
 	if clock, ok := strings.CutPrefix(ff.At, "clock "); ok {
-		d, err := time.ParseDuration(strings.TrimSpace(clock))
-		if err != nil {
+		if f.Clock, err = time.ParseDuration(strings.TrimSpace(clock)); err != nil {
 			return f, fmt.Errorf("at: clock %q is not a time: want clock 120ms", clock)
 		}
-		f.Clock = d
 	} else if ff.At == "" {
 		return f, fmt.Errorf(`at: is missing: want a point, such as 'relay.0/postgres "update outbox" #1 unanswered', or clock 120ms`)
 	} else {
@@ -201,29 +196,19 @@ func (ff fileFault) fault() (faults.Fault, error) {
 	}
 	do, on, named := strings.Cut(ff.Do, " ")
 	f.Do = faults.Kind(do)
-	if named {
-		on = strings.TrimSpace(on)
-		var err error
-		if strings.Contains(on, "/") {
-			f.On, err = faults.ParseLink(on)
-		} else {
-			f.On.Instance, err = faults.ParseInstance(on)
-		}
-		if err != nil {
-			return f, fmt.Errorf("do: %w", err)
-		}
+	if on = strings.TrimSpace(on); strings.Contains(on, "/") {
+		f.On, err = faults.ParseLink(on)
+	} else if named {
+		f.On.Instance, err = faults.ParseInstance(on)
 	}
-	if ff.Later != "" {
-		var err error
-		if f.Later, err = time.ParseDuration(ff.Later); err != nil {
-			return f, fmt.Errorf("later: %q is not a time: want 5s", ff.Later)
-		}
+	if err != nil {
+		return f, fmt.Errorf("do: %w", err)
 	}
-	if ff.For != "" {
-		var err error
-		if f.For, err = time.ParseDuration(ff.For); err != nil {
-			return f, fmt.Errorf("for: %q is not a time: want 8s", ff.For)
-		}
+	if f.Later, err = time.ParseDuration(cmp.Or(ff.Later, "0")); err != nil {
+		return f, fmt.Errorf("later: %q is not a time: want 5s", ff.Later)
+	}
+	if f.For, err = time.ParseDuration(cmp.Or(ff.For, "0")); err != nil {
+		return f, fmt.Errorf("for: %q is not a time: want 8s", ff.For)
 	}
 	if ff.Until != "" {
 		p, err := faults.ParsePoint(ff.Until)
@@ -250,7 +235,7 @@ func formatFaults(from []faults.Fault) (list []fileFault) {
 }
 
 func formatFault(f faults.Fault) fileFault {
-	ff := fileFault{Do: string(f.Do), Then: fileThen{Restart: f.Then.Restart}}
+	ff := fileFault{Do: string(f.Do), Then: f.Then}
 	if f.At != nil {
 		ff.At = f.At.String()
 	} else {

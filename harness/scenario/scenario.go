@@ -6,6 +6,8 @@ package scenario
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -92,31 +94,42 @@ type Scenario struct {
 
 // Orders returns the tokens that the workloads place, and those they abort.
 func (s Scenario) Orders() (placed, aborted []string) {
-	for _, segment := range s.All() {
-		p, a := segment.orders()
-		placed, aborted = append(placed, p...), append(aborted, a...)
+	return tokens(s.steps())
+}
+
+// tokens are those that the steps place, and those they abort.
+func tokens(steps []Step) (placed, aborted []string) {
+	for _, step := range steps {
+		switch {
+		case step.Place != nil:
+			placed = append(placed, step.Place.Order)
+		case step.Abort != nil:
+			aborted = append(aborted, step.Abort.Order)
+		default:
+			p, a := tokens(step.Apart())
+			placed, aborted = append(placed, p...), append(aborted, a...)
+		}
 	}
 	return placed, aborted
 }
 
+// steps are those of all the workloads, in their order.
+func (s Scenario) steps() (list []Step) {
+	for _, segment := range s.All() {
+		list = append(list, segment.Workload...)
+	}
+	return list
+}
+
 // Overlaps reports whether a step of a workload is an overlap.
 func (s Scenario) Overlaps() bool {
-	for _, segment := range s.All() {
-		for _, step := range segment.Workload {
-			if len(step.Overlap) > 0 {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.steps(), func(step Step) bool { return len(step.Overlap) > 0 })
 }
 
 // Pause is how long the workloads' steps let pass by themselves, all together.
 func (s Scenario) Pause() (sum time.Duration) {
-	for _, segment := range s.All() {
-		for _, step := range segment.Workload {
-			sum += step.Open + step.Blocked
-		}
+	for _, step := range s.steps() {
+		sum += step.Open + step.Blocked
 	}
 	return sum
 }
@@ -190,16 +203,5 @@ func (s Step) orders() ([]Order, error) {
 	return orders, nil
 }
 
-// validToken keeps tokens to what needs no quoting in SQL, JSON, HTTP or a
-// subject.
-func validToken(s string) bool {
-	if s == "" || len(s) > 40 {
-		return false
-	}
-	for _, r := range s {
-		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-') {
-			return false
-		}
-	}
-	return true
-}
+// token keeps tokens to what needs no quoting in SQL, JSON, HTTP or a subject.
+var token = regexp.MustCompile(`^[a-zA-Z0-9-]{1,40}$`)

@@ -83,22 +83,6 @@ func (s Step) Has(order string) bool {
 	return slices.ContainsFunc(s.Apart(), func(one Step) bool { return one.Has(order) })
 }
 
-// orders returns the tokens that the segment places, and those it aborts.
-func (s Segment) orders() (placed, aborted []string) {
-	for _, step := range s.Workload {
-		switch {
-		case step.Place != nil:
-			placed = append(placed, step.Place.Order)
-		case step.Abort != nil:
-			aborted = append(aborted, step.Abort.Order)
-		default:
-			p, a := Segment{Workload: step.Apart()}.orders()
-			placed, aborted = append(placed, p...), append(aborted, a...)
-		}
-	}
-	return placed, aborted
-}
-
 // validate reports the first thing that is wrong with the segment. Seen are the
 // tokens of the segments before it, and takes its own.
 func (s Segment) validate(seen map[string]bool) error {
@@ -116,7 +100,7 @@ func (s Segment) validate(seen map[string]bool) error {
 			return fmt.Errorf("workload: step %d: %w", i+1, err)
 		}
 		for _, o := range orders {
-			if !validToken(o.Order) || o.Customer != "" && !validToken(o.Customer) {
+			if !token.MatchString(o.Order) || o.Customer != "" && !token.MatchString(o.Customer) {
 				return fmt.Errorf("workload: step %d: order %q, customer %q: a token is 1 to 40 letters, digits and dashes", i+1, o.Order, o.Customer)
 			}
 			if seen[o.Order] {
