@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -47,17 +48,22 @@ func OutcomeOf(r Result) Outcome {
 	return Acquitted
 }
 
-// Judge fills in the demo's verdict: pass when everything came as expected,
-// fail when a mutant was missed or anything wrongly convicted.
+// verdict is pass for what came as expected, and fail for a mutant that was missed or a wrong conviction.
+func (o Outcome) verdict() properties.Verdict {
+	switch o {
+	case Missed, Wrong:
+		return properties.Fail
+	case Undecided:
+		return properties.UnknownResult
+	}
+	return properties.Pass
+}
+
+// Judge fills in the demo's verdict: the worst of its outcomes.
 func (d *Demo) Judge() {
 	d.Verdict = properties.Pass
 	for _, r := range d.Targets {
-		switch OutcomeOf(r) {
-		case Missed, Wrong:
-			d.Verdict = d.Verdict.Worse(properties.Fail)
-		case Undecided:
-			d.Verdict = d.Verdict.Worse(properties.UnknownResult)
-		}
+		d.Verdict = d.Verdict.Worse(OutcomeOf(r).verdict())
 	}
 }
 
@@ -73,24 +79,16 @@ const (
 // WriteDemoHead writes the head of the table.
 func WriteDemoHead(w io.Writer, color bool) error {
 	line := fmt.Sprintf("%-*s %-*s %s", nameWidth, "target", outcomeWidth, "verdict", "why")
-	_, err := fmt.Fprintln(w, paint(color).with(bold, line))
+	_, err := fmt.Fprintln(w, paint(bold, line, color))
 	return err
 }
 
 // WriteDemoRow writes the row of one target, when it is done: what came of it,
 // and for a conviction the line that replays it and when it came.
 func WriteDemoRow(w io.Writer, r Result, color bool) error {
-	p := paint(color)
 	outcome := OutcomeOf(r)
-	shade := properties.UnknownResult
-	switch outcome {
-	case Acquitted, Caught:
-		shade = properties.Pass
-	case Missed, Wrong:
-		shade = properties.Fail
-	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%-*s %s ", nameWidth, printable(r.Target), p.verdict(shade, fmt.Sprintf("%-*s", outcomeWidth, outcome)))
+	fmt.Fprintf(&b, "%-*s %s ", nameWidth, printable(r.Target), Mark(outcome.verdict(), fmt.Sprintf("%-*s", outcomeWidth, outcome), color))
 	var below []string
 	switch outcome {
 	case Caught, Wrong:
@@ -169,14 +167,11 @@ func WriteDemoSum(w io.Writer, d Demo, color bool) error {
 		trials += r.Trials
 	}
 	line := fmt.Sprintf("%s: %d passed, %d caught", d.Verdict, count[Acquitted], count[Caught])
-	for _, o := range []struct {
-		outcome Outcome
-		text    string
-	}{{Missed, "missed"}, {Wrong, "wrong"}, {Undecided, "unknown"}} {
-		if n := count[o.outcome]; n > 0 {
-			line += fmt.Sprintf(", %d %s", n, o.text)
+	for _, o := range []Outcome{Missed, Wrong, Undecided} {
+		if n := count[o]; n > 0 {
+			line += fmt.Sprintf(", %d %s", n, strings.ToLower(string(o)))
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", paint(color).verdict(d.Verdict, line), counted(trials, "trial"), d.Seconds)
+	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", Mark(d.Verdict, line, color), counted(trials, "trial"), d.Seconds)
 	return err
 }

@@ -114,17 +114,12 @@ func misfits(parts []Result, from []string) []string {
 	if len(missing) > 0 {
 		why = append(why, "missing: "+shardsOf(missing, parts[0].part().Of))
 	}
-	for i, p := range parts[1:] {
-		if p.Environment.Harness != parts[0].Environment.Harness {
-			why = append(why, fmt.Sprintf("%s was written by outboxtest %s and %s by outboxtest %s", from[0], parts[0].Environment.Harness, from[i+1], p.Environment.Harness))
-			break
-		}
+	harness, digest := parts[0].Environment.Harness, parts[0].PlanDigest
+	if i := slices.IndexFunc(parts, func(p Result) bool { return p.Environment.Harness != harness }); i >= 0 {
+		why = append(why, fmt.Sprintf("%s was written by outboxtest %s and %s by outboxtest %s", from[0], harness, from[i], parts[i].Environment.Harness))
 	}
-	for i, p := range parts[1:] {
-		if p.PlanDigest != parts[0].PlanDigest && p.PlanDigest != "" && parts[0].PlanDigest != "" {
-			why = append(why, fmt.Sprintf("%s and %s are not of one run: the target, or the flags that decide which cells there are, were not the same, so a cell may be in no shard; run the shards again, with the same flags", from[0], from[i+1]))
-			break
-		}
+	if i := slices.IndexFunc(parts, func(p Result) bool { return p.PlanDigest != digest && p.PlanDigest != "" }); i >= 0 && digest != "" {
+		why = append(why, fmt.Sprintf("%s and %s are not of one run: the target, or the flags that decide which cells there are, were not the same, so a cell may be in no shard; run the shards again, with the same flags", from[0], from[i]))
 	}
 	return why
 }

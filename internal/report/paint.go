@@ -2,9 +2,6 @@ package report
 
 import "github.com/outboxtest/outboxtest/properties"
 
-// paint colours words for a terminal, if it may.
-type paint bool
-
 const (
 	red    = "\x1b[31m"
 	green  = "\x1b[32m"
@@ -13,22 +10,21 @@ const (
 	plain  = "\x1b[0m"
 )
 
-func (p paint) with(colour, text string) string {
-	if !p {
+// paint gives a text a style for a terminal, if it may.
+func paint(style, text string, color bool) string {
+	if !color {
 		return text
 	}
-	return colour + text + plain
-}
-
-func (p paint) verdict(v properties.Verdict, text string) string {
-	switch v {
-	case properties.Pass:
-		return p.with(green, text)
-	case properties.Fail:
-		return p.with(red, text)
-	}
-	return p.with(yellow, text)
+	return style + text + plain
 }
 
 // Mark colours a text like a verdict, for a terminal, if it may.
-func Mark(v properties.Verdict, text string, color bool) string { return paint(color).verdict(v, text) }
+func Mark(v properties.Verdict, text string, color bool) string {
+	switch v {
+	case properties.Pass:
+		return paint(green, text, color)
+	case properties.Fail:
+		return paint(red, text, color)
+	}
+	return paint(yellow, text, color)
+}

@@ -17,9 +17,8 @@ const mostEvidence = 2
 // Write writes the whole report of a run for people. Colour is for a terminal.
 // An error is that of w.
 func Write(w io.Writer, r Result, color bool) error {
-	p := paint(color)
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s, %s\n", p.with(bold, printable(r.Target)), p.verdict(r.Verdict, string(r.Verdict)), extent(r))
+	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), Mark(r.Verdict, string(r.Verdict), color), extent(r))
 	width := 0
 	for _, property := range r.Properties {
 		width = max(width, len(property.Name))
@@ -28,23 +27,20 @@ func Write(w io.Writer, r Result, color bool) error {
 		if i > 0 && len(r.Properties[i-1].Violations) > 0 {
 			b.WriteString("\n")
 		}
-		writeProperty(&b, property, width, partly(r), p)
+		writeProperty(&b, property, width, partly(r), color)
 	}
 	if x := r.Explored; x != nil {
 		text := fmt.Sprintf("explored %s: %d of %s struck", counted(x.Trials, "random scenario"), x.Struck, counted(x.Faults, "fault"))
 		if x.Partly > 0 {
 			text += fmt.Sprintf("; %d had a fault that found nothing to strike", x.Partly)
 		}
-		b.WriteString("\n")
-		put(&b, Fold("", text))
+		paragraph(&b, "", text)
 	}
 	if p := r.Recovery; p != nil {
-		b.WriteString("\n")
-		put(&b, Fold("", recovered(*p)))
+		paragraph(&b, "", recovered(*p))
 	}
 	if n := with(r.NotTried, ReasonStopped); n.Cells > 0 {
-		b.WriteString("\n")
-		put(&b, Fold("", fmt.Sprintf("not tried: %s: %s", n, ReasonStopped)))
+		paragraph(&b, "", fmt.Sprintf("not tried: %s: %s", n, ReasonStopped))
 	}
 	if reasons := Reasons(r); len(reasons) > 0 {
 		b.WriteString("\nwhat is not known, and why:\n")
@@ -54,11 +50,9 @@ func Write(w io.Writer, r Result, color bool) error {
 		}
 	}
 	if r.Blame != "" {
-		b.WriteString("\n")
-		put(&b, Fold("", "to blame: "+r.Blame))
+		paragraph(&b, "", "to blame: "+r.Blame)
 	}
-	b.WriteString("\n")
-	put(&b, Fold("", ground(r)))
+	paragraph(&b, "", ground(r))
 	if r.Caveat != "" {
 		put(&b, Fold("", "note: "+r.Caveat))
 	}
@@ -76,16 +70,15 @@ func Write(w io.Writer, r Result, color bool) error {
 // partly reports whether cells of the run are missing, for whatever reason.
 func partly(r Result) bool { return len(r.Unreached)+len(r.NotTried) > 0 }
 
-func writeProperty(b *bytes.Buffer, property Property, width int, partly bool, p paint) {
-	line := verdictLine(property.Name, width, p.verdict(property.Verdict, string(property.Verdict)), property.Claimed)
+func writeProperty(b *bytes.Buffer, property Property, width int, partly, color bool) {
+	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)
 	if partly && property.Verdict == properties.Pass {
 		line += ", in what was tried"
 	}
 	b.WriteString(line + "\n")
 	told := 0
 	for _, v := range property.Violations {
-		b.WriteString("\n")
-		put(b, Fold("  ", v.Summary))
+		paragraph(b, "  ", v.Summary)
 		if reason := property.known(v); reason != "" {
 			put(b, Fold("    ", "known: "+reason))
 			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
@@ -110,8 +103,7 @@ func writeMore(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	b.WriteString("\n")
-	put(b, Fold("  ", fmt.Sprintf("seen with %s on the same role, too (not looked into):", counted(len(more), "other fault"))))
+	paragraph(b, "  ", fmt.Sprintf("seen with %s on the same role, too (not looked into):", counted(len(more), "other fault")))
 	for i, m := range more {
 		if i == mostMore {
 			put(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
@@ -155,4 +147,10 @@ func put(b *bytes.Buffer, lines []string) {
 	for _, line := range lines {
 		b.WriteString(line + "\n")
 	}
+}
+
+// paragraph writes a folded text behind an empty line.
+func paragraph(b *bytes.Buffer, indent, text string) {
+	b.WriteString("\n")
+	put(b, Fold(indent, text))
 }
