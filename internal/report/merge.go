@@ -37,7 +37,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Seconds = max(out.Seconds, p.Seconds)
 		out.Blame = cmp.Or(out.Blame, p.Blame)
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
-		out.Wrong = cmp.Or(out.Wrong, p.Wrong)
+		out.Wrong, out.Look = cmp.Or(out.Wrong, p.Wrong), cmp.Or(out.Look, p.Look)
 		out.Doubts = append(out.Doubts, p.Doubts...)
 		if p.Verdict == properties.Fail && struckNothing(p) {
 			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.part()))

@@ -137,6 +137,14 @@ func TestMergeJoinsShards(t *testing.T) {
 	}
 }
 
+func TestMergeKeepsTheCommandForATrialWithoutAVerdict(t *testing.T) {
+	parts := shards()
+	parts[1].Look = "outboxtest replay"
+	if got, err := Merge(parts, []string{"a", "b"}); err != nil || got.Look != parts[1].Look {
+		t.Errorf("%q, %v", got.Look, err)
+	}
+}
+
 // A cell that one shard leaves to another, which has not recorded its exchange,
 // is the schedule's choice; one that both know and neither has tried is missed.
 func TestMergeLeavesToTheScheduleWhatOneHasNotRecorded(t *testing.T) {
@@ -256,7 +264,8 @@ func TestReadFileFindsWhatTravelledWithTheFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	here := filepath.Join(dir, "failures", "save-then-send-no-lost-event-1.yaml")
-	if err := os.Mkdir(filepath.Dir(here), 0o755); err != nil {
+	logs := strings.TrimSuffix(here, "yaml") + "logs"
+	if err := os.MkdirAll(logs, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for path, content := range map[string]string{here: "", filepath.Join(dir, ResultFile): string(text)} {
@@ -270,8 +279,8 @@ func TestReadFileFindsWhatTravelledWithTheFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := got.Properties[0].Violations
-		if v[0].Scenario != here || v[0].History != r.Properties[0].Violations[0].History || v[2].Scenario != "it's here/a b.yaml" {
-			t.Errorf("%s: %q and %q", path, v[0].Scenario, v[0].History)
+		if v[0].Scenario != here || v[0].Logs != logs || v[0].History != r.Properties[0].Violations[0].History || v[2].Scenario != "it's here/a b.yaml" {
+			t.Errorf("%s: %q, %q and %q", path, v[0].Scenario, v[0].History, v[0].Logs)
 		}
 		if !reflect.DeepEqual(got.Matrix, r.Matrix) {
 			t.Errorf("the matrix changed: %+v", got.Matrix)

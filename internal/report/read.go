@@ -121,8 +121,8 @@ func ReadFile(path string) (Result, error) {
 	}
 	for _, p := range r.Properties {
 		for i := range p.Violations {
-			p.Violations[i].Scenario = moved(p.Violations[i].Scenario, folder)
-			p.Violations[i].History = moved(p.Violations[i].History, folder)
+			v := &p.Violations[i]
+			v.Scenario, v.History, v.Logs = moved(v.Scenario, folder), moved(v.History, folder), moved(v.Logs, folder)
 		}
 	}
 	return r, nil
