@@ -16,22 +16,12 @@ import (
 // of either server and never exits for it.
 func Relay(ctx context.Context) error {
 	r := &relay{broker: parts.Broker{Buffered: true}}
-	defer r.broker.Close()
-	if err := r.broker.Open(); err != nil {
-		return err
-	}
-	return parts.Loop(ctx, r.poll)
+	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
 	broker parts.Broker
 	chores parts.Housekeeping
-}
-
-type row struct {
-	ID      int64
-	EventID string
-	Payload []byte
 }
 
 // poll publishes one batch and tells whether there was one. The rows stay
@@ -52,13 +42,9 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 	const claim = `SELECT id, event_id, payload FROM outbox
 		WHERE published_at IS NULL ORDER BY id LIMIT 100 FOR UPDATE SKIP LOCKED`
-	claimed, err := tx.Query(ctx, claim)
+	batch, err := parts.Claim[parts.Row](ctx, tx, claim)
 	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
-	}
-	batch, err := pgx.CollectRows(claimed, pgx.RowToStructByPos[row])
-	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
+		return false, err
 	}
 
 	var done []int64
@@ -76,20 +62,9 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		return false, failed
 	}
 	_ = r.broker.Flush(ctx, parts.Patience/2)
-	if err := finish(ctx, tx, done); err != nil {
+	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
+	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
 		return false, err
 	}
 	return true, failed
-}
-
-// finish marks rows as published, which nobody sees before the commit.
-func finish(ctx context.Context, tx pgx.Tx, done []int64) error {
-	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
-	if _, err := tx.Exec(ctx, mark, done); err != nil {
-		return fmt.Errorf("mark: %w", err)
-	}
-	if err := tx.Commit(ctx); err != nil {
-		return fmt.Errorf("commit: %w", err)
-	}
-	return nil
 }

@@ -6,7 +6,6 @@ package sendinsidetransaction
 import (
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/jackc/pgx/v5"
 
@@ -14,25 +13,9 @@ import (
 )
 
 // App takes orders from standard input and writes each with its event.
-func App(ctx context.Context) error {
-	a := &app{}
-	defer a.db.Close()
-	return parts.Serve(ctx, os.Stdin, os.Stdout, a.handle)
-}
+func App(ctx context.Context) error { return parts.TakeOrders(ctx, new(app).place) }
 
-type app struct {
-	db     parts.Pool
-	broker parts.Broker
-}
-
-func (a *app) handle(ctx context.Context, req parts.Request) error {
-	if req.Op != parts.OpPlace && req.Op != parts.OpAbort {
-		return fmt.Errorf("unknown op %q", req.Op)
-	}
-	return a.db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-		return a.place(ctx, conn, req)
-	})
-}
+type app struct{ broker parts.Broker }
 
 // place writes the order and its event in one transaction, which the business
 // may still roll back.

@@ -5,7 +5,6 @@ package slotmadeanew
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -15,10 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-const (
-	retryPause  = 20 * time.Millisecond
-	reportEvery = 10 * time.Second
-)
+const retryPause = 20 * time.Millisecond
 
 // Relay publishes what is inserted into the outbox until ctx ends. It survives
 // the loss of either server and never exits for it.
@@ -29,12 +25,8 @@ func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) 
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
-	defer r.broker.Close()
-	if err := r.broker.Open(); err != nil {
-		return err
-	}
 	// A round ends with its connection: there is always work.
-	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.follow(ctx, conn) })
+	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.follow(ctx, conn) })
 }
 
 type relay struct {
@@ -55,17 +47,10 @@ func (r *relay) follow(ctx context.Context, conn *pgx.Conn) error {
 	}
 	defer s.Close()
 	slog.Info("streaming", "slot", slot.Name)
-	report := time.NewTicker(reportEvery)
-	defer report.Stop()
+	report := slot.Reporter()
 	for {
-		select {
-		case <-report.C:
-			lag, retained, err := slot.Lag(ctx, conn)
-			if err != nil {
-				return err
-			}
-			slog.Info("slot", "lag_bytes", lag, "retained_bytes", retained)
-		default:
+		if err := report(ctx, conn); err != nil {
+			return err
 		}
 		rows, err := s.Next(ctx, r.source.Table)
 		if err != nil {
@@ -120,21 +105,8 @@ func (r *relay) slot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) 
 	if err := slot.Make(ctx, conn); err != nil {
 		return slot, err
 	}
-	if err := r.publishTable(ctx, conn); err != nil {
+	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {
 		return slot, err
 	}
 	return slot, slot.Count(ctx, conn)
-}
-
-// publishTable publishes every row there is. Those that were committed since the
-// slot was made come from the slot as well, under the same ids.
-func (r *relay) publishTable(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
-	defer cancel()
-	rows, err := r.source.Rows(ctx, conn)
-	for _, row := range rows {
-		e := r.source.Event(row)
-		err = errors.Join(err, r.broker.Publish(ctx, e.ID, e.Payload))
-	}
-	return err
 }

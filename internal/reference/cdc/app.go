@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 
 	"github.com/jackc/pgx/v5"
 
@@ -38,28 +37,21 @@ func OrdersApp(ctx context.Context) error {
 
 // serve places orders; tell writes their events.
 func serve(ctx context.Context, tell func(context.Context, pgx.Tx, parts.Request) error) error {
-	var db parts.Pool
-	defer db.Close()
-	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		if req.Op != parts.OpPlace && req.Op != parts.OpAbort {
-			return fmt.Errorf("unknown op %q", req.Op)
+	return parts.TakeOrders(ctx, func(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
+		tx, err := conn.Begin(ctx)
+		if err != nil {
+			return fmt.Errorf("begin: %w", err)
 		}
-		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-			tx, err := conn.Begin(ctx)
-			if err != nil {
-				return fmt.Errorf("begin: %w", err)
-			}
-			defer func() { _ = tx.Rollback(ctx) }()
-			if _, err := tx.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
-				return fmt.Errorf("insert the order: %w", err)
-			}
-			if err := tell(ctx, tx, req); err != nil {
-				return err
-			}
-			if req.Op == parts.OpAbort {
-				return tx.Rollback(ctx) // the business changed its mind
-			}
-			return tx.Commit(ctx)
-		})
+		defer func() { _ = tx.Rollback(ctx) }()
+		if _, err := tx.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
+			return fmt.Errorf("insert the order: %w", err)
+		}
+		if err := tell(ctx, tx, req); err != nil {
+			return err
+		}
+		if req.Op == parts.OpAbort {
+			return tx.Rollback(ctx) // the business changed its mind
+		}
+		return tx.Commit(ctx)
 	})
 }

@@ -3,7 +3,6 @@ package polling
 import (
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/jackc/pgx/v5"
 
@@ -11,28 +10,11 @@ import (
 )
 
 // App takes orders from standard input and writes each with its event.
-func App(ctx context.Context) error {
-	a := &app{}
-	defer a.db.Close()
-	return parts.Serve(ctx, os.Stdin, os.Stdout, a.handle)
-}
-
-type app struct {
-	db parts.Pool
-}
-
-func (a *app) handle(ctx context.Context, req parts.Request) error {
-	if req.Op != parts.OpPlace && req.Op != parts.OpAbort {
-		return fmt.Errorf("unknown op %q", req.Op)
-	}
-	return a.db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-		return a.place(ctx, conn, req)
-	})
-}
+func App(ctx context.Context) error { return parts.TakeOrders(ctx, place) }
 
 // place writes the order and its event in one transaction, which the business
 // may still roll back.
-func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
+func place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 
 	tx, err := conn.Begin(ctx)

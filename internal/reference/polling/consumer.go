@@ -3,8 +3,6 @@ package polling
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"sync"
 
 	"github.com/jackc/pgx/v5"
 
@@ -13,42 +11,17 @@ import (
 
 // Consumer applies events under two names, each with its own connections and
 // its own durable consumer, until ctx ends.
-func Consumer(ctx context.Context) error {
-	var running sync.WaitGroup
-	for _, name := range []string{"kitchen", "billing"} {
-		running.Go(func() {
-			c := &consumer{name: name, inbox: parts.Inbox{Name: name}}
-			defer c.inbox.Close()
-			_ = parts.Loop(ctx, c.next) // it ends with ctx alone
-		})
-	}
-	running.Wait()
-	return nil
-}
-
-type consumer struct {
-	name  string
-	inbox parts.Inbox
-}
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, next) }
 
 // next waits for one delivery, applies it, and acknowledges it. What is not
 // acknowledged comes again.
-func (c *consumer) next(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	msg, err := c.inbox.Next(ctx)
+func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+	msg, order, err := inbox.NextOrder(ctx)
 	if err != nil || msg == nil {
 		return true, err
 	}
 	eventID := msg.EventID()
-	if eventID == "" {
-		slog.Warn("dropped a message without an event id", "consumer", c.name)
-		return true, msg.Drop()
-	}
-	order, err := parts.OrderOf(msg.Data())
-	if err != nil {
-		slog.Warn("dropped an unreadable event", "consumer", c.name, "event", eventID, "error", err)
-		return true, msg.Drop()
-	}
-	if err := c.apply(ctx, conn, eventID, order); err != nil {
+	if err := apply(ctx, conn, inbox.Name, eventID, order); err != nil {
 		_ = msg.Nak() // if it does not arrive, the acknowledgement's time runs out
 		return true, fmt.Errorf("apply event %s: %w", eventID, err)
 	}
@@ -57,7 +30,7 @@ func (c *consumer) next(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 // apply records the event and its effect in one transaction: both are there or
 // neither, and a repeat finds the record.
-func (c *consumer) apply(ctx context.Context, conn *pgx.Conn, eventID, order string) error {
+func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
 
@@ -68,7 +41,7 @@ func (c *consumer) apply(ctx context.Context, conn *pgx.Conn, eventID, order str
 	defer func() { _ = tx.Rollback(ctx) }()
 
 	const remember = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	recorded, err := tx.Exec(ctx, remember, eventID, c.name)
+	recorded, err := tx.Exec(ctx, remember, eventID, consumer)
 	if err != nil {
 		return fmt.Errorf("record the event: %w", err)
 	}
@@ -76,7 +49,7 @@ func (c *consumer) apply(ctx context.Context, conn *pgx.Conn, eventID, order str
 		return tx.Rollback(ctx)
 	}
 	const effect = `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`
-	if _, err := tx.Exec(ctx, effect, eventID, c.name, order); err != nil {
+	if _, err := tx.Exec(ctx, effect, eventID, consumer, order); err != nil {
 		return fmt.Errorf("insert the effect: %w", err)
 	}
 	return tx.Commit(ctx)

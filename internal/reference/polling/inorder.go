@@ -45,11 +45,7 @@ func InOrderRoles() map[string]targets.RoleFunc {
 // them for a relay that has died, and what comes after them is not to overtake them.
 func InOrderRelay(ctx context.Context) error {
 	r := &relay{}
-	defer r.broker.Close()
-	if err := r.broker.Open(); err != nil {
-		return err
-	}
-	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		if err := unlocked(ctx, conn); err != nil {
 			return false, err
 		}

@@ -29,7 +29,6 @@ const onlyConsumer = "kitchen"
 
 // OneConsumer applies events under one name until ctx ends.
 func OneConsumer(ctx context.Context) error {
-	c := &consumer{name: onlyConsumer, inbox: parts.Inbox{Name: onlyConsumer, MakesStream: true}}
-	defer c.inbox.Close()
-	return parts.Loop(ctx, c.next)
+	inbox := &parts.Inbox{Name: onlyConsumer, MakesStream: true}
+	return inbox.Loop(ctx, next)
 }

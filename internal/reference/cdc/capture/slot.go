@@ -3,6 +3,8 @@ package capture
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -14,6 +16,8 @@ const (
 	slotPlugin  = "pgoutput"
 	publication = "events"
 )
+
+const reportEvery = 10 * time.Second
 
 // Slot is the replication slot of a database, as it was found. Slots belong to the
 // whole server, of which the database is a part.
@@ -62,15 +66,29 @@ func (s Slot) Count(ctx context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// Lag is how far behind the slot is, and how much WAL it makes the server keep,
-// both in bytes.
-func (s Slot) Lag(ctx context.Context, conn *pgx.Conn) (lag, retained int64, err error) {
+// Reporter returns a function for each round of a relay. From time to time it logs how far behind
+// the slot is, and how much WAL the slot makes the server keep.
+func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
+	due := time.Tick(reportEvery)
+	return func(ctx context.Context, conn *pgx.Conn) error {
+		select {
+		case <-due:
+			return s.report(ctx, conn)
+		default:
+			return nil
+		}
+	}
+}
+
+func (s Slot) report(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
-	err = conn.QueryRow(ctx, `SELECT (pg_current_wal_lsn() - confirmed_flush_lsn)::bigint, (pg_current_wal_lsn() - restart_lsn)::bigint
+	var lag, retained int64
+	err := conn.QueryRow(ctx, `SELECT (pg_current_wal_lsn() - confirmed_flush_lsn)::bigint, (pg_current_wal_lsn() - restart_lsn)::bigint
 		FROM pg_replication_slots WHERE slot_name = $1`, s.Name).Scan(&lag, &retained)
 	if err != nil {
-		return 0, 0, fmt.Errorf("read the slot's lag: %w", err)
+		return fmt.Errorf("read the slot's lag: %w", err)
 	}
-	return lag, retained, nil
+	slog.Info("slot", "lag_bytes", lag, "retained_bytes", retained)
+	return nil
 }

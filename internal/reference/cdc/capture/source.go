@@ -3,6 +3,7 @@ package capture
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -36,6 +37,19 @@ func Orders() Source {
 		}
 		return parts.Event{ID: "order-" + row["id"], Payload: text}
 	}}
+}
+
+// PublishAll publishes every row that the table has. Those that were committed since a
+// slot was made come from the slot as well, under the same ids.
+func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
+	defer cancel()
+	rows, err := s.Rows(ctx, conn)
+	for _, row := range rows {
+		e := s.Event(row)
+		err = errors.Join(err, broker.Publish(ctx, e.ID, e.Payload))
+	}
+	return err
 }
 
 // Rows reads every row that the table has.

@@ -18,11 +18,7 @@ import (
 // of either server and never exits for it.
 func Relay(ctx context.Context) error {
 	r := &relay{}
-	defer r.broker.Close()
-	if err := r.broker.Open(); err != nil {
-		return err
-	}
-	return parts.Loop(ctx, r.poll)
+	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
@@ -47,13 +43,9 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 	const claim = `SELECT event_id, payload FROM outbox
 		WHERE published_at IS NULL ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED`
-	claimed, err := tx.Query(ctx, claim)
+	batch, err := parts.Claim[parts.Event](ctx, tx, claim)
 	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
-	}
-	batch, err := pgx.CollectRows(claimed, pgx.RowToStructByPos[parts.Event])
-	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
+		return false, err
 	}
 	if len(batch) == 0 {
 		return false, nil
@@ -74,11 +66,8 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 
 	const mark = `UPDATE outbox SET published_at = now() WHERE event_id = ANY($1)`
-	if _, err := tx.Exec(ctx, mark, done); err != nil {
-		return false, fmt.Errorf("mark: %w", err)
-	}
-	if err := tx.Commit(ctx); err != nil {
-		return false, fmt.Errorf("commit: %w", err)
+	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
+		return false, err
 	}
 	return true, nil
 }

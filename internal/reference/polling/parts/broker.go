@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // ackPatience is how long a publish waits for the broker's acknowledgement, and
@@ -63,11 +61,7 @@ func (b *Broker) open() (publisher, error) {
 	if b.publisher != nil {
 		return b.publisher, nil
 	}
-	url, err := setting(targets.EnvBrokerURL)
-	if err != nil {
-		return nil, err
-	}
-	topic, err := setting(targets.EnvTopic)
+	url, topic, err := brokerSettings()
 	if err != nil {
 		return nil, err
 	}

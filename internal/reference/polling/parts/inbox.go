@@ -3,9 +3,8 @@ package parts
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // Delivery is a message that the broker has given to a consumer and waits to hear
@@ -60,12 +59,25 @@ func (i *Inbox) Next(ctx context.Context) (Delivery, error) {
 	return d, nil
 }
 
-func (i *Inbox) open() error {
-	url, err := setting(targets.EnvBrokerURL)
-	if err != nil {
-		return err
+// NextOrder is [Inbox.Next] for a message with an event id and an order. It drops any other, and
+// returns no message then.
+func (i *Inbox) NextOrder(ctx context.Context) (msg Delivery, order string, err error) {
+	if msg, err = i.Next(ctx); err != nil || msg == nil {
+		return nil, "", err
 	}
-	topic, err := setting(targets.EnvTopic)
+	if msg.EventID() == "" {
+		slog.Warn("dropped a message without an event id", "consumer", i.Name)
+		return nil, "", msg.Drop()
+	}
+	if order, err = OrderOf(msg.Data()); err != nil {
+		slog.Warn("dropped an unreadable event", "consumer", i.Name, "event", msg.EventID(), "error", err)
+		return nil, "", msg.Drop()
+	}
+	return msg, order, nil
+}
+
+func (i *Inbox) open() error {
+	url, topic, err := brokerSettings()
 	if err != nil {
 		return err
 	}

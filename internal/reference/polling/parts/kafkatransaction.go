@@ -6,8 +6,6 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // KafkaTransaction publishes events to the trial's topic in transactions of Kafka: readers
@@ -71,11 +69,7 @@ func (t *KafkaTransaction) Close() {
 }
 
 func openKafkaTransactional() (*kafkaClient, error) {
-	url, err := setting(targets.EnvBrokerURL)
-	if err != nil {
-		return nil, err
-	}
-	topic, err := setting(targets.EnvTopic)
+	url, topic, err := brokerSettings()
 	if err != nil {
 		return nil, err
 	}

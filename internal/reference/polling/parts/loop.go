@@ -33,7 +33,6 @@ func Loop(ctx context.Context, step Step) error {
 		if conn == nil {
 			var err error
 			if conn, err = connect(ctx, true); err != nil {
-				conn = nil
 				slog.Warn("no connection", "error", err)
 				backoff = pauseAfterError(ctx, backoff)
 				continue
@@ -67,10 +66,8 @@ func pauseAfterError(ctx context.Context, backoff time.Duration) time.Duration {
 }
 
 func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-	case <-timer.C:
+	case <-time.After(d):
 	}
 }

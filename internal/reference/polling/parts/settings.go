@@ -16,5 +16,14 @@ func setting(name string) (string, error) {
 	return value, nil
 }
 
+// brokerSettings are the broker's URL and the trial's topic.
+func brokerSettings() (url, topic string, err error) {
+	if url, err = setting(targets.EnvBrokerURL); err != nil {
+		return "", "", err
+	}
+	topic, err = setting(targets.EnvTopic)
+	return url, topic, err
+}
+
 // instance names this process on its connections.
 func instance() string { return os.Getenv(targets.EnvInstance) }

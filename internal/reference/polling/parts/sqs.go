@@ -14,10 +14,6 @@ import (
 // sqsConnect bounds the first calls of a process, after which it goes on without.
 const sqsConnect = 500 * time.Millisecond
 
-// sqsReaders are the consumers. What one has received from a queue the others do not get,
-// so that each has a queue of its own, and who publishes sends to all of them.
-func sqsReaders() []string { return []string{"kitchen", "billing"} }
-
 // sqsQueues are clients of SQS and the queues that they have made.
 type sqsQueues struct {
 	client *sqs.Client
@@ -53,7 +49,8 @@ func (q *sqsQueues) of(ctx context.Context, consumer string) (string, error) {
 	return q.urls[consumer], nil
 }
 
-// sqsClient sends each event to every consumer's queue.
+// sqsClient sends each event to every consumer's queue: what one consumer has received from a
+// queue the others do not get, so each has a queue of its own.
 type sqsClient struct{ *sqsQueues }
 
 // openSQS tries to make the queues, and leaves it to the first message if that fails.
@@ -61,7 +58,7 @@ func openSQS(endpoint, topic string) sqsClient {
 	c := sqsClient{newSQSQueues(endpoint, topic)}
 	ctx, cancel := context.WithTimeout(context.Background(), sqsConnect)
 	defer cancel()
-	for _, consumer := range sqsReaders() {
+	for _, consumer := range consumers() {
 		if _, err := c.of(ctx, consumer); err != nil {
 			break
 		}
@@ -71,7 +68,7 @@ func openSQS(endpoint, topic string) sqsClient {
 
 // publish returns nil when all queues have the event. After an error some may.
 func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) error {
-	for _, consumer := range sqsReaders() {
+	for _, consumer := range consumers() {
 		url, err := c.of(ctx, consumer)
 		if err != nil {
 			return err
@@ -90,7 +87,7 @@ func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []st
 	for i, e := range events {
 		entries[i] = types.SendMessageBatchRequestEntry{Id: &events[i].ID, MessageBody: aws.String(string(e.Payload)), MessageAttributes: sqsHeader(e.ID)}
 	}
-	for _, consumer := range sqsReaders() {
+	for _, consumer := range consumers() {
 		url, err := c.of(ctx, consumer)
 		if err != nil {
 			return nil, err

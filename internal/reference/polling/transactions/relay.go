@@ -42,13 +42,9 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 	const claim = `SELECT event_id, payload FROM outbox
 		WHERE published_at IS NULL ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED`
-	claimed, err := tx.Query(ctx, claim)
+	batch, err := parts.Claim[parts.Event](ctx, tx, claim)
 	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
-	}
-	batch, err := pgx.CollectRows(claimed, pgx.RowToStructByPos[parts.Event])
-	if err != nil {
-		return false, fmt.Errorf("claim: %w", err)
+		return false, err
 	}
 	if len(batch) == 0 {
 		return false, nil
@@ -73,11 +69,5 @@ func finish(ctx context.Context, tx pgx.Tx, batch []parts.Event) error {
 		done = append(done, event.ID)
 	}
 	const mark = `UPDATE outbox SET published_at = now() WHERE event_id = ANY($1)`
-	if _, err := tx.Exec(ctx, mark, done); err != nil {
-		return fmt.Errorf("mark: %w", err)
-	}
-	if err := tx.Commit(ctx); err != nil {
-		return fmt.Errorf("commit: %w", err)
-	}
-	return nil
+	return parts.MarkAndCommit(ctx, tx, mark, done)
 }

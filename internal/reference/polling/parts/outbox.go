@@ -1,0 +1,39 @@
+package parts
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Row is a row of the outbox.
+type Row struct {
+	ID      int64
+	EventID string
+	Payload []byte
+}
+
+// Claim returns the rows that a relay's query finds, whose columns are the fields of T.
+func Claim[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]T, error) {
+	claimed, err := tx.Query(ctx, query, args...)
+	if err != nil {
+		return nil, fmt.Errorf("claim: %w", err)
+	}
+	batch, err := pgx.CollectRows(claimed, pgx.RowToStructByPos[T])
+	if err != nil {
+		return nil, fmt.Errorf("claim: %w", err)
+	}
+	return batch, nil
+}
+
+// MarkAndCommit runs the statement that marks rows as published, which nobody sees before the commit.
+func MarkAndCommit[ID any](ctx context.Context, tx pgx.Tx, mark string, done []ID) error {
+	if _, err := tx.Exec(ctx, mark, done); err != nil {
+		return fmt.Errorf("mark: %w", err)
+	}
+	if err := tx.Commit(ctx); err != nil {
+		return fmt.Errorf("commit: %w", err)
+	}
+	return nil
+}
