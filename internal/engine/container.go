@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net"
 	"os"
 	"strconv"
@@ -52,10 +51,7 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 			return nil, fmt.Errorf("start %s in a container: %w", s.Name, err)
 		}
 		c := &Container{e: e, spec: s, ports: ports}
-		if err = c.make(ctx, image); err == nil {
-			err = c.start(ctx)
-		}
-		if err == nil {
+		if err = c.launch(ctx, image); err == nil {
 			return c, nil
 		}
 		err = errors.Join(fmt.Errorf("start %s in a container of %s: %w", s.Name, image, err), c.Remove())
@@ -65,8 +61,8 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	}
 }
 
-// make makes the container, with its files.
-func (c *Container) make(ctx context.Context, image string) error {
+// launch makes the container, with its files, and starts it.
+func (c *Container) launch(ctx context.Context, image string) error {
 	made, err := c.e.provider.CreateContainer(ctx, c.e.request(c.spec, image, c.ports))
 	if made != nil {
 		c.id = made.GetContainerID()
@@ -74,7 +70,10 @@ func (c *Container) make(ctx context.Context, image string) error {
 	if err != nil {
 		return err
 	}
-	return c.PutAll(ctx, c.spec.Files)
+	if err := c.PutAll(ctx, c.spec.Files); err != nil {
+		return err
+	}
+	return c.start(ctx)
 }
 
 // start begins a life of the container.
@@ -127,12 +126,10 @@ func (c *Container) Kill() error {
 	if err != nil && !gone(err) {
 		return fmt.Errorf("kill the container of %s: %w", c.spec.Name, err)
 	}
-	timer := time.NewTimer(killPatience)
-	defer timer.Stop()
 	select {
 	case <-l.done:
 		return nil
-	case <-timer.C:
+	case <-time.After(killPatience):
 		return fmt.Errorf("the container of %s was killed and is not dead after %v", c.spec.Name, killPatience)
 	}
 }
@@ -210,20 +207,6 @@ func (c *Container) Stdin() io.WriteCloser {
 // waiting for it if need be; io.EOF when the container has ended and all is read.
 func (c *Container) ReadLine(ctx context.Context) (proc.Line, error) {
 	return c.now().output.next(ctx)
-}
-
-// Lines returns the lines of standard output as they come, to the container's end. It
-// takes them from the same queue as ReadLine.
-func (c *Container) Lines() iter.Seq[string] {
-	output := c.now().output
-	return func(yield func(string) bool) {
-		for {
-			line, err := output.next(context.Background())
-			if err != nil || !yield(line.Text) {
-				return
-			}
-		}
-	}
 }
 
 // Remove kills the container and removes it with its volumes. It can be called again.

@@ -107,8 +107,8 @@ func TestOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stdout.flush()
-	stderr.flush()
+	stdout.Flush()
+	stderr.Flush()
 	o.ended()
 	if err := o.close(); err != nil {
 		t.Fatal(err)

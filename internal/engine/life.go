@@ -49,8 +49,8 @@ func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 		stdout, stderr := out.writers()
 		// Its error is that of a connection whose other end has gone.
 		_, _ = stdcopy.StdCopy(stdout, stderr, l.conn.Reader)
-		stdout.flush()
-		stderr.flush()
+		stdout.Flush()
+		stderr.Flush()
 		close(read)
 	}()
 	go l.run(end, read)

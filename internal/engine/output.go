@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -66,27 +65,27 @@ func newOutput(s Spec) (*output, error) {
 }
 
 // writers are for the two streams, which one goroutine reads.
-func (o *output) writers() (stdout, stderr *splitter) {
-	keep := func(text string, _ bool) { o.keep(text) }
-	stdout, stderr = &splitter{tell: keep}, &splitter{tell: keep}
+func (o *output) writers() (stdout, stderr *proc.Splitter) {
+	keep := func(l proc.Line) { o.keep(l.Text) }
+	stdout, stderr = &proc.Splitter{Tell: keep}, &proc.Splitter{Tell: keep}
 	if o.lines != nil {
-		stdout.tell = o.queue
+		stdout.Tell = o.queue
 	}
 	return stdout, stderr
 }
 
 // queue has a line of standard output wait for its reader.
-func (o *output) queue(text string, cut bool) {
+func (o *output) queue(l proc.Line) {
 	if o.watch != nil {
-		o.watch(o.replace.Replace(text))
+		o.watch(o.replace.Replace(l.Text))
 	}
 	select {
-	case o.lines <- proc.Line{Text: text, Cut: cut}:
+	case o.lines <- l:
 		return
 	default:
 	}
 	select {
-	case o.lines <- proc.Line{Text: text, Cut: cut}:
+	case o.lines <- l:
 	case <-o.over: // nobody has read for long; the rest is not worth a container that never ends
 	}
 }
@@ -174,41 +173,4 @@ func (o *output) close() error {
 		}
 	}
 	return errors.Join(o.err, o.file.Close())
-}
-
-// splitter makes lines of what is written to it, of at most [proc.MaxLine] bytes.
-type splitter struct {
-	tell func(text string, cut bool)
-	held []byte
-	cut  bool
-}
-
-// Write never fails: whoever reads the output must not be held up by it.
-func (s *splitter) Write(p []byte) (int, error) {
-	whole := len(p)
-	for len(p) > 0 {
-		part, rest, ended := bytes.Cut(p, []byte{'\n'})
-		if room := proc.MaxLine - len(s.held); len(part) > room {
-			part, s.cut = part[:room], true
-		}
-		s.held = append(s.held, part...)
-		if ended {
-			s.end()
-		}
-		p = rest
-	}
-	return whole, nil
-}
-
-// flush tells the last line where nothing ended it.
-func (s *splitter) flush() {
-	if len(s.held) > 0 {
-		s.end()
-	}
-}
-
-// end tells the line that is held.
-func (s *splitter) end() {
-	s.tell(string(bytes.TrimSuffix(s.held, []byte{'\r'})), s.cut)
-	s.held, s.cut = s.held[:0], false
 }

@@ -20,16 +20,8 @@ func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := s.Files
-	s.Files, s.Ports = nil, nil
 	c := &Container{e: e, spec: s}
-	if err = c.make(ctx, image); err == nil {
-		err = c.PutAll(ctx, files)
-	}
-	if err == nil {
-		err = c.start(ctx)
-	}
-	if err != nil {
+	if err := c.launch(ctx, image); err != nil {
 		return nil, errors.Join(fmt.Errorf("a container of %s: %w", image, err), c.Remove())
 	}
 	return c, nil

@@ -43,7 +43,6 @@ type Guard struct {
 	cmd   *exec.Cmd
 	died  chan struct{} // closed when it ended without being asked to
 	ended chan struct{} // closed when it ended
-	close sync.Once
 	// record has what Clean needs when the guard is killed with us; nil where there is none.
 	record *os.File
 
@@ -173,6 +172,7 @@ func (g *Guard) dropRecord() {
 	}
 }
 
+// shut can be called again.
 func (g *Guard) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -239,7 +239,7 @@ func (g *Guard) Done() <-chan struct{} { return g.died }
 // Close has the guard kill and undo what is still registered, waits for its end,
 // and returns what it could not do. Calling it again returns the same.
 func (g *Guard) Close() error {
-	g.close.Do(g.shut)
+	g.shut()
 	<-g.ended
 	g.dropRecord()
 	g.mu.Lock()

@@ -1,7 +1,6 @@
 package proc
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -73,19 +72,14 @@ func (q *lineQueue) signal() {
 
 // fill reads lines until the pipe ends. watch, if any, is told of each.
 func (q *lineQueue) fill(r io.Reader, watch func(string)) {
-	in := bufio.NewReaderSize(r, 64<<10)
-	for {
-		line, err := readLine(in)
-		if err == nil || line.Text != "" {
-			if watch != nil {
-				watch(line.Text)
-			}
-			q.put(line)
+	lines := &Splitter{Tell: func(line Line) {
+		if watch != nil {
+			watch(line.Text)
 		}
-		if err != nil {
-			break
-		}
-	}
+		q.put(line)
+	}}
+	_, _ = io.Copy(lines, r) // any error is the end of the output
+	lines.Flush()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
@@ -134,28 +128,6 @@ func (q *lineQueue) next(ctx context.Context) (Line, error) {
 		case <-changed:
 		case <-ctx.Done():
 			return Line{}, ctx.Err()
-		}
-	}
-}
-
-// readLine reads to the end of a line and keeps at most MaxLine bytes of it.
-func readLine(in *bufio.Reader) (Line, error) {
-	var text []byte
-	cut := false
-	for {
-		part, err := in.ReadSlice('\n')
-		if err == nil {
-			part = part[:len(part)-1]
-		}
-		if room := MaxLine - len(text); len(part) > room {
-			part, cut = part[:room], true
-		}
-		text = append(text, part...)
-		if !errors.Is(err, bufio.ErrBufferFull) {
-			if err == nil && !cut && len(text) > 0 && text[len(text)-1] == '\r' {
-				text = text[:len(text)-1]
-			}
-			return Line{Text: string(text), Cut: cut}, err
 		}
 	}
 }

@@ -3,7 +3,6 @@
 package proc
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -94,13 +93,16 @@ func TestEverythingIsReadWithoutABound(t *testing.T) {
 
 func TestReadLine(t *testing.T) {
 	long := strings.Repeat("x", MaxLine)
-	in := bufio.NewReaderSize(strings.NewReader("a\r\n\n"+long+"yz\n"+long+"\nb\nend"), 4096)
+	q := newLineQueue()
+	q.unbound()
+	// The wrapper hides WriteTo, so that the text comes in pieces.
+	q.fill(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
 	for _, want := range []struct {
 		text string
 		cut  bool
 		err  error
-	}{{"a", false, nil}, {"", false, nil}, {long, true, nil}, {long, false, nil}, {"b", false, nil}, {"end", false, io.EOF}} {
-		got, err := readLine(in)
+	}{{"a", false, nil}, {"", false, nil}, {long, true, nil}, {long, false, nil}, {"b", false, nil}, {"end", false, nil}, {"", false, io.EOF}} {
+		got, err := q.next(t.Context())
 		if got.Text != want.text || got.Cut != want.cut || !errors.Is(err, want.err) {
 			t.Errorf("got %.10q (%d) %v %v, want %.10q %v %v", got.Text, len(got.Text), got.Cut, err, want.text, want.cut, want.err)
 		}

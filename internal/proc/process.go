@@ -116,7 +116,7 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	p.pid = p.cmd.Process.Pid
 	p.born = startTime(p.pid)
 
-	registered := error(nil)
+	var registered error
 	if p.guard != nil {
 		registered = p.guard.register(p.pid, p.born)
 	}
@@ -146,7 +146,7 @@ func (p *Process) follow(pipes *pipes) {
 		_ = p.cmd.Wait()
 	}
 	_ = syscall.Kill(-p.pid, syscall.SIGKILL)
-	h := hunt{group: p.pid, marker: processVariable + "=" + p.token, since: p.born, family: family}
+	h := hunt{groups: map[int]uint64{p.pid: p.born}, marker: processVariable + "=" + p.token, since: p.born, family: family}
 	if stillRising(p.pid, p.forks) { // the rest of /proc need not be read
 		h.least = p.pid
 	}
@@ -184,10 +184,10 @@ func (p *Process) keep(output io.Reader) {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
-	w := &lineWatch{tell: p.watch}
+	w := &Splitter{Tell: func(line Line) { p.watch(line.Text) }}
 	// The log first: who has seen a line finds it there.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
-	w.end()
+	w.Flush()
 }
 
 func stateOf(end *os.ProcessState) State {
@@ -240,12 +240,10 @@ func (p *Process) Kill() error {
 		refused = syscall.Kill(-p.pid, syscall.SIGKILL)
 	}
 	p.mu.Unlock()
-	timer := time.NewTimer(killPatience)
-	defer timer.Stop()
 	select {
 	case <-p.done:
 		return nil
-	case <-timer.C:
+	case <-time.After(killPatience):
 		return fmt.Errorf("kill %s: process %d does not die within %v: %w", p.name, p.pid, killPatience,
 			cmp.Or(refused, os.ErrDeadlineExceeded))
 	}

@@ -11,18 +11,9 @@ import (
 // threads has. It is 0 where the system does not tell.
 func (p *Process) Starved() time.Duration {
 	longest := time.Duration(0)
-	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
-		longest = max(longest, starved(member.pid))
-	}
-	return longest
-}
-
-func starved(pid int) time.Duration {
-	tasks := "/proc/" + strconv.Itoa(pid) + "/task"
-	longest := time.Duration(0)
 	var r reader
-	for _, thread := range numbersIn(tasks, 0) {
-		line, err := r.read(tasks + "/" + strconv.Itoa(thread) + "/schedstat")
+	for thread := range p.threads {
+		line, err := r.read(thread + "/schedstat")
 		if err != nil {
 			continue // gone since
 		}
@@ -30,6 +21,19 @@ func starved(pid int) time.Duration {
 		longest = max(longest, waited)
 	}
 	return longest
+}
+
+// threads yields the folders in /proc of the threads of the process, and of those that it started.
+// The threads of each are listed when its turn comes.
+func (p *Process) threads(yield func(folder string) bool) {
+	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
+		tasks := "/proc/" + strconv.Itoa(member.pid) + "/task"
+		for _, thread := range numbersIn(tasks, 0) {
+			if !yield(tasks + "/" + strconv.Itoa(thread)) {
+				return
+			}
+		}
+	}
 }
 
 // timesOf reads a line of schedstat, see Documentation/scheduler/sched-stats.rst of Linux:

@@ -11,11 +11,10 @@ type identity struct {
 	born uint64 // start time in kernel ticks
 }
 
-// hunt says which processes a sweep is after: those of a group, those with a
+// hunt says which processes a sweep is after: those of some groups, those with a
 // marker in their environment, those of a known family.
 type hunt struct {
-	group  int            // zero: none
-	groups map[int]uint64 // more groups, each with its leader's start time
+	groups map[int]uint64 // each with its leader's start time
 	family []identity     // descendants seen while their parents lived
 	marker string         // NAME=value
 	since  uint64         // nothing we are after started earlier

@@ -9,24 +9,15 @@ import (
 	"strconv"
 	"syscall"
 	"time"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // awaitExit waits until a child of ours is dead, without reaping it.
 func awaitExit(pid int) bool {
-	const (
-		idPid   = 1          // P_PID
-		exited  = 0x00000004 // WEXITED
-		noReap  = 0x01000000 // WNOWAIT
-		infoLen = 128        // sizeof(siginfo_t)
-	)
-	var info [infoLen / 8]uint64
-	for {
-		_, _, errno := syscall.Syscall6(syscall.SYS_WAITID, idPid, uintptr(pid), uintptr(unsafe.Pointer(&info)), exited|noReap, 0, 0)
-		if errno != syscall.EINTR {
-			return errno == 0
-		}
-	}
+	var info unix.Siginfo
+	_, err := retry(func() (int, error) { return 0, unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil) })
+	return err == nil
 }
 
 // status is a line of /proc/PID/stat.
@@ -141,10 +132,8 @@ func (r *reader) marked(pid int, marker string) (yes, unsure bool) {
 }
 
 func holds(env []byte, entry string) bool {
-	for len(env) > 0 {
-		var first []byte
-		first, env, _ = bytes.Cut(env, []byte{0})
-		if string(first) == entry {
+	for one := range bytes.SplitSeq(env, []byte{0}) {
+		if string(one) == entry {
 			return true
 		}
 	}
@@ -212,12 +201,8 @@ func startTime(pid int) uint64 {
 // descendants lists the children of a process, their children, and so on.
 func descendants(of ...int) []identity {
 	var r reader
-	return familyOf(r.living(0), of)
-}
-
-func familyOf(all []status, of []int) []identity {
 	children := map[int][]identity{}
-	for _, s := range all {
+	for _, s := range r.living(0) {
 		children[s.parent] = append(children[s.parent], s.identity)
 	}
 	var family []identity
@@ -265,7 +250,7 @@ func (r *reader) find(h hunt) (prey []identity, unsure bool) {
 	for _, s := range r.living(h.least) {
 		_, grouped := h.groups[s.group]
 		switch {
-		case h.group != 0 && s.group == h.group, grouped:
+		case grouped:
 		case slices.Contains(h.family, s.identity):
 			// A guard inside the tree, of a harness that is itself under test,
 			// has its own to clean up.

@@ -35,9 +35,6 @@ func sweep(h hunt) []int {
 	for group := range h.groups {
 		left = append(left, sweepGroup(group)...)
 	}
-	if h.group != 0 {
-		left = append(left, sweepGroup(h.group)...)
-	}
 	return left
 }
 

@@ -27,13 +27,13 @@ func TestLineWatch(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []string
-			w := &lineWatch{tell: func(line string) { got = append(got, line) }}
+			w := &Splitter{Tell: func(line Line) { got = append(got, line.Text) }}
 			for _, part := range c.parts {
 				if n, err := w.Write([]byte(part)); n != len(part) || err != nil {
 					t.Fatal(n, err)
 				}
 			}
-			w.end()
+			w.Flush()
 			if !slices.Equal(got, c.want) {
 				t.Errorf("got %d lines, want %d: %.80q", len(got), len(c.want), got)
 			}
