@@ -18,17 +18,17 @@ func (c *Conversation) answered(ch *channel, m method, a *arguments) {
 		if p, found := c.waiting.take(ch.awaits(basicGetOk)); found {
 			e := reply(p)
 			e.Idle = true
-			c.tell(e)
+			c.out.Tell(e)
 		}
 	case basicAck, basicNack:
-		tag, multiple := a.number(8), a.number(1)&1 != 0
+		tag, multiple := a.Number(8), a.Number(1)&1 != 0
 		c.confirmed(ch, m == basicAck, tag, multiple)
 	case channelClose:
 		ch.closed = true
-		c.end(a.reason(), 0, func(p *pending) bool { return p.channel == ch.number && p.reply != channelCloseOk })
+		c.end(reason(a), 0, func(p *pending) bool { return p.channel == ch.number && p.reply != channelCloseOk })
 	case connectionClose:
 		c.closed = true
-		c.end(a.reason(), 0, func(p *pending) bool { return p.reply != connectionCloseOk })
+		c.end(reason(a), 0, func(p *pending) bool { return p.reply != connectionCloseOk })
 	case channelCloseOk:
 		c.end(unanswered, m, func(p *pending) bool { return p.channel == ch.number })
 		c.forget(ch)
@@ -38,7 +38,7 @@ func (c *Conversation) answered(ch *channel, m method, a *arguments) {
 		if p, found := c.waiting.take(ch.awaits(m)); found {
 			e := reply(p)
 			e.Write = p.writes
-			c.tell(e)
+			c.out.Tell(e)
 		}
 	}
 }
@@ -49,15 +49,15 @@ func (c *Conversation) arriving(ch *channel, m method, a *arguments) {
 	var consumer string
 	var tag uint64
 	if m == basicReturn {
-		x.reason = a.reason()
+		x.reason = reason(a)
 	} else {
 		if m == basicDeliver {
-			consumer = a.short()
+			consumer = a.Short()
 		}
-		tag = ch.tag(a.number(8))
-		a.take(1) // redelivered
+		tag = ch.tag(a.Number(8))
+		a.Take(1) // redelivered
 	}
-	exchange, key := a.short(), a.short()
+	exchange, key := a.Short(), a.Short()
 	x.message = messageTo(exchange, key)
 	x.message.Consumer, x.message.Tag = consumer, tag
 	ch.contents[frame.FromServer] = x
@@ -84,7 +84,7 @@ func (c *Conversation) confirmed(ch *channel, good bool, tag uint64, multiple bo
 		default:
 			e.Write = p.writes
 		}
-		c.tell(e)
+		c.out.Tell(e)
 		if !multiple {
 			return
 		}

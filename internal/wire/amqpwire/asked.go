@@ -10,13 +10,13 @@ import (
 func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 	switch m {
 	case basicPublish:
-		a.take(2)
-		exchange, key := a.short(), a.short()
+		a.Take(2)
+		exchange, key := a.Short(), a.Short()
 		const mandatory = 1
 		ch.contents[frame.FromClient] = content{
 			method:    m,
 			message:   messageTo(exchange, key),
-			mandatory: a.number(1)&mandatory != 0,
+			mandatory: a.Number(1)&mandatory != 0,
 		}
 		return
 	case basicAck:
@@ -29,11 +29,11 @@ func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 		c.settled(ch, "reject", a, "requeue")
 		return
 	case basicRecoverAsync:
-		c.begin(frame.OneWay, "basic.recover-async", nil)
+		c.out.Begin(frame.OneWay, "basic.recover-async", nil)
 		return
 	case connectionTuneOk:
-		a.take(6) // the most channels, and the longest frame
-		c.heartbeat = a.number(2)
+		a.Take(6) // the most channels, and the longest frame
+		c.heartbeat = a.Number(2)
 		return
 	case channelCloseOk:
 		c.forget(ch)
@@ -55,7 +55,7 @@ func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 		c.transact(ch)
 	}
 	if call.silent(a) {
-		c.begin(frame.OneWay, p.label, nil)
+		c.out.Begin(frame.OneWay, p.label, nil)
 		return
 	}
 	c.ask(ch, p, nil)
@@ -71,7 +71,7 @@ func (c *Conversation) transact(ch *channel) {
 // settled takes what a client says of a delivery, or of all up to it. Bits names
 // the bits behind the delivery tag; those that are set are told as headers.
 func (c *Conversation) settled(ch *channel, label string, a *arguments, bits ...string) {
-	tag, set := a.number(8), a.number(1)
+	tag, set := a.Number(8), a.Number(1)
 	m := &frame.Message{Tag: ch.tag(tag), Consumer: ch.consumerOf(ch.tag(tag))}
 	for i, bit := range bits {
 		if set&(1<<i) != 0 {
@@ -81,15 +81,14 @@ func (c *Conversation) settled(ch *channel, label string, a *arguments, bits ...
 			m.Header[bit] = []string{"true"}
 		}
 	}
-	c.begin(frame.OneWay, label, m)
+	c.out.Begin(frame.OneWay, label, m)
 }
 
 // publish takes a client's message that is whole.
 func (c *Conversation) publish(ch *channel, x content) {
 	if ch.transaction != "" {
 		ch.dirty = true
-		c.begin(frame.OneWay, "publish", x.message)
-		c.events[len(c.events)-1].Transaction = ch.transaction
+		c.out.Begin(frame.OneWay, "publish", x.message).Transaction = ch.transaction
 		return
 	}
 	if ch.confirming {
@@ -101,5 +100,5 @@ func (c *Conversation) publish(ch *channel, x content) {
 		c.ask(ch, p, x.message)
 		return
 	}
-	c.begin(frame.OneWay, "publish", x.message)
+	c.out.Begin(frame.OneWay, "publish", x.message)
 }

@@ -37,9 +37,9 @@ func messageTo(exchange, key string) *frame.Message {
 // header takes the frame that tells how long the body is.
 func (c *Conversation) header(ch *channel, dir frame.Direction, a *arguments) {
 	x := &ch.contents[dir]
-	a.take(4) // class and weight
-	size := a.number(8)
-	if x.message == nil || x.headed || a.missing {
+	a.Take(4) // class and weight
+	size := a.Number(8)
+	if x.message == nil || x.headed || a.Missing {
 		return
 	}
 	x.headed, x.left = true, size
@@ -91,7 +91,7 @@ func (c *Conversation) proceed(ch *channel, dir frame.Direction) {
 	case basicPublish:
 		c.publish(ch, x)
 	case basicReturn:
-		c.begin(frame.Push, "return", x.message)
+		c.out.Begin(frame.Push, "return", x.message)
 		c.returned(ch, x)
 	default:
 		ch.delivered(x.message)
@@ -99,11 +99,11 @@ func (c *Conversation) proceed(ch *channel, dir frame.Direction) {
 			if p, found := c.waiting.take(ch.awaits(basicGetOk)); found {
 				e := reply(p)
 				e.Message = x.message
-				c.tell(e)
+				c.out.Tell(e)
 				return
 			}
 		}
-		c.begin(frame.Push, "deliver", x.message)
+		c.out.Begin(frame.Push, "deliver", x.message)
 	}
 }
 
@@ -116,7 +116,7 @@ func (c *Conversation) part(ch *channel, m method) {
 			e.Exchange = p.exchange
 		}
 	}
-	c.tell(e)
+	c.out.Tell(e)
 }
 
 // returned finds the publish that a message comes back from, the oldest where

@@ -10,7 +10,7 @@ import (
 // Conversation follows one AMQP connection. The zero value is not ready: use
 // [New].
 type Conversation struct {
-	exchanges uint64
+	out       frame.Teller
 	channels  map[uint16]*channel
 	waiting   waiting
 	closed    bool   // by the server, which hears nothing more
@@ -19,8 +19,6 @@ type Conversation struct {
 	transactions int
 	bodies       int          // bytes kept of messages that are under way
 	seed         maphash.Seed // of the marks of mandatory messages
-	events       []frame.Event
-	scratch      [2][]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -36,15 +34,7 @@ func (c *Conversation) Heartbeats() bool { return c.heartbeat > 0 }
 // Read takes the meaning of one frame. The slice that it returns is good until
 // the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
-	c.events = c.scratch[dir][:0]
-	if err := c.read(dir, f); err != nil {
-		return nil, err
-	}
-	if len(c.events) == 0 {
-		c.tell(frame.Event{Kind: frame.Part})
-	}
-	c.scratch[dir] = c.events
-	return c.events, nil
+	return c.out.Collect(dir, func() error { return c.read(dir, f) })
 }
 
 func (c *Conversation) read(dir frame.Direction, f []byte) error {
@@ -64,10 +54,10 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 		ch = &channel{number: p.channel}
 		c.channels[p.channel] = ch
 	}
-	a := &arguments{rest: p.payload}
+	a := &arguments{Rest: p.payload}
 	switch p.kind {
 	case methodFrame:
-		m := method(a.number(4))
+		m := method(a.Number(4))
 		c.drop(&ch.contents[dir]) // a message that never became whole
 		if dir == frame.FromClient {
 			c.asked(ch, m, a)
@@ -79,30 +69,21 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 	case bodyFrame:
 		c.body(ch, dir, p)
 	}
-	if a.missing {
+	if a.Missing {
 		return fmt.Errorf("amqp: a frame of type %d ends too early: %.20q", p.kind, p.payload)
 	}
 	return nil
-}
-
-func (c *Conversation) tell(e frame.Event) { c.events = append(c.events, e) }
-
-// begin numbers an event and tells it.
-func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) {
-	c.exchanges++
-	c.tell(frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m})
 }
 
 // ask begins an exchange, or tells of a message that nothing answers because
 // the server has closed the channel or the connection.
 func (c *Conversation) ask(ch *channel, p pending, m *frame.Message) {
 	if ch.closed && p.reply != channelCloseOk || c.closed && p.reply != connectionCloseOk {
-		c.begin(frame.OneWay, p.label, m)
+		c.out.Begin(frame.OneWay, p.label, m)
 		return
 	}
-	c.begin(frame.Request, p.label, m)
-	c.events[len(c.events)-1].Transaction = p.transaction
-	p.exchange, p.channel = c.exchanges, ch.number
+	c.out.Begin(frame.Request, p.label, m).Transaction = p.transaction
+	p.exchange, p.channel = c.out.Exchanges, ch.number
 	c.waiting.add(p)
 }
 
@@ -133,6 +114,6 @@ func (c *Conversation) end(text string, m method, fits func(*pending) bool) {
 		if p.reply != m {
 			e.Error = text
 		}
-		c.tell(e)
+		c.out.Tell(e)
 	}
 }

@@ -2,8 +2,8 @@ package amqpwire
 
 import (
 	"math"
+	"math/big"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -22,23 +22,23 @@ func headerOf(a arguments) map[string][]string {
 		"reply-to", "expiration", "message-id", "timestamp", "type", "user-id", "app-id", "cluster-id"}
 	var texts [len(names)]string
 	var table []byte
-	flags := a.number(2)
+	flags := a.Number(2)
 	for i, name := range names {
 		switch {
 		case flags&(1<<(15-i)) == 0:
 		case name == "headers":
-			table = a.long()
+			table = a.Long()
 		case name == "delivery-mode", name == "priority":
-			texts[i] = strconv.FormatUint(a.number(1), 10)
+			texts[i] = strconv.FormatUint(a.Number(1), 10)
 		case name == "timestamp":
-			texts[i] = clock(a.number(8))
+			texts[i] = clock(a.Number(8))
 		default:
-			texts[i] = a.short()
+			texts[i] = a.Short()
 		}
 	}
 	h := flat{header: map[string][]string{}}
-	t := arguments{rest: table}
-	if h.table("", &t, 0); a.missing || t.missing {
+	t := arguments{Rest: table}
+	if h.table("", &t, 0); a.Missing || t.Missing {
 		return nil
 	}
 	for i, text := range texts {
@@ -60,23 +60,23 @@ type flat struct {
 }
 
 func (h *flat) table(prefix string, a *arguments, depth int) {
-	for len(a.rest) > 0 && h.values < maxValues {
-		name := prefix + a.short()
+	for len(a.Rest) > 0 && h.values < maxValues {
+		name := prefix + a.Short()
 		h.value(name, a, depth)
 	}
 }
 
 func (h *flat) array(name string, a *arguments, depth int) {
-	for len(a.rest) > 0 && h.values < maxValues {
+	for len(a.Rest) > 0 && h.values < maxValues {
 		h.value(name, a, depth)
 	}
 }
 
 func (h *flat) value(name string, a *arguments, depth int) {
 	h.values++
-	kind := a.number(1)
+	kind := a.Number(1)
 	if kind == 'F' || kind == 'A' {
-		inner := arguments{rest: a.long()}
+		inner := arguments{Rest: a.Long()}
 		switch {
 		case depth == maxDepth:
 		case kind == 'F':
@@ -84,11 +84,11 @@ func (h *flat) value(name string, a *arguments, depth int) {
 		default:
 			h.array(name, &inner, depth+1)
 		}
-		a.missing = a.missing || inner.missing
+		a.Missing = a.Missing || inner.Missing
 		return
 	}
 	text := textOf(byte(kind), a)
-	if !a.missing {
+	if !a.Missing {
 		h.header[name] = append(h.header[name], text)
 	}
 }
@@ -97,54 +97,44 @@ func (h *flat) value(name string, a *arguments, depth int) {
 func textOf(kind byte, a *arguments) string {
 	switch kind {
 	case 'S', 'x':
-		return string(a.long())
+		return string(a.Long())
 	case 't':
-		return strconv.FormatBool(a.number(1) != 0)
+		return strconv.FormatBool(a.Number(1) != 0)
 	case 'b':
-		return strconv.Itoa(int(int8(a.number(1))))
+		return strconv.Itoa(int(int8(a.Number(1))))
 	case 'B':
-		return strconv.FormatUint(a.number(1), 10)
+		return strconv.FormatUint(a.Number(1), 10)
 	case 's':
-		return strconv.Itoa(int(int16(a.number(2))))
+		return strconv.Itoa(int(int16(a.Number(2))))
 	case 'u':
-		return strconv.FormatUint(a.number(2), 10)
+		return strconv.FormatUint(a.Number(2), 10)
 	case 'I':
-		return strconv.Itoa(int(int32(a.number(4))))
+		return strconv.Itoa(int(int32(a.Number(4))))
 	case 'i':
-		return strconv.FormatUint(a.number(4), 10)
+		return strconv.FormatUint(a.Number(4), 10)
 	case 'l', 'L':
-		return strconv.FormatInt(int64(a.number(8)), 10)
+		return strconv.FormatInt(int64(a.Number(8)), 10)
 	case 'f':
-		return strconv.FormatFloat(float64(math.Float32frombits(uint32(a.number(4)))), 'g', -1, 32)
+		return strconv.FormatFloat(float64(math.Float32frombits(uint32(a.Number(4)))), 'g', -1, 32)
 	case 'd':
-		return strconv.FormatFloat(math.Float64frombits(a.number(8)), 'g', -1, 64)
+		return strconv.FormatFloat(math.Float64frombits(a.Number(8)), 'g', -1, 64)
 	case 'D':
-		scale := int(a.number(1))
-		return decimal(int32(a.number(4)), scale)
+		scale := int(a.Number(1))
+		return decimal(int32(a.Number(4)), scale)
 	case 'T':
-		return clock(a.number(8))
+		return clock(a.Number(8))
 	case 'V':
 		return ""
 	}
-	a.rest, a.missing = nil, true // how long it is nobody knows
+	a.Rest, a.Missing = nil, true // how long it is nobody knows
 	return ""
 }
 
 // decimal writes a number whose last digits, scale of them, are behind the
 // point.
 func decimal(n int32, scale int) string {
-	if scale == 0 {
-		return strconv.Itoa(int(n))
-	}
-	digits, sign := strconv.FormatInt(int64(n), 10), ""
-	if n < 0 {
-		digits, sign = digits[1:], "-"
-	}
-	if zeros := scale + 1 - len(digits); zeros > 0 {
-		digits = strings.Repeat("0", zeros) + digits
-	}
-	point := len(digits) - scale
-	return sign + digits[:point] + "." + digits[point:]
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil)
+	return new(big.Rat).SetFrac(big.NewInt(int64(n)), unit).FloatString(scale)
 }
 
 // clock writes the seconds since 1970 as a time.

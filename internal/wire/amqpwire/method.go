@@ -1,11 +1,9 @@
 package amqpwire
 
 import (
-	"encoding/binary"
 	"fmt"
-	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // method is the class and the method that a method frame begins with.
@@ -110,55 +108,18 @@ func (c call) silent(a *arguments) bool {
 	if c.noWait == 0 {
 		return false
 	}
-	a.take(c.octets)
+	a.Take(c.octets)
 	for range c.names {
-		a.short()
+		a.Short()
 	}
-	return byte(a.number(1))&c.noWait != 0
+	return byte(a.Number(1))&c.noWait != 0
 }
 
-// arguments reads what stands in a payload, in order. Beyond its end everything
-// is zero, and missing is set.
-type arguments struct {
-	rest    []byte
-	missing bool
-}
-
-func (a *arguments) take(n uint64) []byte {
-	if n > uint64(len(a.rest)) {
-		a.rest, a.missing = nil, true
-		return nil
-	}
-	b := a.rest[:n]
-	a.rest = a.rest[n:]
-	return b
-}
-
-// number reads an unsigned number of 1, 2, 4 or 8 octets.
-func (a *arguments) number(octets uint64) uint64 {
-	var b [8]byte
-	copy(b[8-octets:], a.take(octets))
-	return binary.BigEndian.Uint64(b[:])
-}
-
-// short reads a string of at most 255 bytes.
-func (a *arguments) short() string { return string(a.take(a.number(1))) }
-
-// long reads a long string, or the bytes of a table or an array.
-func (a *arguments) long() []byte { return a.take(a.number(4)) }
+// arguments are what stands in a payload.
+type arguments = frame.Fields
 
 // reason reads a reply-code and a reply-text: 404: NOT_FOUND - no queue 'x'.
-func (a *arguments) reason() string {
-	code := a.number(2)
-	return fmt.Sprintf("%d: %s", code, oneLine(a.short()))
-}
-
-// oneLine makes s one printable line of valid UTF-8.
-func oneLine(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r == utf8.RuneError || !unicode.IsPrint(r) {
-			return '_'
-		}
-		return r
-	}, s)
+func reason(a *arguments) string {
+	code := a.Number(2)
+	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.Short(), frame.MaxText))
 }

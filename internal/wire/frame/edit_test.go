@@ -32,3 +32,21 @@ func TestEditor(t *testing.T) {
 		}
 	}
 }
+
+// Bytes that were decided on ahead pass without a look, in whatever pieces they arrive.
+func TestEditorPassesAhead(t *testing.T) {
+	const in, want = "x3xxx2xx", "y3xxy2xy"
+	// A digit begins so many bytes that stay; any other byte is changed.
+	next := func(p []byte) (int, []byte) {
+		if p[0] != 'x' {
+			return int(p[0] - '0'), nil
+		}
+		return 1, []byte("y")
+	}
+	for at := range len(in) + 1 {
+		var e Editor
+		if got := string(e.Edit([]byte(in[:at]), next)) + string(e.Edit([]byte(in[at:]), next)); got != want {
+			t.Errorf("split at %d: got %q, want %q", at, got, want)
+		}
+	}
+}

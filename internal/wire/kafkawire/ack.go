@@ -31,7 +31,7 @@ func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 			}
 		}
 	}
-	c.begin(frame.Request, p.label, m)
+	c.out.Begin(frame.Request, p.label, m)
 }
 
 // acked ends the exchange of an offset commit. It was idle when it told nothing new,
@@ -44,7 +44,7 @@ func (c *Conversation) acked(r kmsg.Response, p *pending) {
 			remember(c.offsets, o.place, o.offset)
 		}
 	}
-	c.tell(e)
+	c.out.Tell(e)
 }
 
 // memberOf is the member that a client says it is; nil when it has no id yet.

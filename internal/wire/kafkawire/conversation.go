@@ -18,13 +18,11 @@ var errBare = errors.New("kafka: the client authenticates as it did before Kafka
 type Conversation struct {
 	link      *Link
 	redirect  redirector
-	exchanges uint64
+	out       frame.Teller
 	begun     bool // the first request has passed
 	waiting   waiting
 	offsets   map[place]int64 // that the client has committed
 	positions map[place]int64 // that the client last fetched from
-	events    []frame.Event
-	scratch   [2][]frame.Event
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -44,34 +42,17 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 		return nil, fmt.Errorf("kafka: %.20q is no whole message", f)
 	}
 	f = f[:min(size, len(f))]
-	clear(c.scratch[dir])
-	c.events = c.scratch[dir][:0]
-	if dir == frame.FromClient {
-		err = c.asked(f, size)
-	} else {
-		err = c.answered(f, size)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(c.events) == 0 {
-		c.tell(frame.Event{Kind: frame.Part})
-	}
-	c.scratch[dir] = c.events
-	return c.events, nil
-}
-
-func (c *Conversation) tell(e frame.Event) { c.events = append(c.events, e) }
-
-// begin numbers an event and tells it.
-func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) {
-	c.exchanges++
-	c.tell(frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m})
+	return c.out.Collect(dir, func() error {
+		if dir == frame.FromClient {
+			return c.asked(f, size)
+		}
+		return c.answered(f, size)
+	})
 }
 
 // asked takes a request, of which f may be the beginning.
 func (c *Conversation) asked(f []byte, size int) error {
-	p := pending{request: requestOf(f), exchange: c.exchanges + 1}
+	p := pending{request: requestOf(f), exchange: c.out.Exchanges + 1}
 	if p.bare() {
 		return errBare
 	}
@@ -107,14 +88,13 @@ func (c *Conversation) asked(f []byte, size int) error {
 		c.link.member(body)
 		if p.label == "" {
 			p.exchange = 0
-			c.tell(frame.Event{Kind: frame.Part})
+			c.out.Tell(frame.Event{Kind: frame.Part, Member: memberOf(body)})
 		} else {
-			c.begin(frame.Request, p.label, nil)
+			c.out.Begin(frame.Request, p.label, nil).Member = memberOf(body)
 		}
-		c.events[len(c.events)-1].Member = memberOf(body)
 	}
-	for i := range c.events {
-		c.events[i].Transaction = p.transaction
+	for i := range c.out.Events {
+		c.out.Events[i].Transaction = p.transaction
 	}
 	c.waiting.add(p)
 	return nil
@@ -157,11 +137,11 @@ func (c *Conversation) answered(f []byte, size int) error {
 	case kmsg.ApiVersions:
 		if p.exchange != 0 && len(f) >= minResponse+2 {
 			// In whatever version it is answered, the error is the first.
-			c.tell(p.reply(failure(int16(binary.BigEndian.Uint16(f[minResponse:])))))
+			c.out.Tell(p.reply(failure(int16(binary.BigEndian.Uint16(f[minResponse:])))))
 		}
 	default:
 		if p.exchange != 0 {
-			c.tell(p.reply(errorOf(r)))
+			c.out.Tell(p.reply(errorOf(r)))
 		}
 	}
 	return nil

@@ -19,10 +19,10 @@ func (c *Conversation) pull(r *kmsg.FetchRequest) {
 			remember(c.positions, at, partition.FetchOffset)
 		}
 	}
-	c.begin(frame.OneWay, pullLabel, nil)
-	c.events[len(c.events)-1].Missed = c.link.misses()
+	e := c.out.Begin(frame.OneWay, pullLabel, nil)
+	e.Missed = c.link.misses()
 	if len(begins) > 0 {
-		c.events[len(c.events)-1].Fetch = &frame.Fetch{Consumer: c.link.consumer(), From: begins}
+		e.Fetch = &frame.Fetch{Consumer: c.link.consumer(), From: begins}
 	}
 }
 
@@ -30,7 +30,7 @@ func (c *Conversation) pull(r *kmsg.FetchRequest) {
 // response is too long to be read, so that it has records.
 func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	if r == nil {
-		c.begin(frame.Push, deliverLabel, nil)
+		c.out.Begin(frame.Push, deliverLabel, nil)
 		return
 	}
 	var all carried
@@ -46,10 +46,10 @@ func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	group := c.link.consumer()
 	for _, m := range all.messages {
 		m.Consumer = group
-		c.begin(frame.Push, deliverLabel, m)
+		c.out.Begin(frame.Push, deliverLabel, m)
 	}
 	if len(all.messages) == 0 && all.unread {
-		c.begin(frame.Push, deliverLabel, nil)
+		c.out.Begin(frame.Push, deliverLabel, nil)
 	}
 }
 

@@ -41,16 +41,16 @@ func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 			messages := all.messages[before:]
 			for _, m := range messages {
 				m.Tag = 0 // the broker has yet to give it an offset
-				c.begin(kind, p.label, m)
+				c.out.Begin(kind, p.label, m)
 			}
 			if len(messages) == 0 {
-				c.begin(kind, p.label, nil)
+				c.out.Begin(kind, p.label, nil)
 			}
 			p.shares = append(p.shares, share{place{t.Topic, t.TopicID, partition.Partition}, max(len(messages), 1)})
 		}
 	}
 	if len(p.shares) == 0 {
-		c.begin(kind, p.label, nil)
+		c.out.Begin(kind, p.label, nil)
 	}
 }
 
@@ -67,7 +67,7 @@ func (c *Conversation) published(r *kmsg.ProduceResponse, p *pending) {
 	end := func(text, stored string) {
 		e := p.reply(text)
 		e.Write, e.Stored = text == "", stored
-		c.tell(e)
+		c.out.Tell(e)
 		p.exchange++
 	}
 	for _, s := range p.shares {

@@ -32,10 +32,7 @@ type redirector struct {
 	begun int
 	rest  int
 
-	// Of the response that is arriving: what is kept back and changed, and how much passes
-	// without a look.
-	edit frame.Editor
-	pass int
+	edit frame.Editor // of the responses
 }
 
 // Behind tells the address that takes the place of the broker's. A connection whose
@@ -96,16 +93,11 @@ func (r *redirector) requests(p []byte) {
 	}
 }
 
-// next returns how many bytes of p can be decided on, and what takes their place
+// next returns how many bytes from the start of p can be decided on, and what takes their place
 // when they are changed. It returns 0 while p is too short to tell.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
 	if r.lost {
 		return len(p), nil
-	}
-	if r.pass > 0 {
-		n = min(r.pass, len(p))
-		r.pass -= n
-		return n, nil
 	}
 	if len(p) < minResponse {
 		return 0, nil
@@ -116,20 +108,17 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 		return len(p), nil
 	}
 	at, found := r.open.find(int32(binary.BigEndian.Uint32(p[sizeLength:])))
-	if found && r.open[at].redirects() && size <= maxKept {
+	if !found {
+		return size, nil
+	}
+	if r.open[at].redirects() && size <= maxKept {
 		if size > len(p) {
 			return 0, nil
 		}
 		changed = r.change(r.open[at].request, p[:size])
-		n = size
-	} else {
-		r.pass = size
-		n, _ = r.next(p)
 	}
-	if found {
-		r.open.drop(at)
-	}
-	return n, changed
+	r.open.drop(at)
+	return size, changed
 }
 
 // redirects reports whether the response is one that may have to be changed, as far

@@ -37,7 +37,7 @@ func readAnswer(body []byte, status string) (a answer) {
 	case len(body) == 0 || body[0] != '{' || json.Unmarshal(body, &a) != nil:
 		return answer{}
 	case a.Error != nil:
-		a.refusal = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), oneLine(a.Error.Description))
+		a.refusal = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), frame.OneLine(a.Error.Description, frame.MaxText))
 	case a.Type == "gap":
 		a.refusal = fmt.Sprintf("message %d of the batch came in place of message %d", a.Seq, a.Expected)
 	}

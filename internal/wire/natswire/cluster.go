@@ -11,9 +11,8 @@ import (
 // addresses goes there when its connection breaks, past the proxy. A server tells them again
 // whenever they change, so all that it says is followed.
 type lone struct {
-	kept    []byte // the beginning of a control line
-	payload int    // bytes until the next control line
-	lost    bool   // the stream cannot be read, and passes as it is
+	edit frame.Editor
+	lost bool // the stream cannot be read, and passes as it is
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -26,43 +25,33 @@ func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromServer {
 		return p
 	}
-	return c.lone.rewrite(p)
+	return c.lone.edit.Edit(p, c.lone.next)
 }
 
 // Rest returns a control line of the server whose end never came.
-func (c *Conversation) Rest(dir frame.Direction) (kept []byte) {
-	if dir == frame.FromServer {
-		kept, c.lone.kept = c.lone.kept, nil
+func (c *Conversation) Rest(dir frame.Direction) []byte {
+	if dir != frame.FromServer {
+		return nil
 	}
-	return kept
+	return c.lone.edit.Rest()
 }
 
-func (s *lone) rewrite(p []byte) []byte {
-	if len(s.kept) > 0 {
-		p, s.kept = append(s.kept, p...), nil
+// next decides on the message at the start of p, as [frame.Editor.Edit] asks.
+func (s *lone) next(p []byte) (n int, changed []byte) {
+	if s.lost {
+		return len(p), nil
 	}
-	for at := 0; at < len(p) && !s.lost; {
-		if n := min(s.payload, len(p)-at); n > 0 {
-			at, s.payload = at+n, s.payload-n
-			continue
-		}
-		l, err := read(frame.FromServer, p[at:])
-		switch {
-		case err != nil:
-			s.lost = true
-		case l.size == 0:
-			s.kept = bytes.Clone(p[at:])
-			return p[:at:at]
-		case l.verb == msg || l.verb == hmsg:
-			s.payload = l.data + len("\r\n")
-		case l.verb == info:
-			if told := withoutCluster(l.text); told != nil {
-				p, l.size = bytes.Join([][]byte{p[:at], told, p[at+l.size:]}, nil), len(told)
-			}
-		}
-		at += l.size
+	l, err := read(frame.FromServer, p)
+	switch {
+	case err != nil:
+		s.lost = true
+		return len(p), nil
+	case l.verb == msg || l.verb == hmsg:
+		return l.size + l.data + len("\r\n"), nil
+	case l.verb == info:
+		return l.size, withoutCluster(l.text)
 	}
-	return p
+	return l.size, nil
 }
 
 // withoutCluster is the line of an INFO with these fields but the addresses; nil where it has none.

@@ -78,7 +78,7 @@ func (c *Conversation) connected(l line) frame.Event {
 	}
 	event := frame.Event{Kind: frame.Reply, Exchange: c.connecting, Label: "connect", Rows: -1}
 	if l.verb == fail {
-		event.Error = oneLine(string(bytes.Trim(l.text, "' ")))
+		event.Error = frame.OneLine(string(bytes.Trim(l.text, "' ")), frame.MaxText)
 	}
 	c.connecting = 0
 	return event

@@ -254,8 +254,8 @@ func TestStatusError(t *testing.T) {
 			t.Errorf("statusError(%q) = %q, want %q", status, got, want)
 		}
 	}
-	if got := oneLine(strings.Repeat("é", 300)); len(got) > 400 {
-		t.Errorf("oneLine gives %d bytes", len(got))
+	if got := frame.OneLine(strings.Repeat("é", 300), frame.MaxText); len(got) > 400 {
+		t.Errorf("OneLine gives %d bytes", len(got))
 	}
 }
 

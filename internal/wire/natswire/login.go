@@ -66,13 +66,8 @@ func (l *Login) entered(first []byte) []byte {
 			return first
 		}
 	}
-	for name, value := range map[string]string{"user": l.user, "pass": l.password} {
-		text, err := json.Marshal(value)
-		if err != nil {
-			return first // a string always encodes
-		}
-		options[name] = text
-	}
+	options["user"], _ = json.Marshal(l.user) // a string always encodes
+	options["pass"], _ = json.Marshal(l.password)
 	text, err := json.Marshal(options)
 	if err != nil {
 		return first

@@ -3,8 +3,6 @@ package natswire
 import (
 	"bytes"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -98,20 +96,5 @@ func statusError(status string) string {
 			text = "status"
 		}
 	}
-	return code + ": " + oneLine(text)
-}
-
-// oneLine makes s one printable line of valid UTF-8, of at most 400 bytes.
-func oneLine(s string) string {
-	var b strings.Builder
-	for _, r := range s {
-		if r == utf8.RuneError || r != ' ' && !unicode.IsPrint(r) {
-			r = '_'
-		}
-		if b.Len()+utf8.RuneLen(r) > 400 {
-			break
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
+	return code + ": " + frame.OneLine(text, frame.MaxText)
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 const (
@@ -206,16 +208,10 @@ func name(s string) string {
 	if plain {
 		return s
 	}
-	var b strings.Builder
-	for _, r := range s {
-		switch r = unicode.ToLower(r); {
-		case r == utf8.RuneError, r == '"', r == '\\', r != ' ' && !unicode.IsPrint(r):
-			r = '_'
+	return frame.OneLine(strings.Map(func(r rune) rune {
+		if r == '"' || r == '\\' {
+			return '_'
 		}
-		if b.Len()+utf8.RuneLen(r) > maxName {
-			break
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
+		return unicode.ToLower(r)
+	}, s), maxName)
 }

@@ -1,6 +1,9 @@
 package pgwire
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // parser names the statement that a list of tokens makes.
 type parser struct {
@@ -29,16 +32,10 @@ func (p *parser) is(i int, k tokenKind) bool {
 
 // skip returns the first index from i on whose word is none of words.
 func (p *parser) skip(i int, words ...string) int {
-	for {
-		w, found := p.word(i), false
-		for _, s := range words {
-			found = found || w == s
-		}
-		if !found || w == "" {
-			return i
-		}
+	for slices.Contains(words, p.word(i)) {
 		i++
 	}
+	return i
 }
 
 // name reads a name, qualified or not, that begins at i. It returns the last

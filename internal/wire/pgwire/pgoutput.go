@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"encoding/binary"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -43,10 +42,10 @@ func (p *pgoutput) read(b []byte) *frame.Replication {
 	if p.ended || len(b) == 0 {
 		return nil
 	}
-	switch kind, r := b[0], (reader{rest: b[1:]}); kind {
+	switch kind, r := b[0], (&frame.Fields{Rest: b[1:]}); kind {
 	case 'B':
-		position, ok := r.uint64()
-		if !ok || position == 0 || p.commit != 0 {
+		position := r.Number(8)
+		if position == 0 || p.commit != 0 {
 			return p.end(unreadMessage)
 		}
 		p.commit = position
@@ -61,7 +60,7 @@ func (p *pgoutput) read(b []byte) *frame.Replication {
 		if p.commit == 0 {
 			return p.end(unreadMessage)
 		}
-		return &frame.Replication{Position: p.commit, Text: r.row()}
+		return &frame.Replication{Position: p.commit, Text: rowText(r)}
 	case 'M':
 		return p.message(r)
 	case 'R', 'Y', 'O', 'T': // a table, a type, an origin, an emptied table
@@ -74,18 +73,18 @@ func (p *pgoutput) read(b []byte) *frame.Replication {
 
 // message reads what pg_logical_emit_message wrote: in a transaction it is as a row
 // of that, and alone a transaction of its own.
-func (p *pgoutput) message(r reader) *frame.Replication {
-	flags, _ := r.byte()
-	position, ok := r.uint64()
+func (p *pgoutput) message(r *frame.Fields) *frame.Replication {
+	flags := r.Number(1)
+	position := r.Number(8)
 	if transactional := flags&1 != 0; transactional {
 		position = p.commit
 	}
-	if !ok || position == 0 {
+	if r.Missing || position == 0 {
 		return p.end(unreadMessage)
 	}
 	var text strings.Builder
-	r.skipString() // its prefix
-	r.column(&text)
+	_, r.Rest = cstring(r.Rest) // its prefix
+	column(r, &text)
 	return &frame.Replication{Position: position, Text: text.String()}
 }
 
@@ -94,57 +93,18 @@ func (p *pgoutput) end(why string) *frame.Replication {
 	return &frame.Replication{Unread: why}
 }
 
-// reader takes fields from the front of a message, which may be cut short.
-type reader struct{ rest []byte }
-
-func (r *reader) take(n int) ([]byte, bool) {
-	if n < 0 || n > len(r.rest) {
-		r.rest = nil
-		return nil, false
-	}
-	b := r.rest[:n]
-	r.rest = r.rest[n:]
-	return b, true
-}
-
-func (r *reader) byte() (byte, bool) {
-	b, ok := r.take(1)
-	if !ok {
-		return 0, false
-	}
-	return b[0], true
-}
-
-func (r *reader) uint16() int {
-	b, ok := r.take(2)
-	if !ok {
-		return 0
-	}
-	return int(binary.BigEndian.Uint16(b))
-}
-
-func (r *reader) uint64() (uint64, bool) {
-	b, ok := r.take(8)
-	if !ok {
-		return 0, false
-	}
-	return binary.BigEndian.Uint64(b), true
-}
-
-func (r *reader) skipString() { _, r.rest = cstring(r.rest) }
-
-// row reads the columns of an insert, an update or a delete: behind the number of
+// rowText reads the columns of an insert, an update or a delete: behind the number of
 // the table, one list of them or two, the old row and the new one.
-func (r *reader) row() string {
+func rowText(r *frame.Fields) string {
 	var text strings.Builder
-	r.take(4)
+	r.Take(4)
 	for {
-		if kind, ok := r.byte(); !ok || kind != 'N' && kind != 'K' && kind != 'O' {
+		if kind := r.Number(1); kind != 'N' && kind != 'K' && kind != 'O' {
 			return text.String()
 		}
-		for range r.uint16() {
-			if kind, ok := r.byte(); ok && (kind == 't' || kind == 'b') {
-				r.column(&text)
+		for range r.Number(2) {
+			if kind := r.Number(1); kind == 't' || kind == 'b' {
+				column(r, &text)
 			}
 		}
 	}
@@ -152,13 +112,12 @@ func (r *reader) row() string {
 
 // column reads a length and as many bytes, and adds them to the text. A column in
 // binary form is added as it stands: that of a text is the text itself.
-func (r *reader) column(text *strings.Builder) {
-	length, ok := r.take(4)
-	if !ok {
+func column(r *frame.Fields, text *strings.Builder) {
+	length := r.Number(4)
+	if r.Missing {
 		return
 	}
-	n := min(int64(binary.BigEndian.Uint32(length)), int64(len(r.rest)))
-	value, _ := r.take(int(n))
+	value := r.Take(min(length, uint64(len(r.Rest)))) // the message may be cut short
 	if text.Len() > 0 && text.Len() < maxText {
 		text.WriteByte('\n')
 	}

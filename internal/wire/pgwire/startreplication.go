@@ -82,7 +82,7 @@ func (c *commandWords) next() (text string, literal bool) {
 	if rest == "" {
 		return "", false
 	}
-	switch q := rest[0]; {
+	switch q, word := rest[0], wordEnd(rest, 0, false); {
 	case q == '"' || q == '\'':
 		end := 1
 		for end < len(rest) && (rest[end] != q || end+1 < len(rest) && rest[end+1] == q) {
@@ -94,19 +94,11 @@ func (c *commandWords) next() (text string, literal bool) {
 		c.at += min(end+1, len(rest))
 		quote := string(q)
 		return strings.ReplaceAll(rest[1:min(end, len(rest))], quote+quote, quote), q == '\''
-	case nameByte(q):
-		end := 1
-		for end < len(rest) && nameByte(rest[end]) {
-			end++
-		}
-		c.at += end
-		return strings.ToLower(rest[:end]), false
+	case word > 0:
+		c.at += word
+		return strings.ToLower(rest[:word]), false
 	default:
 		c.at++
 		return rest[:1], false
 	}
-}
-
-func nameByte(b byte) bool {
-	return b == '_' || b == '$' || b >= 0x80 || b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z'
 }

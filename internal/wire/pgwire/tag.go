@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // readTag takes a command tag apart: "INSERT 0 1" is INSERT and 1. Rows is -1
@@ -71,27 +71,5 @@ func errorText(body []byte) (text string, fatal bool) {
 	if len(code) == 0 {
 		code = []byte("XX000")
 	}
-	return clean(string(code), 16) + ": " + clean(string(message), 400), fatal
-}
-
-// clean makes s one printable line of valid UTF-8, of at most limit bytes.
-func clean(s string, limit int) string {
-	plain := len(s) <= limit
-	for i := 0; plain && i < len(s); i++ {
-		plain = s[i] >= ' ' && s[i] < 0x7f
-	}
-	if plain {
-		return s
-	}
-	var b strings.Builder
-	for _, r := range s {
-		if r == utf8.RuneError || r != ' ' && !unicode.IsPrint(r) {
-			r = '_'
-		}
-		if b.Len()+utf8.RuneLen(r) > limit {
-			break
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
+	return frame.OneLine(string(code), 16) + ": " + frame.OneLine(string(message), frame.MaxText), fatal
 }

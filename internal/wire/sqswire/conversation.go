@@ -24,12 +24,10 @@ const (
 // Conversation follows one connection. The zero value is ready, for a connection whose
 // server's URLs may pass as they are.
 type Conversation struct {
-	redirect  redirector
-	exchanges uint64
-	sides     [2]side
-	waiting   []pending
-	events    []frame.Event
-	scratch   [2][]frame.Event
+	redirect redirector
+	out      frame.Teller
+	sides    [2]side
+	waiting  []pending
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -67,19 +65,14 @@ func (c *Conversation) follow(dir frame.Direction, err error) error {
 // Read takes the meaning of one message, or of a piece of one. The slice that it
 // returns is good until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
-	clear(c.scratch[dir])
-	c.events = c.scratch[dir][:0]
-	if err := c.read(dir, f); err != nil {
-		return nil, c.follow(dir, err)
-	}
-	if len(c.events) == 0 {
-		c.part(dir)
-	}
-	c.scratch[dir] = c.events
-	return c.events, nil
+	return c.out.Collect(dir, func() error {
+		err := c.read(dir, f)
+		if err == nil && len(c.out.Events) == 0 {
+			c.part(dir)
+		}
+		return c.follow(dir, err)
+	})
 }
-
-func (c *Conversation) tell(e frame.Event) { c.events = append(c.events, e) }
 
 // part tells of a piece that has no meaning of its own. Of a response it belongs to
 // what is being answered.
@@ -87,11 +80,8 @@ func (c *Conversation) part(dir frame.Direction) {
 	if dir == frame.FromServer && len(c.waiting) > 0 {
 		p := &c.waiting[0]
 		for i := range p.ids {
-			c.tell(frame.Event{Kind: frame.Part, Exchange: p.first + uint64(i)})
+			c.out.Tell(frame.Event{Kind: frame.Part, Exchange: p.first + uint64(i)})
 		}
-	}
-	if len(c.events) == 0 {
-		c.tell(frame.Event{Kind: frame.Part})
 	}
 }
 
@@ -150,19 +140,13 @@ func (c *Conversation) message(h head, body []byte, whole bool) error {
 	return nil
 }
 
-// begin numbers an event and tells it.
-func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) {
-	c.exchanges++
-	c.tell(frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m})
-}
-
 func (c *Conversation) asked(r request) error {
 	if len(c.waiting) >= maxWaiting {
 		return fmt.Errorf("sqs: %d requests wait for a response", len(c.waiting))
 	}
-	p := pending{label: labelOf(r), queue: r.queue, first: c.exchanges + 1}
+	p := pending{label: labelOf(r), queue: r.queue, first: c.out.Exchanges + 1}
 	if p.label == pullLabel {
-		c.begin(frame.OneWay, p.label, nil)
+		c.out.Begin(frame.OneWay, p.label, nil)
 	} else {
 		for i := range r.entries {
 			e := &r.entries[i]
@@ -174,11 +158,11 @@ func (c *Conversation) asked(r request) error {
 				m = &frame.Message{Subject: r.queue, Consumer: r.queue, Tag: tag(e.ReceiptHandle)}
 			}
 			p.ids = append(p.ids, e.ID)
-			c.begin(frame.Request, p.label, m)
+			c.out.Begin(frame.Request, p.label, m)
 		}
 		if len(r.entries) == 0 {
 			p.ids = []string{unread}
-			c.begin(frame.Request, p.label, nil)
+			c.out.Begin(frame.Request, p.label, nil)
 		}
 	}
 	c.waiting = append(c.waiting, p)
@@ -195,21 +179,21 @@ func (c *Conversation) answered(h head, body []byte, whole bool) {
 	case p.label != pullLabel:
 		for i, id := range p.ids {
 			text := a.outcome(id)
-			c.tell(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.stored[id]})
+			c.out.Tell(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.stored[id]})
 		}
 	case a.unread && a.failure == "":
-		c.begin(frame.Push, deliverLabel, nil)
+		c.out.Begin(frame.Push, deliverLabel, nil)
 	default:
 		for i := range a.messages {
 			m := &a.messages[i]
-			c.begin(frame.Push, deliverLabel, &frame.Message{
+			c.out.Begin(frame.Push, deliverLabel, &frame.Message{
 				Subject: p.queue, Consumer: p.queue, Key: m.Attributes["MessageGroupId"], Header: headerOf(m.MessageAttributes),
 				Data: []byte(m.Body), Tag: tag(m.ReceiptHandle),
 			})
 		}
 	}
-	if len(c.events) == 0 {
-		c.tell(frame.Event{Kind: frame.Part})
+	if len(c.out.Events) == 0 {
+		c.out.Tell(frame.Event{Kind: frame.Part})
 	}
 	c.waiting = append(c.waiting[:0], c.waiting[1:]...)
 }

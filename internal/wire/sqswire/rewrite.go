@@ -25,7 +25,6 @@ type redirector struct {
 	addr string // the proxy's, as clients find it
 	lost bool   // the connection cannot be followed, and all of it passes as it is
 	edit frame.Editor
-	pass int // how much passes without a look
 }
 
 // Behind tells the address that takes the place of the server's.
@@ -48,16 +47,11 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.redirect.edit.Rest()
 }
 
-// next returns how many bytes of p can be decided on, and what takes their place when
+// next returns how many bytes from the start of p can be decided on, and what takes their place when
 // they are changed. It returns 0 while p is too short to tell.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
 	if r.lost || r.addr == "" {
 		return len(p), nil
-	}
-	if r.pass > 0 {
-		n = min(r.pass, len(p))
-		r.pass -= n
-		return n, nil
 	}
 	h, err := headOf(frame.FromServer, p)
 	switch {
@@ -67,8 +61,7 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 	case h.size == 0:
 		return 0, nil
 	case h.body > maxKept:
-		r.pass = h.size + h.body
-		return r.next(p)
+		return h.size + h.body, nil
 	}
 	body, n, err := bodyOf(h, p)
 	// Of one in chunks the length is known at its end, or when it is too long already.
