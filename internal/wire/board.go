@@ -2,8 +2,6 @@ package wire
 
 import (
 	"errors"
-	"fmt"
-	"io"
 	"log/slog"
 	"sync"
 	"time"
@@ -37,7 +35,6 @@ type Options struct {
 // passes under one lock, in one total order. It is safe for concurrent use.
 type Board struct {
 	options Options
-	log     *slog.Logger
 	server  *toxiproxy.ApiServer
 	setup   sync.Mutex     // held by Link and Close, around the lives of proxies
 	pipes   sync.WaitGroup // the pipes of all connections
@@ -47,12 +44,10 @@ type Board struct {
 	closed    bool
 	started   bool
 	conns     int
-	activity  uint64
 	waiters   chan struct{}
 	links     map[faults.Link]*link
 	instances map[faults.Instance]*instance
 	roles     map[faults.Link]*scope // by link with the index Any
-	backends  map[faults.Server][]uint64
 	faults    []*armed
 	watches   map[string][]*watch   // by label
 	withholds map[string][]withhold // by label
@@ -64,17 +59,15 @@ func New(o Options) *Board {
 		o.Began = time.Now()
 	}
 	if o.Log == nil {
-		o.Log = slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelError}))
+		o.Log = slog.New(slog.DiscardHandler)
 	}
 	return &Board{
 		options: o,
-		log:     o.Log,
 		// No listener and no metrics: the server is only what proxies hang on.
 		server:    toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
 		links:     make(map[faults.Link]*link),
 		instances: make(map[faults.Instance]*instance),
 		roles:     make(map[faults.Link]*scope),
-		backends:  make(map[faults.Server][]uint64),
 		watches:   make(map[string][]*watch),
 		withholds: make(map[string][]withhold),
 	}
@@ -88,14 +81,8 @@ func (b *Board) Arm(fs []faults.Fault) error {
 	if len(b.faults) > 0 {
 		return errors.New("arm: this board has its faults already")
 	}
-	var errs []error
-	for i, f := range fs {
-		if err := refuse(f); err != nil {
-			errs = append(errs, fmt.Errorf("fault %d (%s): %w", i, f, err))
-		}
-	}
-	if len(errs) > 0 {
-		return errors.Join(errs...)
+	if err := b.refuseAny(fs); err != nil {
+		return err
 	}
 	for i, f := range fs {
 		b.arm(i, f, func(faults.Point) int { return 0 })
@@ -121,9 +108,7 @@ func (b *Board) Close() error {
 		for c := range l.conns {
 			c.linger, c.silent = false, false
 			c.die()
-			// Also for those that were dead already: nothing is handed over any more.
-			c.up.rouse()
-			c.down.rouse()
+			c.rouse() // also those that were dead already: nothing is handed over any more
 		}
 	}
 	for _, f := range b.faults {

@@ -56,6 +56,12 @@ func (l *link) newConn() *conn {
 // frozen reports whether a fault lets nothing pass on this connection.
 func (c *conn) frozen() bool { return c.link.frozen() }
 
+// rouse makes both directions look again.
+func (c *conn) rouse() {
+	c.up.rouse()
+	c.down.rouse()
+}
+
 // live reports whether the connection carries traffic of a living client.
 func (c *conn) live() bool { return !c.dead && !c.ended && !c.cancel }
 
@@ -76,8 +82,7 @@ func (c *conn) turnOpaque(why error) {
 	c.link.opaque++
 	clear(c.open)
 	c.observe(Opaque, &mark{event: frame.Event{Error: why.Error()}})
-	c.up.rouse()
-	c.down.rouse()
+	c.rouse()
 }
 
 // die lets nothing more pass and drops what is kept. What was let pass before
@@ -91,8 +96,7 @@ func (c *conn) die() {
 	c.up.discard()
 	c.down.discard()
 	c.board.changed()
-	c.up.rouse()
-	c.down.rouse()
+	c.rouse()
 }
 
 // mark is an event that has its label and its number.
@@ -169,7 +173,6 @@ func (c *conn) leave(m *mark) (after bool) {
 func (c *conn) note(e *frame.Event) {
 	if e.Backend != 0 {
 		c.backend = e.Backend
-		c.board.backends[c.link.name.Server] = append(c.board.backends[c.link.name.Server], e.Backend)
 		c.link.backends = append(c.link.backends, e.Backend)
 	}
 	if e.Cancel {

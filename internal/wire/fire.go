@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -30,6 +31,17 @@ type armed struct {
 type withhold struct {
 	*watch
 	idle bool
+}
+
+// refuseAny gives every reason against the faults that are to be armed next.
+func (b *Board) refuseAny(fs []faults.Fault) error {
+	var errs []error
+	for i, f := range fs {
+		if err := refuse(f); err != nil {
+			errs = append(errs, fmt.Errorf("fault %d (%s): %w", len(b.faults)+i, f, err))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // refuse reports why the board cannot do the fault as it is written.
@@ -253,14 +265,7 @@ func (b *Board) tell(f *armed) {
 
 // heldBy reports whether the half keeps a frame that the fault is a holder of.
 func (h *half) heldBy(f *armed) bool {
-	for i := range h.queue {
-		for _, holder := range h.queue[i].holders {
-			if holder == f {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(h.queue, func(w waiting) bool { return slices.Contains(w.holders, f) })
 }
 
 // release lets go what a hold keeps, for its until has passed.

@@ -22,7 +22,7 @@ func (h *half) read(off int) (w waiting, ok bool) {
 		w.events, err = c.talk.Read(h.dir, p[:need])
 	}
 	if err != nil {
-		c.board.log.Debug("connection turned opaque", "link", c.link.name.String(), "conn", c.id, "error", err)
+		c.board.options.Log.Debug("connection turned opaque", "link", c.link.name.String(), "conn", c.id, "error", err)
 		c.turnOpaque(err)
 		return w, false
 	}

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"slices"
+
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -36,14 +38,7 @@ type waiting struct {
 	kept    bool     // it was observed as held or answered
 }
 
-func (w *waiting) held() bool {
-	for _, f := range w.holders {
-		if f.holds() {
-			return true
-		}
-	}
-	return false
-}
+func (w *waiting) held() bool { return slices.ContainsFunc(w.holders, (*armed).holds) }
 
 func (h *half) init(c *conn, dir frame.Direction) {
 	h.conn, h.dir = c, dir
@@ -146,11 +141,10 @@ func (h *half) pass() (out []byte, fires []*armed) {
 	for !c.dead && !c.frozen() && len(fires) == 0 {
 		var k int
 		var more bool
-		if k, more, fires = h.passNext(); k > 0 {
-			// The slice is taken from where it began, not from what is left: a
-			// fault may have dropped what is left.
-			n += k
-		}
+		k, more, fires = h.passNext()
+		// The slice is taken from where it began, not from what is left: a
+		// fault may have dropped what is left.
+		n += k
 		if !more {
 			break
 		}

@@ -167,7 +167,6 @@ func (l *link) frozen() bool {
 // rouse makes every direction of the link look again.
 func (l *link) rouse() {
 	for c := range l.conns {
-		c.up.rouse()
-		c.down.rouse()
+		c.rouse()
 	}
 }

@@ -188,23 +188,19 @@ type watch struct {
 // matches reports whether the point is occurrence n on the concrete link. The
 // caller has looked at label and moment.
 func (w *watch) matches(link faults.Link, n number) bool {
-	if !w.point.Link.Matches(link) {
-		return false
-	}
-	if w.point.Link.Index == faults.Any {
-		return w.point.N == n.role
-	}
-	return w.point.N == n.link
+	return w.point.Link.Matches(link) && w.point.N == w.counted(n)
 }
 
 // mayAnswerIdle reports whether a reply yet to come could have this point's
 // number under its idle label.
 func (w *watch) mayAnswerIdle(link faults.Link, next number) bool {
-	if !w.point.Link.Matches(link) {
-		return false
-	}
+	return w.point.Link.Matches(link) && w.point.N >= w.counted(next)
+}
+
+// counted is the number in the scope that the point counts in.
+func (w *watch) counted(n number) int {
 	if w.point.Link.Index == faults.Any {
-		return w.point.N >= next.role
+		return n.role
 	}
-	return w.point.N >= next.link
+	return n.link
 }

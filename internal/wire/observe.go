@@ -77,18 +77,10 @@ func (c *conn) observe(what string, m *mark) {
 
 // changed wakes whoever waits for a change. The lock is held.
 func (b *Board) changed() {
-	b.activity++
 	if b.waiters != nil {
 		close(b.waiters)
 		b.waiters = nil
 	}
-}
-
-// Activity counts what has passed, was held, dropped, opened, closed or fired.
-func (b *Board) Activity() uint64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.activity
 }
 
 // Changed returns a channel that is closed at the next change. Take the channel

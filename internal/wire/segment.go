@@ -1,9 +1,6 @@
 package wire
 
 import (
-	"errors"
-	"fmt"
-
 	"github.com/outboxtest/outboxtest/faults"
 )
 
@@ -17,14 +14,8 @@ import (
 func (b *Board) Next(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var errs []error
-	for i, f := range fs {
-		if err := refuse(f); err != nil {
-			errs = append(errs, fmt.Errorf("fault %d (%s): %w", len(b.faults)+i, f, err))
-		}
-	}
-	if len(errs) > 0 {
-		return errors.Join(errs...)
+	if err := b.refuseAny(fs); err != nil {
+		return err
 	}
 	for _, f := range b.faults {
 		if f.state == StateArmed {

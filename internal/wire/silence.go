@@ -41,7 +41,7 @@ func (l *link) silence() silence {
 	}
 	if err := blackhole(l.proxy.Listen); err != nil {
 		// Our kernel would answer the keepalives of a client that counts on them to notice.
-		l.board.log.Warn("a silence is only a short one here", "link", l.name.String(), "error", err)
+		l.board.options.Log.Warn("a silence is only a short one here", "link", l.name.String(), "error", err)
 		s.lasting = nil
 	}
 	return s

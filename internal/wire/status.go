@@ -214,9 +214,9 @@ func (b *Board) InFlight(role string) (n int) {
 func (b *Board) Backends() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all := make(map[faults.Server][]uint64, len(b.backends))
-	for server, ids := range b.backends {
-		all[server] = slices.Clone(ids)
+	all := map[faults.Server][]uint64{}
+	for _, l := range b.links {
+		all[l.name.Server] = append(all[l.name.Server], l.backends...)
 	}
 	return all
 }
