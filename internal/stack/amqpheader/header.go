@@ -5,6 +5,7 @@ package amqpheader
 
 import (
 	"fmt"
+	"math/big"
 	"strconv"
 	"strings"
 	"time"
@@ -92,16 +93,6 @@ func scalar(value any) string {
 
 // decimal writes a number whose last digits, as many as its scale, are behind the point.
 func decimal(d amqp.Decimal) string {
-	if d.Scale == 0 {
-		return strconv.Itoa(int(d.Value))
-	}
-	digits, sign := strconv.FormatInt(int64(d.Value), 10), ""
-	if d.Value < 0 {
-		digits, sign = digits[1:], "-"
-	}
-	if zeros := int(d.Scale) + 1 - len(digits); zeros > 0 {
-		digits = strings.Repeat("0", zeros) + digits
-	}
-	point := len(digits) - int(d.Scale)
-	return sign + digits[:point] + "." + digits[point:]
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
+	return new(big.Rat).SetFrac(big.NewInt(int64(d.Value)), unit).FloatString(int(d.Scale))
 }

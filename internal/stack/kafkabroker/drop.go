@@ -68,7 +68,7 @@ func (s *Stream) drop(ctx context.Context) error {
 	}
 	var ours []string
 	for name, t := range there {
-		if s.takes(name) || s.k.Own() && !s.before[t.ID] {
+		if s.Fits(name) || s.k.Own() && !s.before[t.ID] {
 			ours = append(ours, name)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -68,9 +69,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		if err != nil {
 			return nil, fmt.Errorf("fetch the offsets of the group %s: %w", g.name, err)
 		}
-		for topic := range g.committed {
-			g.topics = append(g.topics, topic)
-		}
+		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committed))
 		if pending, unmarked, reads := s.pending(*g, topics); reads {
 			list = append(list, broker.Consumer{Name: g.name, Pending: pending, Unmarked: unmarked, Durable: true, Attended: len(g.members) > 0})
 		}
@@ -148,10 +147,7 @@ func (g *group) describe(ctx context.Context, admin *kadm.Client) error {
 	for _, m := range told.Members {
 		g.members = append(g.members, m.MemberID)
 	}
-	g.topics = told.JoinTopics()
-	for topic := range told.AssignedPartitions() {
-		g.topics = append(g.topics, topic)
-	}
+	g.topics = slices.AppendSeq(told.JoinTopics(), maps.Keys(told.AssignedPartitions()))
 	return told.Err
 }
 
@@ -164,9 +160,7 @@ func (g *group) describeNewer(ctx context.Context, admin *kadm.Client) error {
 	for _, m := range told.Members {
 		g.members = append(g.members, m.MemberID)
 		g.topics = append(g.topics, m.SubscribedTopics...)
-		for topic := range m.Assignment {
-			g.topics = append(g.topics, topic)
-		}
+		g.topics = slices.AppendSeq(g.topics, maps.Keys(m.Assignment))
 	}
 	return told.Err
 }

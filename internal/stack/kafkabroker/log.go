@@ -83,9 +83,8 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 	if err != nil {
 		return log, err
 	}
-	old := s.order[min(from-1, uint64(len(s.order))):]
 	again := map[partition]int64{}
-	for _, at := range old {
+	for _, at := range s.order[min(from-1, uint64(len(s.order))):] {
 		if first, known := again[at.partition]; !known || at.offset < first {
 			again[at.partition] = at.offset
 		}
@@ -99,10 +98,9 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 			s.number(spot{p.partition, next})
 		}
 		s.next[p.partition] = next
-		if p.from = next; len(old) > 0 {
-			if first, known := again[p.partition]; known {
-				p.from = max(first, p.begin)
-			}
+		p.from = next
+		if first, known := again[p.partition]; known {
+			p.from = max(first, p.begin)
 		}
 	}
 	if err := s.k.fetch(ctx, parts); err != nil {
@@ -159,7 +157,7 @@ func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err erro
 
 // dropped is an error when a stream that had topics made for it has none.
 func (s *Stream) dropped(topics []kadm.TopicDetail) error {
-	if len(topics) == 0 && !slices.ContainsFunc(s.topics, isPattern) {
+	if len(topics) == 0 && len(s.Plain()) == len(s.Names) {
 		return errors.New("its topics are not there")
 	}
 	return nil

@@ -130,7 +130,7 @@ func testTopics(t *testing.T, k *Kafka) {
 			t.Error("dropping again:", err)
 		}
 	}
-	if got := (&Stream{topics: []string{"outbox.event.*"}}).Topic(); got != "outbox.event.event" {
+	if got := (&Stream{Names: []string{"outbox.event.*"}}).Topic(); got != "outbox.event.event" {
 		t.Errorf("publish to %s", got)
 	}
 }

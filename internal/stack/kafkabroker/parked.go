@@ -24,7 +24,7 @@ func (s *Stream) Parked(fetched map[string]bool) {
 	if s.fetched = fetched; s.parked == nil {
 		s.parked = &Stream{k: s.k, named: true, ledger: newLedger()}
 	}
-	s.parked.topics = slices.Sorted(maps.Keys(fetched))
+	s.parked.Names = slices.Sorted(maps.Keys(fetched))
 }
 
 // withParked adds to the consumers what waits for them in the topics that they have published to. Kafka

@@ -1,9 +1,10 @@
 package kafkabroker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,8 +24,8 @@ import (
 // is to the log, so that what a target keeps for itself (its offsets, its dead letters)
 // is none of it; a name with * takes every topic that it fits, as soon as it is there.
 type Stream struct {
+	broker.Names
 	k       *Kafka
-	topics  []string
 	named   bool // by the layout
 	before  map[kadm.TopicID]bool
 	release func()
@@ -40,12 +41,12 @@ type Stream struct {
 // a topic that is there already is dropped first: a client of the trial before may have
 // made it again.
 func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	s := &Stream{k: k, topics: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
+	s := &Stream{k: k, Names: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
 	if !s.named {
-		s.topics = []string{server.Prefix + k.runID + "_" + strconv.FormatInt(k.serial.Add(1), 10)}
+		s.Names = []string{server.Prefix + k.runID + "_" + strconv.FormatInt(k.serial.Add(1), 10)}
 		if !k.Own() {
 			var err error
-			if s.release, err = server.UndoThing(k.guard, UndoDrop, server.Thing{URL: k.URL(), Name: s.topics[0]}); err != nil {
+			if s.release, err = server.UndoThing(k.guard, UndoDrop, server.Thing{URL: k.URL(), Name: s.Name()}); err != nil {
 				return nil, err
 			}
 		}
@@ -53,7 +54,7 @@ func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, err
 	ctx, cancel := context.WithTimeout(ctx, answerPatience)
 	defer cancel()
 	if err := s.make(ctx); err != nil {
-		return nil, fmt.Errorf("make the topics %s: %w", strings.Join(s.topics, ", "), err)
+		return nil, fmt.Errorf("make the topics %s: %w", strings.Join(s.Names, ", "), err)
 	}
 	return s, nil
 }
@@ -67,9 +68,9 @@ func (s *Stream) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var stale, wanted []string
+	var stale []string
 	for name, t := range there {
-		if !s.takes(name) {
+		if !s.Fits(name) {
 			s.before[t.ID] = true
 			continue
 		}
@@ -81,26 +82,8 @@ func (s *Stream) make(ctx context.Context) error {
 	if err := deleteTopics(ctx, admin, stale...); err != nil {
 		return err
 	}
-	for _, name := range s.topics {
-		if !isPattern(name) {
-			wanted = append(wanted, name)
-		}
-	}
-	return createTopics(ctx, admin, wanted...)
+	return createTopics(ctx, admin, s.Plain()...)
 }
-
-// takes reports whether a topic is one of those that the stream is named for.
-func (s *Stream) takes(topic string) bool {
-	for _, t := range s.topics {
-		// Of what has a meaning in a pattern, names of topics have nothing.
-		if fits, err := path.Match(t, topic); err == nil && fits {
-			return true
-		}
-	}
-	return false
-}
-
-func isPattern(topic string) bool { return strings.Contains(topic, "*") }
 
 // find returns the topics that are there now and belong to the stream.
 func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDetail, error) {
@@ -111,7 +94,7 @@ func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDeta
 	var found []kadm.TopicDetail
 	for _, t := range there.Sorted() {
 		own := s.k.Own() && !s.named && !s.before[t.ID]
-		if t.Err == nil && (own || s.takes(t.Topic)) {
+		if t.Err == nil && (own || s.Fits(t.Topic)) {
 			found = append(found, t)
 		}
 	}
@@ -148,12 +131,7 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 		if there, err = admin.ListTopics(ctx); err != nil {
 			break
 		}
-		var left []string
-		for _, name := range names {
-			if there.Has(name) {
-				left = append(left, name)
-			}
-		}
+		left := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !there.Has(name) })
 		if len(left) == 0 {
 			return nil
 		}
@@ -174,27 +152,7 @@ func pause(ctx context.Context) error {
 	}
 }
 
-// Name is that of its first topic.
-func (s *Stream) Name() string { return s.topics[0] }
-
-// Topics are what it is named for, patterns included.
-func (s *Stream) Topics() []string { return s.topics }
-
-// Topic is the one to give to who publishes: the first without a pattern, or one that
-// the first pattern takes.
-func (s *Stream) Topic() string {
-	for _, t := range s.topics {
-		if !isPattern(t) {
-			return t
-		}
-	}
-	return strings.ReplaceAll(s.topics[0], "*", "event")
-}
-
 // Address is how to connect through the given host:port; empty is the broker's own.
 func (s *Stream) Address(addr string) broker.Address {
-	if addr == "" {
-		addr = s.k.addr
-	}
-	return broker.Address{URL: urlOf(addr)}
+	return broker.Address{URL: urlOf(cmp.Or(addr, s.k.addr))}
 }

@@ -41,10 +41,7 @@ func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
 	defer cancel()
 	var all []Client
 	for {
-		request, err := json.Marshal(map[string]int{"offset": len(all), "limit": connectionsPage})
-		if err != nil {
-			return nil, fmt.Errorf("list the connections of the broker: %w", err)
-		}
+		request := fmt.Appendf(nil, `{"limit":%d,"offset":%d}`, connectionsPage, len(all))
 		// The monitoring service of the system account; the answer is that of
 		// the endpoint /connz.
 		reply, err := system.RequestWithContext(ctx, "$SYS.REQ.SERVER.PING.CONNZ", request)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -110,11 +109,7 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 		return nil, err
 	}
 	defer func() { _ = answers.Unsubscribe() }()
-	count := int(min(readBatch, last-from+1))
-	request, err := json.Marshal(map[string]any{"seq": from, "batch": count})
-	if err != nil {
-		return nil, err
-	}
+	request := fmt.Appendf(nil, `{"batch":%d,"seq":%d}`, min(readBatch, last-from+1), from)
 	if err := conn.PublishRequest("$JS.API.DIRECT.GET."+s.name, inbox, request); err != nil {
 		return nil, err
 	}
@@ -146,13 +141,9 @@ func readsBatches(version string) bool { return since(version, 11) }
 
 // since reports whether a server's version is 2.least or later.
 func since(version string, least int) bool {
-	parts := strings.SplitN(version, ".", 3)
-	if len(parts) < 2 {
-		return false
-	}
-	major, err1 := strconv.Atoi(parts[0])
-	minor, err2 := strconv.Atoi(parts[1])
-	return err1 == nil && err2 == nil && (major > 2 || major == 2 && minor >= least)
+	var major, minor int
+	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor)
+	return err == nil && (major > 2 || major == 2 && minor >= least)
 }
 
 // noMessage is the error code of JetStream for a sequence that it does not hold.

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"strconv"
 	"sync"
@@ -28,7 +27,6 @@ type NATS struct {
 	address *url.URL // with credentials
 	version string
 	guard   *proc.Guard
-	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
 	// operator logs in to the system account of an own server.
@@ -43,7 +41,7 @@ type NATS struct {
 // Start starts a server, or connects to the one given. The context bounds the
 // start only; the caller closes what is returned.
 func Start(ctx context.Context, o server.Options) (*NATS, error) {
-	n := &NATS{guard: o.Guard, log: o.Log, runID: o.RunID}
+	n := &NATS{guard: o.Guard, runID: o.RunID}
 	var err error
 	switch {
 	case o.URL != "":

@@ -1,6 +1,7 @@
 package natsbroker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,11 +38,10 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 		}
 		return &Stream{name: l.Stream, subjects: l.Topics, n: n, release: func() {}, theirs: true}, nil
 	}
-	s := &Stream{name: server.Prefix + n.runID + "_" + strconv.FormatInt(n.serial.Add(1), 10), subjects: l.Topics, n: n}
+	s := &Stream{name: server.Prefix + n.runID + "_" + strconv.FormatInt(n.serial.Add(1), 10), subjects: l.Topics, n: n, release: func() {}}
 	if len(l.Topics) == 0 {
 		s.subjects = []string{s.name + ".events"}
 	}
-	s.release = func() {}
 	if !n.Own() {
 		var err error
 		if s.release, err = server.UndoThing(n.guard, UndoDrop, server.Thing{URL: n.address.String(), Name: s.name}); err != nil {
@@ -74,9 +74,7 @@ func (s *Stream) Topic() string { return publishSubject(s.subjects) }
 // Address is how to connect through the given host:port; empty is the server's own.
 func (s *Stream) Address(addr string) broker.Address {
 	u := *s.n.address
-	if addr != "" {
-		u.Host = addr
-	}
+	u.Host = cmp.Or(addr, u.Host)
 	password, _ := u.User.Password()
 	return broker.Address{URL: u.String(), User: u.User.Username(), Password: password}
 }

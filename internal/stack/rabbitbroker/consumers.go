@@ -112,8 +112,7 @@ func (s *Stream) ask(q queue) (ready, readers int, there bool, err error) {
 		ready, readers = now.Messages, now.Consumers
 		return err
 	})
-	var refused *amqp.Error
-	if errors.As(err, &refused) && refused.Code == amqp.NotFound {
+	if refused, ok := errors.AsType[*amqp.Error](err); ok && refused.Code == amqp.NotFound {
 		return 0, 0, false, nil // deleted a moment ago
 	}
 	return ready, readers, err == nil, err

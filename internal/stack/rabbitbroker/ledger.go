@@ -51,9 +51,6 @@ func (l *ledger) take(d amqp.Delivery) {
 		return
 	}
 	if queue, ok := strings.CutPrefix(d.RoutingKey, deliverPrefix); ok {
-		if l.read == nil {
-			l.read = map[string]time.Time{}
-		}
 		l.read[queue] = time.Now()
 		m, _ := traced(d)
 		l.delivered(m)
@@ -86,7 +83,7 @@ func (l *ledger) lost() {
 func (l *ledger) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entries, l.read, l.marks, l.routes = nil, nil, newMarks(), newRoutes()
+	l.entries, l.read, l.marks, l.routes = nil, map[string]time.Time{}, newMarks(), newRoutes()
 }
 
 // expect names a new marker. When it has come, the channel says whether the
@@ -97,9 +94,6 @@ func (l *ledger) expect() (id string, come <-chan bool) {
 	l.markers++
 	id = strconv.Itoa(l.markers)
 	c := make(chan bool, 1)
-	if l.waiting == nil {
-		l.waiting = map[string]chan bool{}
-	}
 	l.waiting[id] = c
 	return id, c
 }
@@ -145,9 +139,6 @@ func (l *ledger) lastRead(queue string) (at time.Time, ever bool) {
 func (l *ledger) noteReader(queue string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.read == nil {
-		l.read = map[string]time.Time{}
-	}
 	if _, known := l.read[queue]; !known {
 		l.read[queue] = time.Time{}
 	}

@@ -1,6 +1,7 @@
 package rabbitbroker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ type observer struct {
 }
 
 func newObserver(v *vhost) *observer {
-	return &observer{v: v, ledger: ledger{marks: newMarks(), routes: newRoutes()}}
+	return &observer{v: v, ledger: ledger{marks: newMarks(), routes: newRoutes(), read: map[string]time.Time{}, waiting: map[string]chan bool{}}}
 }
 
 // ensure connects when there is no connection.
@@ -199,9 +200,7 @@ func (o *observer) end() {
 // addressOf is the URL of a virtual host through host:port.
 func (r *RabbitMQ) addressOf(vhost, addr string) *url.URL {
 	u := *r.address
-	if addr != "" {
-		u.Host = addr
-	}
+	u.Host = cmp.Or(addr, u.Host)
 	u.Path, u.RawPath = "/"+vhost, "/"+url.PathEscape(vhost)
 	return &u
 }

@@ -13,8 +13,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -198,11 +200,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 func (r *RabbitMQ) living() []*vhost {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var list []*vhost
-	for _, v := range r.vhosts {
-		list = append(list, v)
-	}
-	return list
+	return slices.Collect(maps.Values(r.vhosts))
 }
 
 // closePatience bounds what is done on a server given by URL at the end.

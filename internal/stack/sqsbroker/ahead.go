@@ -2,8 +2,8 @@ package sqsbroker
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"strings"
 )
@@ -47,32 +47,15 @@ func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 
 // withAttributes is a request for a queue, with other attributes.
 func withAttributes(body []byte, attributes map[string]string) []byte {
-	if isJSON(body) {
-		var told map[string]any
-		if json.Unmarshal(body, &told) != nil {
-			return body
-		}
-		told["Attributes"] = attributes
-		out, err := json.Marshal(told)
-		if err != nil {
-			return body
-		}
-		return out
-	}
-	form, err := url.ParseQuery(string(body))
-	if err != nil {
-		return body
-	}
-	for name := range form {
-		if strings.HasPrefix(name, "Attribute.") {
-			form.Del(name)
+	inJSON := func(told map[string]any) { told["Attributes"] = attributes }
+	inForm := func(form url.Values) {
+		maps.DeleteFunc(form, func(name string, _ []string) bool { return strings.HasPrefix(name, "Attribute.") })
+		n := 0
+		for name, value := range attributes {
+			n++
+			form.Set(fmt.Sprintf("Attribute.%d.Name", n), name)
+			form.Set(fmt.Sprintf("Attribute.%d.Value", n), value)
 		}
 	}
-	n := 0
-	for name, value := range attributes {
-		n++
-		form.Set(fmt.Sprintf("Attribute.%d.Name", n), name)
-		form.Set(fmt.Sprintf("Attribute.%d.Value", n), value)
-	}
-	return []byte(form.Encode())
+	return editRequest(body, inJSON, inForm)
 }

@@ -55,5 +55,5 @@ func (c *child) answers(ctx context.Context, p *proc.Process) error {
 	}); err != nil {
 		return err
 	}
-	return exercise(ctx, c.addr)
+	return exercise(ctx, asking)
 }

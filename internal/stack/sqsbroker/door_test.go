@@ -88,7 +88,7 @@ func TestUnansweredSend(t *testing.T) {
 	if s.err == nil {
 		t.Fatal("nothing is wrong")
 	}
-	stream := &Stream{s: &SQS{door: d}, topics: []string{"orders"}}
+	stream := &Stream{s: &SQS{door: d}, Names: []string{"orders"}}
 	stream.ledger.observe(s.call, nil, s.err)
 	if log, err := stream.Log(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "not known what became of a message") {
 		t.Errorf("the log is %+v, %v", log, err)

@@ -73,20 +73,14 @@ func train(ctx context.Context, k kit, o server.Options, flag string) error {
 
 // exercise sends and receives, so that Java has read the classes for it: the first clients
 // would wait for that, and try again.
-func exercise(ctx context.Context, addr string) error {
-	c := newClient(addr)
-	defer c.close()
+func exercise(ctx context.Context, c *client) error {
 	queue, err := c.create(ctx, "exercise")
 	if err != nil {
 		return err
 	}
-	at := func(more map[string]any) map[string]any {
-		more["QueueUrl"] = queue
-		return more
-	}
 	return errors.Join(
-		c.ask(ctx, send, at(map[string]any{"MessageBody": "exercise"}), nil),
-		c.ask(ctx, receive, at(map[string]any{"WaitTimeSeconds": 1}), nil),
-		c.ask(ctx, "GetQueueAttributes", at(map[string]any{"AttributeNames": []string{"All"}}), nil),
+		c.ask(ctx, send, map[string]any{"QueueUrl": queue, "MessageBody": "exercise"}, nil),
+		c.ask(ctx, receive, map[string]any{"QueueUrl": queue, "WaitTimeSeconds": 1}, nil),
+		c.ask(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": queue, "AttributeNames": []string{"All"}}, nil),
 		c.delete(ctx, queue))
 }

@@ -2,8 +2,6 @@ package sqsbroker
 
 import (
 	"bytes"
-	"encoding/json"
-	"fmt"
 	"html"
 	"maps"
 	"regexp"
@@ -81,19 +79,16 @@ func (r *receipts) forgive(c *call, said *reply) (err error) {
 
 // withSucceeded is the answer to a batch, in JSON, in which the good entries have not failed.
 func withSucceeded(body []byte, good func(id string) bool) ([]byte, error) {
-	var told map[string]any
-	if err := json.Unmarshal(body, &told); err != nil {
-		return nil, fmt.Errorf("read the answer to a batch: %w", err)
-	}
-	failed, _ := told["Failed"].([]any)
-	told["Failed"] = slices.DeleteFunc(failed, func(e any) bool {
-		entry, _ := e.(map[string]any)
-		id, _ := entry["Id"].(string)
-		if good(id) {
-			successful, _ := told["Successful"].([]any)
-			told["Successful"] = append(successful, map[string]any{"Id": id})
-		}
-		return good(id)
+	return editJSON(body, func(told map[string]any) {
+		failed, _ := told["Failed"].([]any)
+		told["Failed"] = slices.DeleteFunc(failed, func(e any) bool {
+			entry, _ := e.(map[string]any)
+			id, _ := entry["Id"].(string)
+			if good(id) {
+				successful, _ := told["Successful"].([]any)
+				told["Successful"] = append(successful, map[string]any{"Id": id})
+			}
+			return good(id)
+		})
 	})
-	return json.Marshal(told)
 }

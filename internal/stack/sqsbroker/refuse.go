@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"encoding/xml"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -31,26 +31,22 @@ const (
 // troubles are the queues whose next batch is not taken whole. The zero value is ready.
 type troubles struct {
 	mu      sync.Mutex
-	callers map[net.Conn]*caller
+	callers map[net.Conn]map[string]bool // the queues that each connection has asked for
 	queues  map[string]bool
 }
 
-// caller is a connection of a client, with the queues that it has asked for.
-type caller struct{ queues map[string]bool }
-
-// callerKey is that of a request's [caller] in its context.
+// callerKey is that of a connection's queues in a request's context.
 type callerKey struct{}
 
 // connected is what an [http.Server] calls for a new connection.
 func (t *troubles) connected(ctx context.Context, conn net.Conn) context.Context {
-	c := &caller{queues: map[string]bool{}}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.callers == nil {
-		t.callers = map[net.Conn]*caller{}
+		t.callers, t.queues = map[net.Conn]map[string]bool{}, map[string]bool{}
 	}
-	t.callers[conn] = c
-	return context.WithValue(ctx, callerKey{}, c)
+	t.callers[conn] = map[string]bool{}
+	return context.WithValue(ctx, callerKey{}, t.callers[conn])
 }
 
 // changed is what an [http.Server] calls when a connection has another state.
@@ -60,14 +56,7 @@ func (t *troubles) changed(conn net.Conn, state http.ConnState) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.queues == nil {
-		t.queues = map[string]bool{}
-	}
-	if who, known := t.callers[conn]; known {
-		for queue := range who.queues {
-			t.queues[queue] = true
-		}
-	}
+	maps.Copy(t.queues, t.callers[conn])
 	delete(t.callers, conn)
 }
 
@@ -75,11 +64,7 @@ func (t *troubles) changed(conn net.Conn, state http.ConnState) {
 func (t *troubles) over(match func(queue string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for queue := range t.queues {
-		if match(queue) {
-			delete(t.queues, queue)
-		}
-	}
+	maps.DeleteFunc(t.queues, func(queue string, _ bool) bool { return match(queue) })
 }
 
 // refuses notes that a client asks for a queue, and reports whether an entry of its batch
@@ -88,8 +73,8 @@ func (t *troubles) refuses(ctx context.Context, c *call) bool {
 	queue := cmp.Or(c.QueueName, c.queue())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if who, known := ctx.Value(callerKey{}).(*caller); known && queue != "" {
-		who.queues[queue] = true
+	if asked, known := ctx.Value(callerKey{}).(map[string]bool); known && queue != "" {
+		asked[queue] = true
 	}
 	if !c.sends() || !c.batch || !t.queues[queue] {
 		return false
@@ -119,14 +104,10 @@ func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []
 // withoutOne is a batch without its first entry, or its last, the id of that one, and how many
 // are left. The id is empty when there is none.
 func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
-	if isJSON(body) {
-		var told map[string]any
-		if json.Unmarshal(body, &told) != nil {
-			return body, "", 0
-		}
+	inJSON := func(told map[string]any) {
 		entries, _ := told["Entries"].([]any)
 		if len(entries) == 0 {
-			return body, "", 0
+			return
 		}
 		left = len(entries) - 1
 		out := 0
@@ -136,51 +117,46 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 		entry, _ := entries[out].(map[string]any)
 		id, _ = entry["Id"].(string)
 		told["Entries"] = slices.Delete(entries, out, out+1)
-		rest, err := json.Marshal(told)
-		if err != nil {
-			return body, "", 0
-		}
-		return rest, id, left
 	}
-	form, err := url.ParseQuery(string(body))
-	if err != nil {
+	inForm := func(form url.Values) {
+		at := func(n int) string { return fmt.Sprintf("SendMessageBatchRequestEntry.%d.", n) }
+		all := 0
+		for form.Has(at(all+1) + "Id") {
+			all++
+		}
+		if all == 0 {
+			return
+		}
+		out := 1
+		if last {
+			out = all
+		}
+		id, left = form.Get(at(out)+"Id"), all-1
+		whole := maps.Clone(form)
+		clear(form)
+		for name, values := range whole {
+			n, part := 0, ""
+			if got, _ := fmt.Sscanf(name, "SendMessageBatchRequestEntry.%d.%s", &n, &part); got == 2 && n > out {
+				name = at(n-1) + part // they are numbered without a gap
+			} else if n == out {
+				continue
+			}
+			form[name] = values
+		}
+	}
+	if rest = editRequest(body, inJSON, inForm); id == "" {
 		return body, "", 0
 	}
-	at := func(n int) string { return fmt.Sprintf("SendMessageBatchRequestEntry.%d.", n) }
-	for form.Has(at(left+1) + "Id") {
-		left++
-	}
-	if left == 0 {
-		return body, "", 0
-	}
-	out := 1
-	if last {
-		out = left
-	}
-	id = form.Get(at(out) + "Id")
-	fewer := url.Values{}
-	for name, values := range form {
-		n, part := 0, ""
-		if got, _ := fmt.Sscanf(name, "SendMessageBatchRequestEntry.%d.%s", &n, &part); got == 2 && n > out {
-			name = at(n-1) + part // they are numbered without a gap
-		} else if n == out {
-			continue
-		}
-		fewer[name] = values
-	}
-	return []byte(fewer.Encode()), id, left - 1
+	return rest, id, left
 }
 
 // withRefused is the answer to a batch that also tells of an entry that was refused.
 func withRefused(body []byte, id string) ([]byte, error) {
 	if isJSON(body) {
-		var told map[string]any
-		if err := json.Unmarshal(body, &told); err != nil {
-			return nil, fmt.Errorf("read the answer to a batch: %w", err)
-		}
-		failed, _ := told["Failed"].([]any)
-		told["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedCode, "Message": refusedText, "SenderFault": false})
-		return json.Marshal(told)
+		return editJSON(body, func(told map[string]any) {
+			failed, _ := told["Failed"].([]any)
+			told["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedCode, "Message": refusedText, "SenderFault": false})
+		})
 	}
 	var name bytes.Buffer
 	if err := xml.EscapeText(&name, []byte(id)); err != nil {

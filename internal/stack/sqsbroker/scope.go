@@ -3,7 +3,6 @@ package sqsbroker
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"html"
 	"maps"
@@ -100,37 +99,26 @@ func (s *scopes) restore(queue string, body []byte) []byte {
 
 // withIDs is a send, of either protocol, in which each message has the deduplication id that is made of its fields.
 func withIDs(body []byte, idOf func(field func(name string) string) string) []byte {
-	if !isJSON(body) {
-		form, err := url.ParseQuery(string(body))
-		if err != nil {
-			return body
+	inJSON := func(told map[string]any) {
+		entries, batch := told["Entries"].([]any)
+		if !batch {
+			entries = []any{told}
 		}
+		for _, e := range entries {
+			if entry, ok := e.(map[string]any); ok {
+				entry["MessageDeduplicationId"] = idOf(func(name string) string {
+					text, _ := entry[name].(string)
+					return text
+				})
+			}
+		}
+	}
+	inForm := func(form url.Values) {
 		for key := range maps.Clone(form) {
 			if at, found := strings.CutSuffix(key, "MessageBody"); found {
 				form.Set(at+"MessageDeduplicationId", idOf(func(name string) string { return form.Get(at + name) }))
 			}
 		}
-		return []byte(form.Encode())
 	}
-	var told map[string]any
-	if json.Unmarshal(body, &told) != nil {
-		return body
-	}
-	entries, batch := told["Entries"].([]any)
-	if !batch {
-		entries = []any{told}
-	}
-	for _, e := range entries {
-		if entry, ok := e.(map[string]any); ok {
-			entry["MessageDeduplicationId"] = idOf(func(name string) string {
-				text, _ := entry[name].(string)
-				return text
-			})
-		}
-	}
-	out, err := json.Marshal(told)
-	if err != nil {
-		return body
-	}
-	return out
+	return editRequest(body, inJSON, inForm)
 }

@@ -25,8 +25,8 @@
 // refuses new ones, and the emulator lives on. A send that was under way has been
 // accepted or was never delivered, and the ledger says which.
 //
-// The files: install.go (the emulator's archives, fetched once a user), train.go (what
-// makes it start sooner), child.go (its process), door.go, call.go and answer.go (what
+// The files: install.go (the emulator's archives, fetched once a user, and what
+// makes it start sooner), child.go (its process), door.go, call.go, answer.go and edit.go (what
 // passes it), client.go (our own questions), stream.go and ledger.go (the queues of a trial
 // and what was sent to them), service.go (where the door answers as SQS does and the emulator
 // does not) with ahead.go (queues that clients make, too), refuse.go (batches of which a part
@@ -38,7 +38,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net/url"
 	"slices"
@@ -57,7 +56,6 @@ const defaultPort = "9324"
 type SQS struct {
 	version string
 	guard   *proc.Guard
-	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
 	child   *child // nil for a server given by URL
@@ -77,10 +75,7 @@ type SQS struct {
 // A URL is sqs://host:port or http://host:port, of an emulator that takes any
 // credentials. Clients reach it through the door, too.
 func Start(ctx context.Context, o server.Options) (*SQS, error) {
-	s := &SQS{guard: o.Guard, log: o.Log, runID: o.RunID, version: "unknown", ahead: map[string]*ahead{}}
-	if s.log == nil {
-		s.log = slog.New(slog.DiscardHandler)
-	}
+	s := &SQS{guard: o.Guard, runID: o.RunID, version: "unknown", ahead: map[string]*ahead{}}
 	var to string
 	if o.URL == "" {
 		kit, err := install(ctx, o)
@@ -102,10 +97,10 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 		}
 	}
 	s.client = newClient(to)
+	s.door = newDoor(s.client, s.observe, s.yield)
 	if _, err := s.client.queues(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", to, err), s.Close())
 	}
-	s.door = newDoor(s.client, s.observe, s.yield)
 	if err := s.door.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -129,7 +124,7 @@ func (s *SQS) enlist(stream *Stream, made map[string]*ahead) {
 	defer s.mu.Unlock()
 	maps.Copy(s.ahead, made)
 	s.streams = append(s.streams, stream)
-	s.door.forget(stream.fits) // queues of these names that were there before
+	s.door.forget(stream.Fits) // queues of these names that were there before
 	for name := range made {
 		s.door.scopes.set(name, stream.scope)
 	}
@@ -146,7 +141,7 @@ func (s *SQS) dismiss(stream *Stream) {
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
 	s.door.forget(stream.takes)
-	maps.DeleteFunc(s.ahead, func(name string, _ *ahead) bool { return stream.fits(name) })
+	maps.DeleteFunc(s.ahead, func(name string, _ *ahead) bool { return stream.Fits(name) })
 }
 
 // Kind is [broker.SQS].
@@ -223,13 +218,8 @@ func (s *SQS) Check() error {
 
 // Close ends an own emulator, and with it what it holds.
 func (s *SQS) Close() error {
-	var errs []error
-	if s.door != nil {
-		errs = append(errs, s.door.close())
-	}
-	if s.client != nil {
-		s.client.close()
-	}
+	errs := []error{s.door.close()}
+	s.client.close()
 	if s.child != nil {
 		errs = append(errs, s.child.Kill())
 	}

@@ -1,10 +1,11 @@
 package sqsbroker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +23,8 @@ import (
 // there is to it. A name that ends in .fifo is a FIFO queue's; one with * takes every
 // queue that it fits, as soon as it is there.
 type Stream struct {
+	broker.Names
 	s       *SQS
-	topics  []string
 	named   bool   // by the layout
 	scope   string // of deduplication, in the FIFO queues that we make
 	before  map[string]bool
@@ -36,18 +37,18 @@ type Stream struct {
 // emulator a queue that is there already is dropped first: a client of the trial before
 // may have made it again.
 func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	stream := &Stream{s: s, topics: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
+	stream := &Stream{s: s, Names: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
 	if !stream.named {
-		stream.topics = []string{server.Prefix + s.runID + "_" + strconv.FormatInt(s.serial.Add(1), 10)}
+		stream.Names = []string{server.Prefix + s.runID + "_" + strconv.FormatInt(s.serial.Add(1), 10)}
 		if s.child == nil {
 			var err error
-			if stream.release, err = server.UndoThing(s.guard, UndoDrop, server.Thing{URL: endpoint(s.client.to), Name: stream.topics[0]}); err != nil {
+			if stream.release, err = server.UndoThing(s.guard, UndoDrop, server.Thing{URL: endpoint(s.client.to), Name: stream.Name()}); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if err := stream.make(ctx); err != nil {
-		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(stream.topics, ", "), err)
+		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(stream.Names, ", "), err)
 	}
 	return stream, nil
 }
@@ -59,7 +60,7 @@ func (s *Stream) make(ctx context.Context) error {
 	}
 	for name, address := range there {
 		switch {
-		case !s.named || !s.fits(name):
+		case !s.named || !s.Fits(name):
 			s.before[name] = true
 		case s.s.child == nil:
 			return fmt.Errorf("the queue %s is there already, on a broker given by URL", name)
@@ -70,74 +71,37 @@ func (s *Stream) make(ctx context.Context) error {
 		}
 	}
 	made := map[string]*ahead{}
-	for _, name := range s.topics {
-		if !isPattern(name) {
-			address, err := s.s.client.create(ctx, name)
-			if err != nil {
-				return err
-			}
-			made[name] = &ahead{address: address}
+	for _, name := range s.Plain() {
+		address, err := s.s.client.create(ctx, name)
+		if err != nil {
+			return err
 		}
+		made[name] = &ahead{address: address}
 	}
 	s.s.enlist(s, made)
 	return nil
 }
 
-// fits reports whether a queue has one of the names that the stream is named for.
-func (s *Stream) fits(queue string) bool {
-	return slices.ContainsFunc(s.topics, func(t string) bool {
-		// Of what has a meaning in a pattern, names of queues have nothing.
-		fits, err := path.Match(t, queue)
-		return err == nil && fits
-	})
-}
-
 // takes reports whether a queue is part of the stream.
 func (s *Stream) takes(queue string) bool {
-	return s.fits(queue) || !s.named && (s.s.child != nil && !s.before[queue] || belongs(queue, s.topics[0]))
+	return s.Fits(queue) || !s.named && (s.s.child != nil && !s.before[queue] || belongs(queue, s.Name()))
 }
 
 // belongs reports whether a queue was named after one of ours by who made it.
 func belongs(queue, ours string) bool { return strings.HasPrefix(queue, ours+"_") }
 
-func isPattern(topic string) bool { return strings.Contains(topic, "*") }
-
 // find returns the URLs of the queues that are there now, by their names.
 func (s *Stream) find(ctx context.Context) (map[string]string, error) {
 	there, err := s.s.client.queues(ctx)
-	for name := range there {
-		if !s.takes(name) {
-			delete(there, name)
-		}
-	}
+	maps.DeleteFunc(there, func(name, _ string) bool { return !s.takes(name) })
 	return there, err
-}
-
-// Name is that of its first queue.
-func (s *Stream) Name() string { return s.topics[0] }
-
-// Topics are what it is named for, patterns included.
-func (s *Stream) Topics() []string { return s.topics }
-
-// Topic is the one to give to who publishes: the first without a pattern, or one that
-// the first pattern takes.
-func (s *Stream) Topic() string {
-	for _, t := range s.topics {
-		if !isPattern(t) {
-			return t
-		}
-	}
-	return strings.ReplaceAll(s.topics[0], "*", "event")
 }
 
 // Address is the endpoint for clients through the given host:port; empty is the door's
 // own. The user and the password are the access key and its secret, of which emulators
 // take any: they are not in the URL, where clients have no use for them.
 func (s *Stream) Address(addr string) broker.Address {
-	if addr == "" {
-		addr = s.s.door.addr
-	}
-	return broker.Address{URL: endpoint(addr), User: accessKey, Password: secretKey}
+	return broker.Address{URL: endpoint(cmp.Or(addr, s.s.door.addr)), User: accessKey, Password: secretKey}
 }
 
 // Log is what was sent to the queues and accepted, in the emulator's order, each message

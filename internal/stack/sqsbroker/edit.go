@@ -1,0 +1,31 @@
+package sqsbroker
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+)
+
+// editRequest returns a request as the function for its protocol has changed it. A request that
+// cannot be read stays as it is, for the emulator to refuse.
+func editRequest(body []byte, inJSON func(told map[string]any), inForm func(form url.Values)) []byte {
+	if isJSON(body) {
+		if changed, err := editJSON(body, inJSON); err == nil {
+			return changed
+		}
+	} else if form, err := url.ParseQuery(string(body)); err == nil {
+		inForm(form)
+		return []byte(form.Encode())
+	}
+	return body
+}
+
+// editJSON returns an object as edit has changed it.
+func editJSON(body []byte, edit func(told map[string]any)) ([]byte, error) {
+	var told map[string]any
+	if err := json.Unmarshal(body, &told); err != nil {
+		return nil, fmt.Errorf("read a message in JSON: %w", err)
+	}
+	edit(told)
+	return json.Marshal(told)
+}
