@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -69,7 +70,7 @@ func receive(ctx context.Context, client *sqs.Client, queue string, apply func(c
 	for _, m := range got.Messages {
 		read := manifest.Message{Topic: path.Base(queue), Key: m.Attributes[string(types.MessageSystemAttributeNameMessageGroupId)], Body: []byte(aws.ToString(m.Body)), Header: map[string][]string{}}
 		for name, value := range m.MessageAttributes {
-			read.Header[name] = []string{aws.ToString(value.StringValue)}
+			read.Header[name] = []string{cmp.Or(aws.ToString(value.StringValue), string(value.BinaryValue))}
 		}
 		if apply(ctx, read) != nil {
 			continue // it is there again when it is no longer hidden
