@@ -34,13 +34,9 @@ func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
 			}
 			port := lowest + rand.IntN(highest-lowest)
 			l, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(port)))
-			if err != nil || taken[port] {
-				continue
+			if err == nil && l.Close() == nil && !taken[port] {
+				here, chose = port, true
 			}
-			if err := l.Close(); err != nil {
-				return nil, true, err
-			}
-			here, chose = port, true
 		}
 		ports[inside], taken[here] = here, true
 	}

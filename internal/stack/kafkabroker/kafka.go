@@ -6,8 +6,8 @@
 // Kafka does: whoever is on this machine can use it while the run lasts.
 //
 // The files: install.go and train.go (the broker's Java archives, fetched once a user,
-// and what makes its start fast), config.go, child.go (its process), ready.go, stream.go and
-// topics.go (the topics of a trial), log.go and fetch.go (what they hold), groups.go
+// and what makes its start fast), config.go, child.go (its process), ready.go, stream.go
+// (the topics of a trial), log.go and fetch.go (what they hold), groups.go
 // (who reads them), drop.go.
 package kafkabroker
 
@@ -15,7 +15,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"sync"
 	"sync/atomic"
@@ -47,7 +46,6 @@ type Kafka struct {
 	addr    string
 	version string
 	guard   *proc.Guard
-	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
 
@@ -61,7 +59,7 @@ type Kafka struct {
 // archives with mvn, which takes a minute or more. The error is a
 // [*server.MissingError] where this machine lacks what it takes.
 func Start(ctx context.Context, o server.Options) (*Kafka, error) {
-	k := &Kafka{guard: o.Guard, log: o.Log, runID: o.RunID}
+	k := &Kafka{guard: o.Guard, runID: o.RunID}
 	var err error
 	switch {
 	case o.URL != "":
