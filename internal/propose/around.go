@@ -45,13 +45,13 @@ func settingOf(t *tree) setting {
 	for _, s := range t.of(dotenv) {
 		x.dotenv(s)
 	}
-	for _, s := range t.of(procfile) {
-		for _, h := range s.all(procLine()) {
-			x.commands = append(x.commands, namedCommand{h.group(1), strings.Fields(h.group(2)), h.where()})
-		}
+	for _, h := range find(t.of(procfile), procLine()) {
+		x.commands = append(x.commands, namedCommand{h.group(1), strings.Fields(h.group(2)), h.where()})
 	}
-	for _, s := range t.of(project) {
-		x.dependencies(s)
+	for _, h := range find(t.of(project), aDependency()) {
+		if named := brokerNamed(strings.ToLower(h.group(0))); named != "" {
+			x.broker(named, h.where())
+		}
 	}
 	return x
 }
@@ -106,7 +106,7 @@ func (x *setting) compose(s *source) {
 		}
 		image, _ := service["image"].(string)
 		low := strings.ToLower(image)
-		where := s.place(max(0, strings.Index(s.raw, image)))
+		where := s.placeOf(image)
 		switch named := brokerNamed(low); {
 		case image == "":
 		case named != "":
@@ -122,7 +122,7 @@ func (x *setting) compose(s *source) {
 		}
 		x.environment(s, service["environment"])
 		if command := wordsOf(service["command"]); len(command) > 0 {
-			x.commands = append(x.commands, namedCommand{name, command, s.place(max(0, strings.Index(s.raw, command[len(command)-1])))})
+			x.commands = append(x.commands, namedCommand{name, command, s.placeOf(command[len(command)-1])})
 		}
 	}
 }
@@ -140,7 +140,7 @@ func (x *setting) mounts(volumes any) {
 func (x *setting) environment(s *source, environment any) {
 	add := func(name, value string) {
 		if variableName().MatchString(name) && value != "" && !strings.Contains(value, "$") {
-			x.example(name, example{value: value, where: s.place(max(0, strings.Index(s.raw, name)))})
+			x.example(name, example{value: value, where: s.placeOf(name)})
 		}
 	}
 	switch list := environment.(type) {
@@ -193,11 +193,3 @@ func sortedKeys[V any](m map[string]V) []string {
 
 // aDependency is a name in a file of dependencies that is the client of a broker.
 var aDependency = lazily(`(?i)[\w./@-]*(?:kafka|sarama|franz-go|rabbitmq|amqp|\bpika\b|pulsar|activemq|artemis|mqtt|sqs|\bnats\b|jnats|nats\.go|nats-py)[\w./@-]*`)
-
-func (x *setting) dependencies(s *source) {
-	for _, h := range s.all(aDependency()) {
-		if named := brokerNamed(strings.ToLower(h.group(0))); named != "" {
-			x.broker(named, h.where())
-		}
-	}
-}

@@ -1,6 +1,8 @@
 package propose
 
 import (
+	"cmp"
+	"strconv"
 	"strings"
 )
 
@@ -26,7 +28,7 @@ func (r route) named() (above string, id []field) {
 // anyPath tells whether a server on node:http takes others just as well.
 func (r route) anyPath() bool {
 	above, _ := r.named()
-	return r.source.lang == node && bareServer().MatchString(r.source.text[r.from:r.to]) && (above == "/" || !r.source.has(above))
+	return r.s.lang == node && bareServer().MatchString(r.text()) && (above == "/" || !r.s.has(above))
 }
 
 // takes tells whether a request that was given is for the route.
@@ -41,14 +43,12 @@ func (r route) takes(method, place string) bool {
 func bareRoutes(s *source) []route {
 	var list []route
 	const most = 3 // of one file
-	servers := s.all(bareServer())
-	for _, h := range servers[:min(most, len(servers))] {
-		to := closing(s.text, h.end-1)
-		text := s.text[h.at:to]
+	for _, h := range s.whole().find(bareServer(), most) {
+		text := h.block().text()
 		if !strings.Contains(text, "JSON.parse(") {
 			continue
 		}
-		r := route{"POST", "/", h.where(), s, h.at, to}
+		r := h.route("POST", "/", h.block().to)
 		for _, m := range barePath().FindAllStringSubmatch(text, 20) {
 			if !healthPath().MatchString(m[1]) {
 				r.path = m[1]
@@ -60,16 +60,14 @@ func bareRoutes(s *source) []route {
 			if r.path == "/" && m[2] == "2" {
 				r.path = "/orders" // any word will do
 			}
-			if r.path = strings.TrimSuffix(r.path, "/"); strings.Count(r.path, "/")+1 != atoi(m[2]) {
+			if r.path = strings.TrimSuffix(r.path, "/"); strconv.Itoa(strings.Count(r.path, "/")+1) != m[2] {
 				continue
 			}
 			r.path += "/:" + m[1]
 		} else if len(r.path) > 1 && strings.HasSuffix(r.path, "/") {
 			r.method, r.path = "PUT", r.path+":id" // what is behind it is taken in another way
 		}
-		if m := bareMethod().FindStringSubmatch(text); m != nil {
-			r.method = m[1]
-		}
+		r.method = cmp.Or(submatch(bareMethod(), text), r.method)
 		list = append(list, r)
 	}
 	return list

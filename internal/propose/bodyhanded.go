@@ -11,44 +11,49 @@ type handler struct {
 	names []string
 }
 
+// bodies are the names that the body has in a handler: those that it came with, and those that it
+// gets when it is read.
+func (h handler) bodies() []string {
+	read := nodeBody()
+	if h.s.lang == python {
+		read = pythonBody()
+	}
+	names := slices.Clone(h.names)
+	for _, name := range h.find(read, 50) {
+		names = append(names, name.group(1))
+	}
+	return names
+}
+
 // aCall is a call without another one among its arguments.
 var aCall = lazily(`\b(\w+)\(([^()\n]*)\)`)
 
 // handedOn are the functions that are given the whole body: place(o), create(req.body). The
 // fields that one takes apart in its head, as create({ref, items}) does, are added to the list.
 func (h handler) handedOn(files []*source, list []field) ([]handler, []field) {
-	names := append([]string{"req.body", "request.body", "ctx.request.body"}, h.names...)
-	switch h.s.lang {
-	case python:
-		for _, m := range pythonBody().FindAllStringSubmatch(h.text(), 50) {
-			names = append(names, m[1])
-		}
-	case node:
-		for _, m := range nodeBody().FindAllStringSubmatch(h.text(), 50) {
-			names = append(names, m[1])
-		}
-	default:
+	if h.s.lang != python && h.s.lang != node {
 		return nil, list
 	}
+	names := append(h.bodies(), "req.body", "request.body", "ctx.request.body")
 	var next []handler
 	for _, m := range aCall().FindAllStringSubmatch(h.text(), mostHits) {
 		place := slices.IndexFunc(strings.Split(m[2], ","), func(a string) bool { return slices.Contains(names, strings.TrimSpace(a)) })
 		if place < 0 {
 			continue
 		}
-		s, from, to := definition(files, m[1])
-		if s == nil {
+		called, ok := definition(files, m[1])
+		if !ok {
 			continue
 		}
-		parameters := function{span{s, from, len(s.text)}, m[1]}.parameters() // a brace may be one of them
+		parameters := function{span{called.s, called.from, len(called.s.text)}, m[1]}.parameters() // a brace may be one of them
 		if place >= len(parameters) {
 			continue
 		}
 		parameter := strings.TrimSpace(parameters[place])
 		if strings.HasPrefix(parameter, "{") {
-			list = apart(inBrackets(parameter, 0), s.place(from), list)
+			list = apart(inBrackets(parameter, 0), called.s.place(called.from), list)
 		} else if name := aWord().FindString(parameter); name != "" {
-			next = append(next, handler{span{s, from, min(to, len(s.text))}, []string{name}})
+			next = append(next, handler{called, []string{name}})
 		}
 	}
 	return next, list

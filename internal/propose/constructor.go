@@ -11,13 +11,10 @@ func constructed(files []*source, tables []table) []insert {
 			continue
 		}
 		made := regexp.MustCompile(`(?:^|[^\w.]|\bmodels\.)` + t.model + `(?:\.objects\.(?:a?create|a?get_or_create))?\(`)
-		for _, s := range files {
-			if s.lang != python {
-				continue
-			}
-			for _, at := range made.FindAllStringIndex(s.text, mostHits) {
-				x := insert{hit: hit{source: s, at: at[0], end: at[1]}, table: t.name, given: map[string]string{}}
-				for _, argument := range x.arguments() {
+		for _, s := range only(files, python) {
+			for _, h := range s.whole().find(made, mostHits) {
+				x := insert{hit: h, table: t.name, given: map[string]string{}}
+				for _, argument := range h.arguments() {
 					if m := aKeyword().FindStringSubmatch(argument); m != nil {
 						x.columns = append(x.columns, m[1])
 						x.given[m[1]] = m[2]

@@ -6,43 +6,33 @@ var (
 )
 
 // definition finds a function or a class by its name: the first that a file has.
-func definition(files []*source, name string) (s *source, from, to int) {
+func definition(files []*source, name string) (span, bool) {
 	for _, s := range files {
-		if at, ok := s.definitions()[name]; ok {
+		if h, ok := s.definitions()[name]; ok {
 			if s.lang == python {
-				return s, at[0], endOfBlock(s, at[0])
+				return span{s, h.at, endOfBlock(s, h.at)}, true
 			}
-			return s, at[0], closing(s.text, at[1]-1)
+			return h.block(), true
 		}
 	}
-	return nil, 0, 0
+	return span{}, false
 }
 
-// definitions are where functions and classes begin, and where the line ends that opens
-// them.
-func (s *source) definitions() map[string][2]int {
-	if s.defined != nil {
+// definitions are the lines that open functions and classes, by their names.
+func (s *source) definitions() map[string]hit {
+	if s.defined != nil || !s.lang.isCode() {
 		return s.defined
 	}
-	s.defined = map[string][2]int{}
+	s.defined = map[string]hit{}
 	pattern := braceDefinition()
-	switch s.lang {
-	case python:
+	if s.lang == python {
 		pattern = pythonDefinition()
-	case node, golang, java:
-	default:
-		return s.defined
 	}
 	const most = 10_000
-	for _, at := range pattern.FindAllStringSubmatchIndex(s.text, most) {
-		for i := 2; i < len(at); i += 2 {
-			if at[i] < 0 {
-				continue
-			}
-			name := s.text[at[i]:at[i+1]]
-			if _, known := s.defined[name]; !known && !isKeyword(name) {
-				s.defined[name] = [2]int{at[0], at[1]}
-			}
+	for _, h := range s.whole().find(pattern, most) {
+		name := h.captured().text
+		if _, known := s.defined[name]; !known && !isKeyword(name) {
+			s.defined[name] = h
 		}
 	}
 	return s.defined

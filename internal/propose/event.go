@@ -31,8 +31,8 @@ func bodyOf(calls []publish, inserts []insert, outbox *table, all []*source) bod
 	b := body{published: handedTo(calls, all), stored: givenTo(inserts, outbox, all)}
 	for _, s := range all {
 		for _, l := range append(literalsIn(s), writtenObjects(s, all)...) {
-			line := s.line(l.from)
-			if beforeHeaders().MatchString(s.text[s.starts[line-1]:l.from]) {
+			line := l.line(l.at)
+			if beforeHeaders().MatchString(l.before()) {
 				continue
 			}
 			published, stored := 1<<20, 1<<20
@@ -46,7 +46,7 @@ func bodyOf(calls []publish, inserts []insert, outbox *table, all []*source) bod
 					stored = min(stored, max(d, -d))
 				}
 			}
-			if outbox != nil && stored > nearInsert && published > nearPublish && namesModel(s, l, outbox.name) {
+			if outbox != nil && stored > nearInsert && published > nearPublish && namesModel(l, outbox.name) {
 				stored = nearInsert
 			}
 			switch {
@@ -85,15 +85,15 @@ func givenTo(inserts []insert, outbox *table, all []*source) []literal {
 					}
 				}
 			}
-			list = append(list, literal{span{x.source, x.at, x.end}, keys})
+			list = append(list, literal{x.hit, keys})
 		}
 	}
 	return list
 }
 
 // namesModel tells whether an object is made near the class that stands for the outbox.
-func namesModel(s *source, l literal, outbox string) bool {
-	near := strings.ToLower(strings.ReplaceAll(s.lines(s.line(l.from)-nearInsert, s.line(l.from)+8), "_", ""))
+func namesModel(l literal, outbox string) bool {
+	near := strings.ToLower(strings.ReplaceAll(l.around(l.at, nearInsert, 8), "_", ""))
 	name := strings.ReplaceAll(strings.ToLower(bare(outbox)), "_", "")
 	return strings.Contains(near, name) || strings.Contains(near, strings.TrimSuffix(name, "s")) || strings.Contains(near, "outbox")
 }
@@ -120,7 +120,7 @@ func search(list []literal, worth func(literalKey) int) (way []string, where Pla
 			for _, k := range keys {
 				here := append(slices.Clone(above), k.name)
 				if w := worth(k); w > best && literalName().MatchString(k.name) {
-					way, where, best = here, l.s.place(l.from), w
+					way, where, best = here, l.where(), w
 				}
 				walk(here, k.inner)
 			}

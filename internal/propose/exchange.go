@@ -78,9 +78,8 @@ func (p *Proposal) findExchange() {
 // publishes to and does not make, that other programs of the folder make, or that a file of
 // definitions has. One that somebody declares otherwise than the harness is left out.
 func (p *Proposal) findQueues(straight []publish) {
-	code := p.t.of(golang, python, node, java)
 	var own, others []declared
-	for _, d := range declaredIn(code) {
+	for _, d := range declaredIn(codeIn(p.t.files)) {
 		if !d.queue || d.name == "" {
 			continue
 		}
@@ -107,7 +106,7 @@ func (p *Proposal) findQueues(straight []publish) {
 	}
 	for _, s := range p.t.of(definitions) {
 		for _, name := range boundQueues(s, p.m.Broker.Topics) {
-			add(name, s.place(max(0, strings.Index(s.raw, `"`+name+`"`))))
+			add(name, s.placeOf(`"`+name+`"`))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -14,6 +15,11 @@ type expression struct {
 	at   int
 	text string
 }
+
+func (e expression) where() Place { return e.place(e.at) }
+
+// with is another expression at the same place.
+func (e expression) with(text string) expression { return expression{e.source, e.at, text} }
 
 // meaning is a text that an expression stands for, and where that is written.
 type meaning struct {
@@ -44,25 +50,23 @@ func (e expression) meanings(files []*source, steps int) []meaning {
 	if m := converted().FindStringSubmatch(text); m != nil {
 		text = strings.TrimSpace(m[1])
 	}
-	if m := formatted().FindStringSubmatch(text); m != nil {
-		text = m[1]
-	}
+	text = cmp.Or(submatch(formatted(), text), text)
 	if m := either().FindStringSubmatch(text); m != nil && steps > 0 {
-		one := expression{e.source, e.at, m[1] + m[3]}.meanings(files, steps-1)
-		return append(one, expression{e.source, e.at, m[2] + m[4]}.meanings(files, steps-1)...)
+		one := e.with(m[1]+m[3]).meanings(files, steps-1)
+		return append(one, e.with(m[2]+m[4]).meanings(files, steps-1)...)
 	}
 	if parts := joined(text); len(parts) > 1 && steps > 0 {
 		return e.joinedMeanings(parts, files, steps-1)
 	}
 	if m := aString().FindStringSubmatch(text); m != nil {
-		return []meaning{{replaced().ReplaceAllString(m[1], "*"), e.place(e.at)}}
+		return []meaning{{replaced().ReplaceAllString(m[1], "*"), e.where()}}
 	}
 	text = unwrapped().ReplaceAllString(text, "")
 	if steps == 0 || !fieldName().MatchString(text) {
 		return nil
 	}
 	var list []meaning
-	for _, next := range (expression{e.source, e.at, text}).given(files) {
+	for _, next := range e.with(text).given(files) {
 		for _, m := range next.meanings(files, steps-1) {
 			if !slices.ContainsFunc(list, func(o meaning) bool { return o.text == m.text }) {
 				list = append(list, m)
@@ -89,10 +93,10 @@ func joined(text string) []string {
 
 // joinedMeanings is one text, with * for the parts that are not known.
 func (e expression) joinedMeanings(parts []string, files []*source, steps int) []meaning {
-	whole := meaning{where: e.place(e.at)}
+	whole := meaning{where: e.where()}
 	known := false
 	for _, part := range parts {
-		switch list := (expression{e.source, e.at, part}).meanings(files, steps); {
+		switch list := e.with(part).meanings(files, steps); {
 		case len(list) == 1:
 			whole.text += list[0].text
 			known = true
@@ -116,48 +120,49 @@ func (e expression) given(files []*source) []expression {
 	if name == "" {
 		return nil
 	}
-	if m := injected(name).FindStringSubmatchIndex(e.source.text); m != nil && e.lang == java {
-		return propertyOf(files, e.source.text[m[2]:m[3]])
+	if property := submatch(injected(name), e.source.text); property != "" && e.lang == java {
+		return propertyOf(files, property)
 	}
 	if holder != "" {
 		return e.held(files, holder, name)
 	}
-	set := regexp.MustCompile(`(?m)(?:^|[^\w.])` + regexp.QuoteMeta(name) + `(?:[ \t]+\w+|\s*:\s*[\w.\[\]<>]+)?\s*:?=\s*` + written)
-	within := e.functions()
-	for _, f := range within { // the innermost first
-		if list := setIn(e.source, set, f.from, e.at); len(list) > 0 {
+	set := assignment(name)
+	for _, f := range e.functions() { // the innermost first
+		if list := setIn(span{e.source, f.from, e.at}, set); len(list) > 0 {
 			return list[len(list)-1:]
 		}
 		if list, is := f.handed(files, name); is {
 			return list
 		}
 	}
-	if list := setIn(e.source, set, 0, len(e.source.text)); len(list) > 0 {
+	if list := setIn(e.whole(), set); len(list) > 0 {
 		return list[:1]
 	}
 	constant := unicode.IsUpper(rune(name[0]))
 	entry := regexp.MustCompile(`(?m)(?:^|[{,])\s*['"]?` + regexp.QuoteMeta(name) + `['"]?\s*:\s*` + written)
 	for _, s := range files {
-		for _, x := range setIn(s, set, 0, len(s.text)) {
+		for _, x := range setIn(s.whole(), set) {
 			if constant || len(x.functions()) == 0 {
 				return []expression{x}
 			}
 		}
-		if list := setIn(s, entry, 0, len(s.text)); constant && len(list) > 0 { // imported by its name
+		if list := setIn(s.whole(), entry); constant && len(list) > 0 { // imported by its name
 			return list[:1]
 		}
 	}
 	return nil
 }
 
+// assignment is where a name is set, with its type or without.
+func assignment(name string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)(?:^|[^\w.])` + regexp.QuoteMeta(name) + `(?:[ \t]+\w+|\s*:\s*[\w.\[\]<>]+)?\s*:?=\s*` + written)
+}
+
 // setIn are the expressions that a pattern finds in a part of a file.
-func setIn(s *source, set *regexp.Regexp, from, to int) []expression {
+func setIn(x span, set *regexp.Regexp) []expression {
 	var list []expression
-	if s.lang == sqlText || from >= to {
-		return nil
-	}
-	for _, m := range set.FindAllStringSubmatchIndex(s.text[from:min(to, len(s.text))], 20) {
-		list = append(list, expression{s, from + m[2], s.text[from+m[2] : from+m[3]]})
+	for _, h := range x.find(set, 20) {
+		list = append(list, h.part(1))
 	}
 	return list
 }
@@ -169,30 +174,26 @@ func (e expression) held(files []*source, holder, name string) []expression {
 	field := regexp.MustCompile(`(?m)(?:^|[^\w.])['"]?` + quotedName + `['"]?\s*(?::\s*[\w.]+\s*=|[:=(])\s*` + written)
 	begins := regexp.MustCompile(`\b(?:class|enum|object|interface)\s+` + regexp.QuoteMeta(holder) + `\b|\b` + regexp.QuoteMeta(holder) + `\s*(?::[^=\n]*)?=\s*(?:Object\.freeze\(\s*)?\{`)
 	for _, s := range append([]*source{e.source}, files...) {
-		at := begins.FindStringIndex(s.text)
-		if at == nil {
+		h, ok := s.whole().first(begins)
+		if !ok {
 			continue
 		}
-		end := endOfBlock(s, at[0])
-		if s.lang != python || strings.HasSuffix(s.text[at[0]:at[1]], "{") {
-			open := strings.IndexByte(s.text[at[0]:], '{')
-			if open < 0 {
-				continue
-			}
-			end = closing(s.text, at[0]+open)
+		end := endOfBlock(s, h.at)
+		if s.lang != python || strings.HasSuffix(h.group(0), "{") {
+			end = behindBraces(s.text, h.at)
 		}
-		if list := setIn(s, field, at[0], end); len(list) > 0 {
+		if list := setIn(span{s, h.at, end}, field); len(list) > 0 {
 			return list[:1]
 		}
 	}
 	if holder == "this" || holder == "self" || len(holder) == 1 {
 		own := regexp.MustCompile(`(?m)(?:\b(?:this|self|` + regexp.QuoteMeta(holder) + `)\.` + quotedName + `|(?:^|[{,])\s*` + quotedName + `|(?:^|[^\w.])[\w<>]+\s+` + quotedName + `)(?:\s*:\s*\w+\s*=|\s*[:=])\s*` + written)
-		return setIn(e.source, own, 0, len(e.source.text))
+		return setIn(e.whole(), own)
 	}
-	set := regexp.MustCompile(`(?m)(?:^|[^\w.])` + quotedName + `(?:[ \t]+\w+|\s*:\s*[\w.\[\]<>]+)?\s*:?=\s*` + written)
+	set := assignment(name)
 	for _, s := range files {
 		module := strings.TrimSuffix(path.Base(s.path), path.Ext(s.path)) == holder || path.Base(path.Dir(s.path)) == holder
-		if list := setIn(s, set, 0, len(s.text)); len(list) > 0 && (module || unicode.IsUpper(rune(name[0]))) {
+		if list := setIn(s.whole(), set); len(list) > 0 && (module || unicode.IsUpper(rune(name[0]))) {
 			return list[:1]
 		}
 	}
@@ -209,8 +210,8 @@ type function struct {
 func (e expression) functions() []function {
 	var list []function
 	for name := range e.definitions() {
-		if s, from, to := definition([]*source{e.source}, name); s != nil && from <= e.at && e.at < to {
-			list = append(list, function{span{s, from, min(to, len(s.text))}, name})
+		if x, _ := definition([]*source{e.source}, name); x.from <= e.at && e.at < x.to {
+			list = append(list, function{x, name})
 		}
 	}
 	slices.SortFunc(list, func(a, b function) int { return b.from - a.from })
@@ -241,16 +242,12 @@ func (f function) handed(files []*source, name string) (list []expression, is bo
 	}
 	called := f.name
 	if called == "__init__" || called == "constructor" {
-		called = ""
-		for _, outer := range (expression{f.s, f.from, ""}).functions() {
-			if aClass().MatchString(outer.text()) {
-				called = outer.name
-				break
-			}
+		around := expression{source: f.s, at: f.from}.functions()
+		class := slices.IndexFunc(around, func(outer function) bool { return aClass().MatchString(outer.text()) })
+		if class < 0 {
+			return nil, true
 		}
-	}
-	if called == "" {
-		return nil, true
+		called = around[class].name
 	}
 	for _, call := range callsOf(called, files) {
 		if text := argument(call.arguments(), name, place); text != "" {
@@ -265,28 +262,13 @@ func callsOf(name string, files []*source) []hit {
 	called := regexp.MustCompile(`\b` + regexp.QuoteMeta(name) + `\(\s*`)
 	var list []hit
 	for _, s := range files {
-		if s.lang == sqlText {
-			continue
-		}
-		defined, has := s.definitions()[name]
-		for _, at := range called.FindAllStringIndex(s.text, 20) {
-			h := hit{source: s, at: at[0], end: at[1]}
-			if has && defined[0] <= at[0] && at[0] < defined[1] || publishMade().MatchString(h.before()) {
+		defined := s.definitions()[name]
+		for _, h := range s.whole().find(called, 20) {
+			if defined.at <= h.at && h.at < defined.end || publishMade().MatchString(h.before()) {
 				continue
 			}
 			list = append(list, h)
 		}
-	}
-	return list
-}
-
-// arguments are those of a call whose bracket is the last of a hit: a brace where Kotlin has a
-// lambda alone.
-func (h hit) arguments() []string {
-	end := max(h.end, closing(h.text, h.at+strings.LastIndexAny(h.text[h.at:h.end], "({"))-1)
-	list := splitTop(h.text[h.end:min(end, len(h.text))])
-	for i := range list {
-		list[i] = strings.TrimSpace(list[i])
 	}
 	return list
 }

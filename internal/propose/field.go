@@ -48,17 +48,9 @@ var (
 	calledName = lazily(`\b([A-Za-z_]\w{2,})\(`)
 )
 
-// span is a part of a file.
-type span struct {
-	s        *source
-	from, to int
-}
-
-func (x span) text() string { return x.s.text[x.from:x.to] }
-
 // reachOf is what handles a route: its own text, and the functions that this calls.
 func reachOf(r route, files []*source) []span {
-	spans := []span{{r.source, r.from, min(r.to, len(r.source.text))}}
+	spans := []span{r.span}
 	seen := map[string]bool{}
 	for i := 0; i < len(spans) && len(spans) < 12; i++ {
 		for _, m := range calledName().FindAllStringSubmatch(spans[i].text(), 60) {
@@ -66,8 +58,8 @@ func reachOf(r route, files []*source) []span {
 				continue
 			}
 			seen[m[1]] = true
-			if s, from, to := definition(files, m[1]); s != nil && len(spans) < 12 {
-				spans = append(spans, span{s, from, min(to, len(s.text))})
+			if called, ok := definition(files, m[1]); ok && len(spans) < 12 {
+				spans = append(spans, called)
 			}
 		}
 	}
@@ -81,8 +73,8 @@ func fieldsOf(r route, files []*source) []field {
 	// What the handler itself reads, and what it hands the body to, tells more than what else it
 	// calls.
 	var list []field
-	if r.source.lang == node {
-		if list = schemaFields(spans[0], files, nil); len(list) > 0 {
+	if r.s.lang == node {
+		if list = schemaFields(r.span, files); len(list) > 0 {
 			return list
 		}
 	}
@@ -127,83 +119,67 @@ func bodyNames() []string {
 
 // fieldsIn adds what a part of a program reads.
 func fieldsIn(x handler, files []*source, list []field) []field {
-	text := x.text()
-	names := map[string]bool{}
-	for _, n := range x.names {
-		names[n] = true
-	}
-	at := func(offset int) Place { return x.s.place(x.from + offset) }
-	reads := func(bodies, inner, read *regexp.Regexp, skip func(string) bool) {
-		for _, m := range bodies.FindAllStringSubmatch(text, 50) {
-			names[m[1]] = true
-		}
-		type found struct {
-			field
-			at int
-		}
-		var all []found
-		group := func(m []int, i int) string {
-			if 2*i+1 < len(m) && m[2*i] >= 0 {
-				return text[m[2*i]:m[2*i+1]]
-			}
-			return ""
-		}
-		for _, m := range inner.FindAllStringSubmatchIndex(text, mostHits) {
-			last := len(m)/2 - 1
-			name := group(m, 1)
-			if last == 3 && name == "" {
-				name = group(m, 2)
-			}
-			all = append(all, found{field{name, at(m[0]), "unknown", group(m, last) != "", ""}, m[0]})
-		}
-		for _, m := range read.FindAllStringSubmatchIndex(text, mostHits) {
-			if !names[group(m, 1)] {
-				continue
-			}
-			kind := "unknown"
-			if set := assigned().FindString(text[m[1]:]); set != "" && !strings.Contains(set, text[m[0]:m[1]]) {
-				kind = givenThere
-			}
-			all = append(all, found{field{group(m, 2) + group(m, 3), at(m[0]), kind, group(m, 4) != "", ""}, m[0]})
-		}
-		slices.SortStableFunc(all, func(a, b found) int { return a.at - b.at })
-		for _, f := range all {
-			if !skip(f.name) {
-				list = addField(list, f.field)
-			}
-		}
-	}
 	switch x.s.lang {
 	case python:
-		reads(pythonBody(), pythonInner(), pythonRead(), func(string) bool { return false })
-		if len(list) == 0 {
-			for _, m := range pythonParam().FindAllStringSubmatch(signature(text), 10) {
+		if list = x.reads(pythonInner(), pythonRead(), nil, list); len(list) == 0 {
+			for _, m := range pythonParam().FindAllStringSubmatch(signature(x.text()), 10) {
 				list = modelFields(files, m[1], list)
 			}
 		}
 	case node:
-		for _, m := range nodeSplit().FindAllStringSubmatchIndex(text, 5) {
-			list = apart(text[m[2]:m[3]], at(m[0]), list)
+		for _, h := range x.find(nodeSplit(), 5) {
+			list = apart(h.group(1), h.where(), list)
 		}
 		methods := []string{"length", "toString", "then", "map", "forEach", "body", "json", "text", "headers", "method", "url", "params", "query", "on", "trim", "get", "push", "filter"}
-		reads(nodeBody(), nodeInner(), nodeRead(), func(name string) bool { return slices.Contains(methods, name) })
-		for _, m := range nestBody().FindAllStringSubmatch(text, 3) {
-			list = classFields(files, m[1], list)
+		list = x.reads(nodeInner(), nodeRead(), methods, list)
+		for _, h := range x.find(nestBody(), 3) {
+			list = classFields(files, h.group(1), list)
 		}
 	case golang:
-		for _, m := range goDecode().FindAllStringSubmatch(text, 5) {
-			list = goFields(x.span, files, m[1], list)
+		for _, h := range x.find(goDecode(), 5) {
+			list = goFields(x.span, files, h.group(1), list)
 		}
 	case java:
-		for _, m := range springBody().FindAllStringSubmatch(text, 3) {
-			if m[1] == "Map" || m[1] == "JsonNode" || m[1] == "String" {
-				names[m[2]] = true
-				for _, g := range javaGet().FindAllStringSubmatchIndex(text, 50) {
-					list = addField(list, field{text[g[4]:g[5]], at(g[0]), "unknown", strings.Contains(text[g[0]:g[1]], "getOrDefault"), ""})
-				}
+		for _, h := range x.find(springBody(), 3) {
+			if class := h.group(1); class != "Map" && class != "JsonNode" && class != "String" {
+				list = javaFields(files, bare(class), list)
 				continue
 			}
-			list = javaFields(files, m[1][strings.LastIndex(m[1], ".")+1:], list)
+			for _, get := range x.find(javaGet(), 50) {
+				list = addField(list, field{get.group(2), get.where(), "unknown", strings.Contains(get.group(0), "getOrDefault"), ""})
+			}
+		}
+	}
+	return list
+}
+
+// reads adds the fields that a handler takes by their names, in the order of its text: straight
+// out of the request (inner), or out of a body that has a name (read). The last group of either
+// pattern says that there is a value for a field that is left out. Methods are no fields.
+func (x handler) reads(inner, read *regexp.Regexp, methods []string, list []field) []field {
+	type found struct {
+		field
+		at int
+	}
+	var all []found
+	for _, h := range x.find(inner, mostHits) {
+		all = append(all, found{field{h.captured().text, h.where(), "unknown", h.group(inner.NumSubexp()) != "", ""}, h.at})
+	}
+	bodies := x.bodies()
+	for _, h := range x.find(read, mostHits) {
+		if !slices.Contains(bodies, h.group(1)) {
+			continue
+		}
+		kind := "unknown"
+		if set := assigned().FindString(h.text[h.end:x.to]); set != "" && !strings.Contains(set, h.group(0)) {
+			kind = givenThere
+		}
+		all = append(all, found{field{h.group(2) + h.group(3), h.where(), kind, h.group(4) != "", ""}, h.at})
+	}
+	slices.SortStableFunc(all, func(a, b found) int { return a.at - b.at })
+	for _, f := range all {
+		if !slices.Contains(methods, f.name) {
+			list = addField(list, f.field)
 		}
 	}
 	return list
@@ -211,13 +187,10 @@ func fieldsIn(x handler, files []*source, list []field) []field {
 
 // signature is the head of a function, with its decorators.
 func signature(text string) string {
-	at := strings.Index(text, "def ")
-	if at < 0 {
-		return ""
-	}
-	open := strings.IndexByte(text[at:], '(')
+	_, head, _ := strings.Cut(text, "def ")
+	open := strings.IndexByte(head, '(')
 	if open < 0 {
 		return ""
 	}
-	return text[at+open : closing(text, at+open)]
+	return head[open:closing(head, open)]
 }

@@ -47,24 +47,17 @@ func byWord(whole program, files []*source) []*program {
 // wordsCompared are the words that the first argument is compared with.
 func wordsCompared(files []*source) []hit {
 	var list []hit
-	add := func(s *source, from, to int) {
-		for _, at := range aGoWord().FindAllStringSubmatchIndex(s.text[from:to], mostHits) {
-			list = append(list, hit{source: s, at: from + at[0], end: from + at[1], groups: []string{"", s.text[from+at[2] : from+at[3]]}})
-		}
-	}
 	for _, s := range files {
 		argument := firstArgument
 		if named := s.all(argumentNamed()); len(named) > 0 {
 			argument = `(?:` + argument + `|\b` + named[0].group(1) + `\b)`
 		}
-		for _, at := range regexp.MustCompile(argument+`\s*==\s*"\w[\w-]*"`).FindAllStringIndex(s.text, mostHits) {
-			add(s, at[0], at[1])
+		comparisons := s.whole().find(regexp.MustCompile(argument+`\s*==\s*"\w[\w-]*"`), mostHits)
+		for _, h := range s.whole().find(regexp.MustCompile(`\bswitch\b[^{\n]*`+argument+`\s*\{`), 5) {
+			comparisons = append(comparisons, span{s, h.end, h.block().to}.find(goCase(), mostHits)...)
 		}
-		for _, at := range regexp.MustCompile(`\bswitch\b[^{\n]*`+argument+`\s*\{`).FindAllStringIndex(s.text, 5) {
-			to := closing(s.text, at[1]-1)
-			for _, c := range goCase().FindAllStringSubmatchIndex(s.text[at[1]:to], mostHits) {
-				add(s, at[1]+c[2], at[1]+c[3])
-			}
+		for _, h := range comparisons {
+			list = append(list, span{s, h.at, h.end}.find(aGoWord(), mostHits)...)
 		}
 	}
 	return list

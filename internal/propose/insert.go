@@ -2,6 +2,7 @@ package propose
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -24,20 +25,13 @@ var (
 // insertsOf are the statements that write rows in the texts of programs.
 func insertsOf(files []*source) []insert {
 	var list []insert
-	for _, s := range files {
-		if s.lang == sqlText {
-			continue
+	for _, h := range find(files, insertInto()) {
+		x := insert{hit: h, table: plainName(h.group(1)), given: map[string]string{}}
+		for name := range strings.SplitSeq(h.group(2), ",") {
+			x.columns = append(x.columns, plainName(strings.Trim(strings.TrimSpace(name), "`'+ \n\t")))
 		}
-		for _, h := range s.all(insertInto()) {
-			x := insert{hit: h, table: plainName(h.group(1)), given: map[string]string{}}
-			for _, name := range strings.Split(h.group(2), ",") {
-				x.columns = append(x.columns, plainName(strings.Trim(strings.TrimSpace(name), "`'+ \n\t")))
-			}
-			open := h.end - 1
-			values := splitTop(inBrackets(s.text, open))
-			x.match(values, argumentsBehind(s.text, closing(s.text, open)))
-			list = append(list, x)
-		}
+		x.match(h.arguments(), argumentsBehind(h.text, h.callEnd()))
+		list = append(list, x)
 	}
 	return list
 }
@@ -45,18 +39,15 @@ func insertsOf(files []*source) []insert {
 // match finds for each column what stands at its place.
 func (x *insert) match(values, arguments []string) {
 	next := 0
-	for i, value := range values {
-		value = strings.TrimSpace(value)
-		if i >= len(x.columns) {
-			return
-		}
+	for i, value := range values[:min(len(values), len(x.columns))] {
 		pick := -1
 		switch m := numbered().FindStringSubmatch(value); {
 		case sequential().MatchString(value):
 			pick = next
 			next++
 		case m != nil:
-			pick = atoi(m[1]) - 1
+			number, _ := strconv.Atoi(m[1]) // it has one digit or two
+			pick = number - 1
 		}
 		switch m := named().FindStringSubmatch(value); {
 		case pick >= 0 && pick < len(arguments):
@@ -67,14 +58,6 @@ func (x *insert) match(values, arguments []string) {
 			x.given[x.columns[i]] = value
 		}
 	}
-}
-
-func atoi(digits string) int {
-	n := 0
-	for _, d := range digits {
-		n = n*10 + int(d-'0')
-	}
-	return n
 }
 
 // argumentsBehind are what a call is given after the statement: in a list, in a tuple,
@@ -94,16 +77,8 @@ func argumentsBehind(text string, at int) []string {
 		return splitTop(inBrackets(rest, 0))
 	}
 	// Up to the bracket that ends the call.
-	depth := 0
-	for i := range len(rest) {
-		switch rest[i] {
-		case '(', '[', '{':
-			depth++
-		case ')', ']', '}':
-			if depth--; depth < 0 {
-				return splitTop(rest[:i])
-			}
-		}
+	if given, ends := cutValue(rest, ""); ends {
+		return splitTop(given)
 	}
 	return nil
 }

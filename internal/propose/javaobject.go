@@ -26,14 +26,10 @@ func writtenObjects(s *source, files []*source) []literal {
 
 // javaObject reads the class of a value: of one that is made there, or of a name by its type.
 func javaObject(h hit, value string, files []*source) []literal {
-	class := ""
-	if m := newObject().FindStringSubmatch(value); m != nil {
-		class = m[1]
-	} else if variableName().MatchString(value) {
-		name := regexp.QuoteMeta(value)
-		typed := regexp.MustCompile(`\b([A-Z]\w*)(?:<[^<>\n]*>)?\s+`+name+`\b|\b`+name+`\s*(?::\s*|=\s*(?:new\s+)?)([A-Z]\w*)\b`).FindAllStringSubmatch(h.text[:h.at], -1)
-		if len(typed) > 0 {
-			class = typed[len(typed)-1][1] + typed[len(typed)-1][2]
+	class := submatch(newObject(), value)
+	if variableName().MatchString(value) {
+		if typed, ok := h.ahead().last(regexp.MustCompile(`\b([A-Z]\w*)(?:<[^<>\n]*>)?\s+` + value + `\b|\b` + value + `\s*(?::\s*|=\s*(?:new\s+)?)([A-Z]\w*)\b`)); ok {
+			class = typed.captured().text
 		}
 	}
 	if class == "" || wrongClass().MatchString(class) || strings.Contains(strings.ToLower(class), "outbox") {
@@ -43,8 +39,5 @@ func javaObject(h hit, value string, files []*source) []literal {
 	for _, f := range javaFields(files, class, nil) {
 		keys = append(keys, literalKey{name: f.name, value: f.name})
 	}
-	if len(keys) == 0 {
-		return nil
-	}
-	return []literal{{span{h.source, h.at, h.end}, keys}}
+	return literalAt(h.source, h.at, keys)
 }

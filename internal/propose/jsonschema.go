@@ -1,8 +1,8 @@
 package propose
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -16,58 +16,48 @@ var (
 )
 
 // schemaFields are the fields that the JSON schema of a route's body names.
-func schemaFields(x span, files []*source, list []field) []field {
-	s, text, from := x.s, x.text(), x.from
-	m := bodySchema().FindStringSubmatchIndex(text)
-	if m == nil {
-		named := routeSchema().FindStringSubmatch(text)
-		if named == nil {
-			return list
-		}
-		in, open := objectNamed(x.s, files, named[1]+named[2])
-		if in == nil {
-			return list
-		}
-		s, from = in, open
-		text = in.text[open:closing(in.text, open)]
-		if m = objectBody().FindStringSubmatchIndex(text); m == nil {
-			return list
+func schemaFields(x span, files []*source) []field {
+	body, ok := x.first(bodySchema())
+	if named, has := x.first(routeSchema()); !ok && has {
+		if schema, found := objectNamed(x.s, files, named.captured().text); found {
+			body, ok = span{schema.source, schema.end - 1, schema.block().to}.first(objectBody())
 		}
 	}
-	open := from + m[2]
-	if name := text[m[2]:m[3]]; name != "{" {
-		if s, open = objectNamed(s, files, name); s == nil {
-			return list
-		}
+	if ok && body.group(1) != "{" {
+		body, ok = objectNamed(body.source, files, body.group(1))
 	}
-	end := min(closing(s.text, open), open+largestLiteral)
-	keys := objectKeys(s.text[open:end], 0)
+	if !ok {
+		return nil
+	}
+	object := body.objectAt(body.end - 1)
+	keys := objectKeys(object.text(), 0)
 	needed := textsOf(keys, "required")
-	for _, k := range keys {
-		if k.name != "properties" {
-			continue
+	var list []field
+	for _, property := range propertiesOf(keys) {
+		if property.name == spread {
+			continue // of another object, whose name says too little
 		}
-		for _, property := range k.inner {
-			if property.name == spread {
-				continue // of another object, whose name says too little
-			}
-			kind, example := schemaValue(property.inner, 0)
-			at := open + max(0, strings.Index(s.text[open:end], property.name))
-			list = addField(list, field{property.name, s.place(at), kind, !slices.Contains(needed, property.name), example})
+		kind, example := schemaValue(property.inner, 0)
+		at := object.from + max(0, strings.Index(object.text(), property.name))
+		list = addField(list, field{property.name, body.place(at), kind, !slices.Contains(needed, property.name), example})
+	}
+	return list
+}
+
+// propertiesOf are those that the schema of an object names.
+func propertiesOf(keys []literalKey) []literalKey {
+	var list []literalKey
+	for _, k := range keys {
+		if k.name == "properties" {
+			list = append(list, k.inner...)
 		}
 	}
 	return list
 }
 
-// objectNamed finds where an object of JavaScript with this name begins.
-func objectNamed(own *source, files []*source, name string) (*source, int) {
-	set := regexp.MustCompile(`\b` + regexp.QuoteMeta(name) + `\s*(?::[^=\n]*)?=\s*(\{)`)
-	for _, s := range append([]*source{own}, files...) {
-		if at := set.FindStringSubmatchIndex(s.text); at != nil && s.lang == node {
-			return s, at[2]
-		}
-	}
-	return nil, 0
+// objectNamed finds where an object of JavaScript gets this name, up to its opening brace.
+func objectNamed(own *source, files []*source, name string) (hit, bool) {
+	return firstIn(only(append([]*source{own}, files...), node), objectSetTo(name))
 }
 
 // textsOf are the texts in the list that a key holds.
@@ -75,8 +65,8 @@ func textsOf(keys []literalKey, name string) []string {
 	var words []string
 	for _, k := range keys {
 		if k.name == name && strings.HasPrefix(k.value, "[") {
-			for _, item := range splitTop(inBrackets(k.value, 0)) {
-				words = append(words, unquote(strings.TrimSpace(item)))
+			for _, item := range splitTrimmed(inBrackets(k.value, 0)) {
+				words = append(words, unquote(item))
 			}
 		}
 	}
@@ -127,14 +117,10 @@ func schemaValue(keys []literalKey, depth int) (kind, example string) {
 	case "object":
 		needed := textsOf(keys, "required")
 		var items []string
-		for _, k := range keys {
-			if k.name != "properties" || depth >= 3 {
-				continue
-			}
-			for _, property := range k.inner {
-				if _, item := schemaValue(property.inner, depth+1); slices.Contains(needed, property.name) {
-					items = append(items, fmt.Sprintf("%q:%s", property.name, orText(item)))
-				}
+		for _, property := range propertiesOf(keys) {
+			if depth < 3 && slices.Contains(needed, property.name) {
+				_, item := schemaValue(property.inner, depth+1)
+				items = append(items, fmt.Sprintf("%q:%s", property.name, orText(item)))
 			}
 		}
 		return "map", "{" + strings.Join(items, ",") + "}"
@@ -142,9 +128,4 @@ func schemaValue(keys []literalKey, depth int) (kind, example string) {
 	return "unknown", ""
 }
 
-func orText(example string) string {
-	if example == "" {
-		return `"x"`
-	}
-	return example
-}
+func orText(example string) string { return cmp.Or(example, `"x"`) }

@@ -60,27 +60,20 @@ func kafkaPublishes(files []*source) []publish {
 		}
 	}
 	var known, vague []publish
-	for _, s := range files {
-		if s.lang != golang && s.lang != python && s.lang != node && s.lang != java {
+	for _, h := range find(codeIn(files), kafkaCall()) {
+		if !k.sends(h) {
 			continue
 		}
-		for _, h := range s.all(kafkaCall()) {
-			if !k.sends(h) {
-				continue
+		end := endOfCall(h)
+		records := k.sent(h, end)
+		for _, r := range records {
+			known = append(known, r.publishedAt(h, h.line(end)))
+			if r.source != h.source || h.line(r.at) < h.line(h.at)-nearPublish || r.at > end {
+				known = append(known, r.publishedAt(r.hit, r.until))
 			}
-			end := endOfCall(h)
-			call := publish{hit: h, kind: kafkaKind, until: s.line(end)}
-			records := k.sent(h, end)
-			for _, r := range records {
-				call.subject, call.topic, call.key = r.topic.text, r.topic, r.key
-				known = append(known, call)
-				if r.source != s || s.line(r.at) < s.line(h.at)-nearPublish || r.at > end {
-					known = append(known, publish{hit: r.hit, kind: kafkaKind, until: r.until, subject: call.subject, topic: r.topic, key: r.key})
-				}
-			}
-			if len(records) == 0 {
-				vague = append(vague, call)
-			}
+		}
+		if len(records) == 0 {
+			vague = append(vague, publish{hit: h, kind: kafkaKind, until: h.line(end)})
 		}
 	}
 	if len(known) == 0 {
@@ -93,7 +86,7 @@ func kafkaPublishes(files []*source) []publish {
 // endOfCall is behind what a call is given, or what an arrow of Go sends.
 func endOfCall(h hit) int {
 	if h.group(1) != "" {
-		return min(len(h.text), max(h.end, closing(h.text, h.at+strings.LastIndex(h.text[h.at:h.end], "("))))
+		return max(h.end, h.callEnd())
 	}
 	line, _, _ := strings.Cut(h.text[h.end:], "\n")
 	if brace := strings.IndexByte(line, '{'); brace >= 0 {
@@ -110,20 +103,20 @@ func (k *kafkaReader) sends(h hit) bool {
 		return !strings.Contains(rest, "sqs.") && !strings.Contains(rest, "nats.") && !publishMade().MatchString(h.before())
 	}
 	method := h.group(1)
-	m := receiverName().FindStringSubmatch(h.text[max(0, h.at-100):h.at])
-	if m == nil {
+	receiver := submatch(receiverName(), h.text[max(0, h.at-100):h.at])
+	if receiver == "" {
 		return false
 	}
-	kind := k.producers[h.source][m[1]]
+	kind := k.producers[h.source][receiver]
 	for i := 0; kind == "" && i < len(k.files); i++ {
-		kind = k.producers[k.files[i]][m[1]]
+		kind = k.producers[k.files[i]][receiver]
 	}
 	switch kind {
 	case "":
-		return method == "produce" || method != "emit" && kafkaReceiver().MatchString(m[1])
+		return method == "produce" || method != "emit" && kafkaReceiver().MatchString(receiver)
 	case "ClientKafka", "producer", "transaction":
 		return (method == "emit") == (kind == "ClientKafka")
 	}
-	s, _, _ := definition(k.files, kind)
-	return s == nil && method != "emit"
+	_, own := definition(k.files, kind)
+	return !own && method != "emit"
 }

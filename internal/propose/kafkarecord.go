@@ -30,13 +30,16 @@ var (
 	headersMade = lazily(`\b(?:[hH]eaders\s*(?::=|[=:])|[mM]essageAttributes['"]?\s*[=:(])\s*(?:(?:\[\][\w.*]+|map\[string\][\w.{}\[\]]+?|Map\.of|mapOf|List\.of|new\s+\w+)\s*)?([\[{(])`)
 )
 
+// publishedAt is the message as a place that publishes it, which ends at a line.
+func (r record) publishedAt(h hit, until int) publish {
+	return publish{hit: h, kind: kafkaKind, until: until, subject: r.topic.text, topic: r.topic, key: r.key}
+}
+
 // sent are the messages that a call sends: what it is given, or else what the program makes.
 func (k *kafkaReader) sent(h hit, end int) []record {
 	arguments := h.arguments()
-	whole := record{hit: h, until: h.line(end)}
 	direct := func(topic, key string) []record {
-		whole.topic, whole.key = expression{h.source, h.at, topic}, key
-		return []record{whole}
+		return []record{{h, h.line(end), expression{h.source, h.at, topic}, key}}
 	}
 	method := h.group(1)
 	switch {
@@ -53,7 +56,7 @@ func (k *kafkaReader) sent(h hit, end int) []record {
 	case h.lang == java && method == "send" && len(arguments) > 1:
 		return direct(arguments[0], keyAmong(arguments))
 	case method == "sendDefault":
-		return usual(whole, arguments[0], k.files)
+		return []record{{h, h.line(end), clientTopic(k.files), arguments[0]}}
 	}
 	var inside, before, all []record
 	for _, r := range k.records {
@@ -106,7 +109,7 @@ func keyAmong(arguments []string) string {
 // recordAt reads the message that is made at a place.
 func recordAt(h hit, files []*source) (record, bool) {
 	open := h.at + strings.IndexAny(h.text[h.at:h.end], "({")
-	end := min(len(h.text), closing(h.text, open))
+	end := closing(h.text, open)
 	r := record{hit: h, until: h.line(end)}
 	text := h.text[open:end]
 	field := func(pattern *regexp.Regexp) (string, int) {
@@ -127,16 +130,14 @@ func recordAt(h hit, files []*source) (record, bool) {
 		topic, at = field(nodeTopic())
 		if r.key, _ = field(nodeKey()); r.key == "" {
 			// The messages were made before, and have a name here.
-			if m := keyBefore().FindStringSubmatch(h.lines(h.line(h.at)-nearPublish, h.line(h.at))); m != nil {
-				r.key = m[1]
-			}
+			r.key = submatch(keyBefore(), h.around(h.at, nearPublish, 0))
 		}
 	case h.lang == golang:
 		text = withoutHeaders(text)
 		topic, at = field(goTopic())
 		r.key, _ = field(goKey())
 		if strings.Contains(h.group(0), "kgo.Key") {
-			r.key = hit{source: h.source, at: open, end: open + 1}.arguments()[0]
+			r.key = splitTrimmed(inBrackets(h.text, open))[0]
 		}
 	case strings.Contains(h.group(0), "MessageBuilder"):
 		end = min(len(h.text), end+strings.Index(h.text[end:]+";", ";")) // the calls behind it
@@ -144,40 +145,37 @@ func recordAt(h hit, files []*source) (record, bool) {
 		topic, at = field(topicGiven())
 		r.key, _ = field(keyGiven())
 	default:
-		arguments := hit{source: h.source, at: open, end: open + 1}.arguments()
+		arguments := splitTrimmed(inBrackets(h.text, open))
 		topic, r.key = arguments[0], keyAmong(arguments)
 	}
-	if topic == "" {
-		return usual(r, r.key, files)[0], true
-	}
 	r.topic = expression{h.source, at, topic}
+	if topic == "" {
+		r.topic = clientTopic(files)
+	}
 	return r, true
 }
 
 // withoutHeaders is a text with blanks for the headers in it, whose keys are others.
 func withoutHeaders(text string) string {
 	if m := headersMade().FindStringSubmatchIndex(text); m != nil {
-		end := min(len(text), closing(text, m[2]))
+		end := closing(text, m[2])
 		return text[:m[0]] + strings.Repeat(" ", end-m[0]) + text[end:]
 	}
 	return text
 }
 
-// usual is a message without a topic, with that of the client.
-func usual(r record, key string, files []*source) []record {
-	r.key = key
-	for _, h := range find(files, usualTopic()) {
-		r.topic = expression{h.source, h.at, h.group(1)}
-		return []record{r}
+// clientTopic is the topic of the client, for a message that has none.
+func clientTopic(files []*source) expression {
+	if hits := find(files, usualTopic()); len(hits) > 0 {
+		return expression{hits[0].source, hits[0].at, hits[0].group(1)}
 	}
 	for _, h := range find(files, usualWriter()) {
-		if m := goTopic().FindStringSubmatch(inBrackets(h.text, h.end-1)); m != nil {
-			r.topic = expression{h.source, h.at, m[1]}
-			return []record{r}
+		if topic := submatch(goTopic(), h.inside().text()); topic != "" {
+			return expression{h.source, h.at, topic}
 		}
 	}
-	for _, e := range propertyOf(files, "spring.kafka.template.default-topic") {
-		r.topic = e
+	if list := propertyOf(files, "spring.kafka.template.default-topic"); len(list) > 0 {
+		return list[len(list)-1]
 	}
-	return []record{r}
+	return expression{}
 }

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,8 +9,16 @@ import (
 
 // literal is a JSON object that a program or a statement makes.
 type literal struct {
-	span
+	hit
 	keys []literalKey
+}
+
+// literalAt is the object with these keys that is made at an offset; none without keys.
+func literalAt(s *source, at int, keys []literalKey) []literal {
+	if len(keys) == 0 {
+		return nil
+	}
+	return []literal{{hit{source: s, at: at}, keys}}
 }
 
 // literalKey is a key of it, and what its value is made of.
@@ -44,59 +53,56 @@ const largestLiteral = 4 << 10
 // spread is in place of the name of a key where all those of another object are taken.
 const spread = "..."
 
+// objectAt is the object whose brace is at an offset, or as much of it as is read.
+func (s *source) objectAt(open int) span {
+	return span{s, open, min(closing(s.text, open), open+largestLiteral)}
+}
+
+// objectSetTo is where a name is set to an object, up to its opening brace.
+func objectSetTo(name string) *regexp.Regexp {
+	return regexp.MustCompile(`\b` + name + `\s*(?::[^=\n]*)?=\s*\{`)
+}
+
 // literalsIn are the JSON objects that a file makes, as far as they can be read.
 func literalsIn(s *source) []literal {
 	var list []literal
-	add := func(at, end int, keys []literalKey) {
-		if len(keys) > 0 && !slices.ContainsFunc(keys, ofSQS) && !answers().MatchString(s.lines(s.line(at), s.line(at))) {
-			list = append(list, literal{span{s, at, end}, keys})
+	add := func(h hit, keys []literalKey) {
+		if !slices.ContainsFunc(keys, ofSQS) && !answers().MatchString(s.around(h.at, 0, 0)) {
+			list = append(list, literalAt(s, h.at, keys)...)
 		}
 	}
-	brace := func(at, open int) {
-		end := min(closing(s.text, open), open+largestLiteral)
-		add(at, end, objectKeys(s.text[open:end], 0))
-	}
+	// opened are the keys of the object whose brace ends a hit.
+	opened := func(h hit) []literalKey { return objectKeys(s.objectAt(h.end-1).text(), 0) }
 	for _, h := range s.all(dumped()) {
 		if h.group(1) == "{" {
-			brace(h.at, h.end-1)
-			continue
-		}
-		// The object has a name: where was it made?
-		made := regexp.MustCompile(`\b`+h.group(1)+`\s*(?::[^=\n]*)?=\s*\{`).FindAllStringIndex(s.text[:h.at], -1)
-		if len(made) > 0 {
-			at := made[len(made)-1]
-			end := min(closing(s.text, at[1]-1), at[1]+largestLiteral)
-			add(h.at, end, objectKeys(s.text[at[1]-1:end], 0))
+			add(h, opened(h))
+		} else if made, ok := h.ahead().last(objectSetTo(h.group(1))); ok {
+			add(h, opened(made))
 		}
 	}
 	for _, h := range s.all(built()) {
-		add(h.at, h.end, argumentKeys(inBrackets(s.text, h.end-1)))
+		add(h, argumentKeys(h.inside().text()))
 	}
 	switch s.lang {
 	case python, node:
 		for _, h := range s.all(handed()) {
-			brace(h.at, h.end-1)
+			add(h, opened(h))
 		}
 	case golang:
 		for _, h := range s.all(goMap()) {
-			brace(h.at, h.end-1)
+			add(h, opened(h))
 		}
 		for _, h := range s.all(goMade()) {
-			add(h.at, h.end, goStructKeys(s, h))
+			add(h, goStructKeys(h))
 		}
 	case java:
 		for _, h := range s.all(mapOf()) {
-			inner := inBrackets(s.text, h.end-1)
-			add(h.at, h.end, argumentKeys(strings.ReplaceAll(inner, " to ", ",")))
+			add(h, argumentKeys(strings.ReplaceAll(h.inside().text(), " to ", ",")))
 		}
 	}
 	for _, h := range s.all(asText()) {
-		open := h.at + strings.IndexByte(s.text[h.at:h.end], '{')
-		end := min(closing(s.text, open), open+largestLiteral)
-		if line := strings.IndexByte(s.text[open:end], '\n'); line >= 0 {
-			end = open + line
-		}
-		add(h.at, end, objectKeys(strings.ReplaceAll(s.text[open:end], `\"`, `"`), 0))
+		line, _, _ := strings.Cut(s.objectAt(h.part(1).at).text(), "\n")
+		add(h, objectKeys(strings.ReplaceAll(line, `\"`, `"`), 0))
 	}
 	return list
 }
@@ -107,23 +113,19 @@ func objectKeys(text string, depth int) []literalKey {
 		return nil
 	}
 	var keys []literalKey
-	for _, item := range splitTop(strings.TrimSuffix(text[1:], "}")) {
-		item = strings.TrimSpace(item)
-		name, value, has := cutKey(item)
-		if !has {
-			switch {
-			case variableName().MatchString(item): // {ref}
-				keys = append(keys, literalKey{name: item, value: item})
-			case strings.HasPrefix(item, "...") || strings.HasPrefix(item, "**"):
-				keys = append(keys, literalKey{name: spread, value: strings.TrimLeft(item, ".*")})
+	for _, item := range splitTrimmed(strings.TrimSuffix(text[1:], "}")) {
+		switch m := keyAhead().FindStringSubmatch(item); {
+		case m != nil:
+			k := literalKey{name: m[1] + m[2] + m[3], value: strings.TrimSpace(item[len(m[0]):])}
+			if strings.HasPrefix(k.value, "{") {
+				k.inner = objectKeys(k.value, depth+1)
 			}
-			continue
+			keys = append(keys, k)
+		case variableName().MatchString(item): // {ref}
+			keys = append(keys, literalKey{name: item, value: item})
+		case strings.HasPrefix(item, "...") || strings.HasPrefix(item, "**"):
+			keys = append(keys, literalKey{name: spread, value: strings.TrimLeft(item, ".*")})
 		}
-		k := literalKey{name: name, value: strings.TrimSpace(value)}
-		if strings.HasPrefix(k.value, "{") {
-			k.inner = objectKeys(k.value, depth+1)
-		}
-		keys = append(keys, k)
 	}
 	if slices.ContainsFunc(keys, func(k literalKey) bool { return k.name == "specversion" }) {
 		for i := range keys {
@@ -135,22 +137,14 @@ func objectKeys(text string, depth int) []literalKey {
 
 var keyAhead = lazily(`^(?:'([\w-]+)'|"([\w-]+)"|(\w+))\s*(?::|=>)\s*`)
 
-func cutKey(item string) (name, value string, ok bool) {
-	m := keyAhead().FindStringSubmatch(item)
-	if m == nil {
-		return "", "", false
-	}
-	return m[1] + m[2] + m[3], item[len(m[0]):], true
-}
-
 // argumentKeys reads 'a', x, 'b', y.
 func argumentKeys(text string) []literalKey {
-	items := splitTop(text)
+	items := splitTrimmed(text)
 	var keys []literalKey
 	for i := 0; i+1 < len(items); i += 2 {
-		name := strings.Trim(strings.TrimSpace(items[i]), `'"\`)
+		name := strings.Trim(items[i], `'"\`)
 		if literalName().MatchString(name) {
-			k := literalKey{name: name, value: strings.TrimSpace(items[i+1])}
+			k := literalKey{name: name, value: items[i+1]}
 			if at := built().FindStringIndex(k.value); at != nil && at[0] == 0 {
 				k.inner = argumentKeys(inBrackets(k.value, at[1]-1))
 			}
@@ -163,53 +157,22 @@ func argumentKeys(text string) []literalKey {
 var literalName = lazily(`^[\w-]+$`)
 
 // goStructKeys are the keys of the struct that is marshalled.
-func goStructKeys(s *source, h hit) []literalKey {
+func goStructKeys(h hit) []literalKey {
 	kind := h.group(1)
 	if h.group(2) == "" { // a variable: what was it made of?
-		m := regexp.MustCompile(`\b`+kind+`\s*:?=\s*&?(?:\w+\.)?(\w+)\{`).FindAllStringSubmatch(s.text[:h.at], -1)
-		if len(m) == 0 {
+		made, ok := h.ahead().last(regexp.MustCompile(`\b` + kind + `\s*:?=\s*&?(?:\w+\.)?(\w+)\{`))
+		if !ok {
 			return nil
 		}
-		kind = m[len(m)-1][1]
+		kind = made.group(1)
 	}
-	at := regexp.MustCompile(`\btype\s+` + kind + `\s+struct\s*\{`).FindStringIndex(s.text)
-	if at == nil {
+	declared, ok := h.whole().first(goStruct(kind))
+	if !ok {
 		return nil
 	}
 	var keys []literalKey
-	for _, m := range goField().FindAllStringSubmatch(inBrackets(s.text, at[1]-1), 60) {
-		name := m[1]
-		if tag := goTag().FindStringSubmatch(m[3]); tag != nil && tag[1] != "" {
-			name = tag[1]
-		}
-		keys = append(keys, literalKey{name: name, value: m[1]})
+	for _, f := range declared.inside().find(goField(), 60) {
+		keys = append(keys, literalKey{name: cmp.Or(submatch(goTag(), f.group(3)), f.group(1)), value: f.group(1)})
 	}
 	return keys
-}
-
-// splitTop parts a text at the commas that are in no bracket and no string.
-func splitTop(text string) []string {
-	var list []string
-	from, depth := 0, 0
-	quote := byte(0)
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case quote != 0:
-			if c == '\\' {
-				i++
-			} else if c == quote || c == '\n' {
-				quote = 0
-			}
-		case c == '"' || c == '\'' || c == '`':
-			quote = c
-		case c == '(' || c == '[' || c == '{':
-			depth++
-		case c == ')' || c == ']' || c == '}':
-			depth--
-		case c == ',' && depth == 0:
-			list = append(list, text[from:i])
-			from = i + 1
-		}
-	}
-	return append(list, text[from:])
 }

@@ -25,7 +25,7 @@ func headerLike(like *regexp.Regexp, calls []publish, files []*source) (name str
 			for _, e := range headerNames(x) {
 				for _, m := range e.meanings(files, mostSteps) {
 					if like.MatchString(m.text) {
-						return m.text, e.place(e.at)
+						return m.text, e.where()
 					}
 				}
 			}
@@ -37,11 +37,10 @@ func headerLike(like *regexp.Regexp, calls []publish, files []*source) (name str
 // messageTexts are where the message of a call is made: the lines near it, and the functions
 // that it names.
 func messageTexts(call publish, files []*source) []span {
-	from, to := max(call.line(call.at)-nearPublish, 1), max(call.until, call.line(call.at)+2)
-	list := []span{{call.source, call.starts[from-1], call.starts[min(to, len(call.starts)-1)]}}
+	list := []span{call.message()}
 	for _, name := range aWord().FindAllString(call.lines(call.line(call.at), call.until), 40) {
-		if s, from, to := definition(files, name); s != nil {
-			list = append(list, span{s, from, min(to, len(s.text))})
+		if named, ok := definition(files, name); ok {
+			list = append(list, named)
 		}
 	}
 	return list
@@ -50,23 +49,18 @@ func messageTexts(call publish, files []*source) []span {
 // headerNames are the names of the headers that a part of a file gives to messages.
 func headerNames(x span) []expression {
 	var list []expression
-	s, base, text := x.s, x.from, x.text()
-	for _, m := range headerAdded().FindAllStringSubmatchIndex(text, mostHits) {
-		i := 2
-		if m[i] < 0 {
-			i = 4
-		}
-		list = append(list, expression{s, base + m[i], text[m[i]:m[i+1]]})
+	s := x.s
+	for _, h := range x.find(headerAdded(), mostHits) {
+		list = append(list, h.captured())
 	}
-	made := headersMade().FindAllStringSubmatchIndex(text, mostHits)
+	made := x.find(headersMade(), mostHits)
 	if s.lang == node {
-		made = append(made, listOfObjects().FindAllStringSubmatchIndex(text, mostHits)...)
+		made = append(made, x.find(listOfObjects(), mostHits)...)
 	}
-	for _, m := range made {
-		open := m[2]
-		inner := inBrackets(text, open)
-		for _, item := range splitTop(inner) {
-			at := base + open + 1 + strings.Index(inner, item)
+	for _, h := range made {
+		inner := x.inBrackets(h.part(1).at)
+		for _, item := range splitTop(inner.text()) {
+			at := inner.from + strings.Index(inner.text(), item)
 			item = strings.TrimSpace(item)
 			if s.lang == java {
 				item = strings.Replace(item, " to ", ":", 1) // an entry in Kotlin
@@ -74,15 +68,13 @@ func headerNames(x span) []expression {
 			if s.lang != node && s.lang != python || strings.HasPrefix(item, "(") || strings.HasPrefix(item, "{") || strings.HasPrefix(item, "[") && !strings.Contains(item, "]:") {
 				item = strings.TrimSpace(strings.TrimLeft(item, "({["))
 			}
-			k := headerKey().FindStringSubmatch(item)
-			if k == nil {
-				continue
+			if key := submatch(headerKey(), item); key != "" {
+				list = append(list, expression{s, at, nameOfKey(s, key)})
 			}
-			list = append(list, expression{s, at, nameOfKey(s, k[1])})
 		}
 	}
-	for _, m := range attributeMade().FindAllStringSubmatchIndex(text, mostHits) {
-		list = append(list, expression{s, base + m[2], nameOfKey(s, text[m[2]:m[3]])})
+	for _, h := range x.find(attributeMade(), mostHits) {
+		list = append(list, h.part(1).with(nameOfKey(s, h.group(1))))
 	}
 	return list
 }

@@ -1,9 +1,6 @@
 package propose
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
 // payloadGiven is the object in a message of Spring's.
 var payloadGiven = lazily(`\.(?:payload|withPayload)\(\s*`)
@@ -14,14 +11,12 @@ func handedTo(calls []publish, files []*source) []literal {
 	var list []literal
 	for _, call := range calls {
 		if call.kind != kafkaKind && call.kind != sqsKind {
-			continue
+			continue // the place of another may be no call: the protocol of NATS as a text
 		}
-		switch arguments := call.arguments(); call.lang {
-		case python:
-			if call.kind == kafkaKind {
-				list = append(list, objectOf(call.hit, argument(arguments, "value", 1))...)
-			}
-		case java:
+		switch arguments := call.arguments(); {
+		case call.lang == python && call.kind == kafkaKind:
+			list = append(list, objectOf(call.hit, argument(arguments, "value", 1))...)
+		case call.lang == java:
 			if len(arguments) > 1 {
 				list = append(list, javaObject(call.hit, arguments[len(arguments)-1], files)...)
 			}
@@ -38,17 +33,13 @@ func handedTo(calls []publish, files []*source) []literal {
 func objectOf(h hit, value string) []literal {
 	at := h.at + max(0, strings.Index(h.text[h.at:], value))
 	if variableName().MatchString(value) {
-		made := regexp.MustCompile(`\b`+value+`\s*(?::[^=\n]*)?=\s*\{`).FindAllStringIndex(h.text[:h.at], -1)
-		if len(made) == 0 {
+		made, ok := h.ahead().last(objectSetTo(value))
+		if !ok {
 			return nil
 		}
-		at = made[len(made)-1][1] - 1
+		at = made.end - 1
 	} else if !strings.HasPrefix(value, "{") {
 		return nil
 	}
-	end := min(closing(h.text, at), at+largestLiteral, len(h.text))
-	if keys := objectKeys(h.text[at:end], 0); len(keys) > 0 {
-		return []literal{{span{h.source, at, end}, keys}}
-	}
-	return nil
+	return literalAt(h.source, at, objectKeys(h.objectAt(at).text(), 0))
 }

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"path"
 	"strings"
 	"unicode"
@@ -40,7 +41,7 @@ func modelsIn(s *source, tables []table) []table {
 		}
 	case s.lang == python && s.has("__tablename__"):
 		for _, c := range classes(s) {
-			add(alchemyModel(s, c))
+			add(alchemyModel(c))
 		}
 	case s.lang == java && javaEntity().MatchString(s.text):
 		add(javaModel(s))
@@ -50,8 +51,9 @@ func modelsIn(s *source, tables []table) []table {
 
 // class is a class of Python, with what is indented below it.
 type class struct {
-	name, bases, body string
-	at, from          int
+	name, bases string
+	where       Place
+	body        span
 }
 
 func classes(s *source) []class {
@@ -62,7 +64,7 @@ func classes(s *source) []class {
 		if i+1 < len(hits) {
 			end = hits[i+1].at
 		}
-		list = append(list, class{h.group(1), h.group(2), s.text[h.end:end], h.at, h.end})
+		list = append(list, class{h.group(1), h.group(2), h.where(), span{s, h.end, end}})
 	}
 	return list
 }
@@ -70,16 +72,14 @@ func classes(s *source) []class {
 // djangoModel follows Django's names: the table is APP_MODEL, and the key is id where
 // no field is one; see docs.djangoproject.com, "Table names".
 func djangoModel(s *source, c class) table {
-	t := table{name: path.Base(path.Dir(s.path)) + "_" + strings.ToLower(c.name), model: c.name, where: s.place(c.at)}
-	if m := djangoTable().FindStringSubmatch(c.body); m != nil {
-		t.name = m[1]
-	}
+	usual := path.Base(path.Dir(s.path)) + "_" + strings.ToLower(c.name)
+	t := table{name: cmp.Or(submatch(djangoTable(), c.body.text()), usual), model: c.name, where: c.where}
 	if !sound(bare(t.name)) {
 		return table{}
 	}
-	for _, m := range djangoField().FindAllStringSubmatchIndex(c.body, mostHits) {
-		name, kind, rest := c.body[m[2]:m[3]], c.body[m[4]:m[5]], c.body[m[6]:m[7]]
-		col := column{name: name, where: s.place(c.from + m[2])}
+	for _, h := range c.body.find(djangoField(), mostHits) {
+		name, kind, rest := h.group(1), h.group(2), h.group(3)
+		col := column{name: name, where: h.where()}
 		switch {
 		case strings.Contains(kind, "UUID"):
 			col.kind = "uuid"
@@ -119,22 +119,14 @@ func textKind(arguments string) string {
 	return "text"
 }
 
-func alchemyModel(s *source, c class) table {
-	m := alchemyTable().FindStringSubmatch(c.body)
-	if m == nil || !sound(bare(m[1])) {
+func alchemyModel(c class) table {
+	t := table{name: submatch(alchemyTable(), c.body.text()), model: c.name, where: c.where}
+	if !sound(bare(t.name)) {
 		return table{}
 	}
-	t := table{name: m[1], model: c.name, where: s.place(c.at)}
-	for _, m := range alchemyColumn().FindAllStringSubmatchIndex(c.body, mostHits) {
-		if m[2] < 0 { // room: Mapped[str]
-			m = []int{m[0], m[1], m[8], m[9], m[10], m[11], m[11], m[11]}
-		}
-		name, rest := c.body[m[2]:m[3]], c.body[m[6]:m[7]]
-		annotated := ""
-		if m[4] >= 0 {
-			annotated = c.body[m[4]:m[5]]
-		}
-		col := column{name: name, where: s.place(c.from + m[2]), kind: kindOfWord(annotated + " " + rest)}
+	for _, h := range c.body.find(alchemyColumn(), mostHits) {
+		annotated, rest := h.group(2)+h.group(5), h.group(3) // room: Mapped[str] has no rest
+		col := column{name: h.captured().text, where: h.where(), kind: kindOfWord(annotated + " " + rest)}
 		if col.kind == "text" {
 			col.kind = textKind(rest)
 		}
@@ -170,15 +162,9 @@ func kindOfWord(text string) string {
 // order_line, and so are columns.
 func javaModel(s *source) table {
 	at := javaEntity().FindStringIndex(s.text)[0]
-	m := javaClass().FindStringSubmatch(s.text[at:])
-	if m == nil {
-		return table{}
-	}
-	t := table{name: snake(m[1]), where: s.place(at)}
-	if m := javaTable().FindStringSubmatch(s.text); m != nil {
-		t.name = m[1]
-	}
-	if !sound(bare(t.name)) {
+	class := submatch(javaClass(), s.text[at:])
+	t := table{name: cmp.Or(submatch(javaTable(), s.text), snake(class)), where: s.place(at)}
+	if class == "" || !sound(bare(t.name)) {
 		return table{}
 	}
 	for _, h := range s.all(javaField()) {
@@ -186,10 +172,7 @@ func javaModel(s *source) table {
 		if strings.Contains(marks, "@Transient") || strings.Contains(marks, "ToMany") {
 			continue
 		}
-		col := column{name: snake(name), kind: kindOfWord(kind), where: h.where()}
-		if m := javaColumn().FindStringSubmatch(marks); m != nil {
-			col.name = m[1]
-		}
+		col := column{name: cmp.Or(submatch(javaColumn(), marks), snake(name)), kind: kindOfWord(kind), where: h.where()}
 		if col.kind == "text" {
 			col.kind = textKind(marks)
 		}

@@ -103,11 +103,11 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 			} else if strings.HasSuffix(s.path, "ts") {
 				start = typeScript(below(dir, s.path), p)
 			}
-			add(dir, s, manifest.place(max(0, strings.Index(manifest.raw, `"`+name+`"`))), "the script "+name, start, build)
+			add(dir, s, manifest.placeOf(`"`+name+`"`), "the script "+name, start, build)
 		}
 		if p.Main != "" && readable(p.Main) {
 			if s := nodeFile(t, path.Join(dir, p.Main)); s != nil && (nodeListen().MatchString(s.text) || nodeTop().MatchString(s.text)) {
-				add(dir, s, manifest.place(max(0, strings.Index(manifest.raw, `"main"`))), `"main"`, []string{"node", below(dir, s.path)}, nil)
+				add(dir, s, manifest.placeOf(`"main"`), `"main"`, []string{"node", below(dir, s.path)}, nil)
 			}
 		}
 	}

@@ -119,7 +119,7 @@ func (p *Proposal) takeRoute(c candidate) {
 	switch {
 	case c.anyPath() && len(id) > 0:
 		notes = append(notes, above+" is made up: it looks only at what stands behind it")
-	case c.anyPath(), c.path == "/" && c.source.has("do_POST"):
+	case c.anyPath(), c.path == "/" && c.s.has("do_POST"):
 		notes = append(notes, "it looks at no path")
 	}
 	for _, f := range id {

@@ -164,7 +164,7 @@ func (p *Proposal) survey() {
 			p.tables = tablesIn(s, p.tables)
 		}
 	}
-	code := p.t.of(golang, python, node, java)
+	code := codeIn(p.t.files)
 	for _, s := range code {
 		if !strings.Contains(s.path, "migrations/") {
 			p.tables = modelsIn(s, tablesIn(s, p.tables))

@@ -22,6 +22,14 @@ type publish struct {
 	until int
 }
 
+// near are the lines around a call in which its headers may be set.
+func (c publish) near() span { return c.lineSpan(c.line(c.at)-nearPublish, c.line(c.at)+12) }
+
+// message are the lines that lead up to a call, and those of its arguments.
+func (c publish) message() span {
+	return c.lineSpan(c.line(c.at)-nearPublish, max(c.until, c.line(c.at)+2))
+}
+
 var (
 	publishCall = lazily(`(?:\.|\b)(?:publish|publish_async|publishAsync|Publish|PublishMsg|PublishAsync|PublishMsgAsync)\(\s*`)
 	// rawPublish is the protocol of NATS itself, which a client of one's own writes.
@@ -44,10 +52,7 @@ var (
 func publishes(files []*source) []publish {
 	var list []publish
 	all := kindsIn(files)
-	for _, s := range files {
-		if s.lang != golang && s.lang != python && s.lang != node && s.lang != java {
-			continue
-		}
+	for _, s := range codeIn(files) {
 		kinds := kindsIn([]*source{s})
 		if len(kinds) == 0 {
 			kinds = all
@@ -77,18 +82,14 @@ func publishes(files []*source) []publish {
 // where something is defined by this name, or where another system is called.
 func published(h hit, kinds []string, rabbit bool) (publish, bool) {
 	if before := h.before(); publishMade().MatchString(before) || !rabbit && foreignCalls().MatchString(before) ||
-		strings.Contains(h.lines(h.line(h.at), h.line(h.at)), "XADD") {
+		strings.Contains(h.around(h.at, 0, 0), "XADD") {
 		return publish{}, false
 	}
-	end := max(h.end, min(len(h.text), closing(h.text, h.at+strings.LastIndex(h.text[h.at:h.end], "("))-1))
-	arguments := splitTop(h.text[h.end:end])
-	for i := range arguments {
-		arguments[i] = strings.TrimSpace(arguments[i])
-	}
+	arguments := h.arguments()
 	if len(arguments) > 1 && (arguments[0] == "ctx" || strings.HasPrefix(arguments[0], "context.")) {
 		arguments = arguments[1:]
 	}
-	p := publish{hit: h, subject: arguments[0], until: h.line(end)}
+	p := publish{hit: h, subject: arguments[0], until: h.line(h.inside().to)}
 	switch {
 	case rabbit || slices.Equal(kinds, []string{rabbitKind}):
 		p.kind = rabbitKind
@@ -103,15 +104,12 @@ func published(h hit, kinds []string, rabbit bool) (publish, bool) {
 func kindsIn(files []*source) []string {
 	var kinds []string
 	for _, b := range supportedBrokers() {
-		if slices.ContainsFunc(files, func(s *source) bool { return len(s.all(b.sign())) > 0 }) {
+		if len(find(files, b.sign())) > 0 {
 			kinds = append(kinds, b.kind)
 		}
 	}
 	return kinds
 }
-
-// before is what stands on the line ahead of a hit.
-func (h hit) before() string { return h.text[h.starts[h.line(h.at)-1]:h.at] }
 
 // header finds a header with such a name near what publishes.
 func (p *Proposal) header(like *regexp.Regexp) (name string, where Place) {
@@ -119,17 +117,22 @@ func (p *Proposal) header(like *regexp.Regexp) (name string, where Place) {
 		return headerLike(like, p.calls, p.callers)
 	}
 	for _, call := range p.calls {
-		from := max(call.line(call.at)-nearPublish, 1)
-		text := call.lines(from, call.line(call.at)+12)
-		for _, pattern := range []*regexp.Regexp{headerEntry(), headerLine()} {
-			for _, m := range pattern.FindAllStringSubmatchIndex(text, 100) {
-				if candidate := text[m[2]:m[3]]; strings.Contains(candidate, "-") && like.MatchString(candidate) {
-					return candidate, call.place(call.starts[from-1] + m[2])
-				}
+		for _, e := range headerWords(call.near()) {
+			if strings.Contains(e.text, "-") && like.MatchString(e.text) {
+				return e.text, e.where()
 			}
 		}
 	}
 	return "", Place{}
+}
+
+// headerWords are the texts in a part of a file that are written as names of headers are.
+func headerWords(x span) []expression {
+	var list []expression
+	for _, h := range append(x.find(headerEntry(), 100), x.find(headerLine(), 100)...) {
+		list = append(list, h.part(1))
+	}
+	return list
 }
 
 // idHeader is the header with the event's id, and where it is written.
@@ -150,30 +153,20 @@ func idHeader(calls []publish, kind string, files []*source) (name string, where
 		}
 	}
 	for _, call := range calls {
-		from, to := call.line(call.at)-25, call.line(call.at)+12
-		text := call.lines(from, to)
-		base := call.starts[max(from, 1)-1]
-		near := headerWord().MatchString(text)
-		for _, pattern := range []*regexp.Regexp{headerEntry(), headerLine()} {
-			for _, m := range pattern.FindAllStringSubmatchIndex(text, 100) {
-				candidate := text[m[2]:m[3]]
-				worth := 2
-				if strings.Contains(candidate, "-") {
-					worth = 4 // rather a header's name than a key of the body
-				} else if !near {
-					continue
-				}
-				take(candidate, call.place(base+m[2]), worth)
+		near := call.near()
+		ofHeaders := headerWord().MatchString(near.text())
+		for _, e := range headerWords(near) {
+			if strings.Contains(e.text, "-") {
+				take(e.text, e.where(), 4) // rather a header's name than a key of the body
+			} else if ofHeaders {
+				take(e.text, e.where(), 2)
 			}
 		}
-		if at := messageID().FindStringIndex(text); at != nil {
-			take("Nats-Msg-Id", call.place(base+at[0]), 3)
+		if h, ok := near.first(messageID()); ok {
+			take("Nats-Msg-Id", h.where(), 3)
 		}
 	}
-	if best > 0 {
-		return name, where
-	}
-	// A name that the file keeps elsewhere, in a constant or a function.
+	// A name that the file keeps elsewhere, in a constant or a function, is worth least.
 	for _, call := range calls {
 		for _, h := range append(call.source.all(headerEntry()), call.source.all(aConstant())...) {
 			if strings.Contains(h.group(1), "-") {
@@ -212,7 +205,7 @@ func subjectsOf(calls []publish, files []*source) (subjects []string, where Plac
 // one; empty where it is neither.
 func textIn(written string, where Place, files []*source) (string, Place) {
 	if fieldName().MatchString(written) {
-		written, where = valueOf(written[strings.LastIndex(written, ".")+1:], files)
+		written, where = valueOf(bare(written), files)
 	}
 	if m := aString().FindStringSubmatch(written); m != nil {
 		return m[1], where
@@ -225,10 +218,8 @@ var fieldName = lazily(`^[A-Za-z_][\w.]*$`)
 // valueOf is what a name is once set to, if it is a text.
 func valueOf(name string, files []*source) (string, Place) {
 	pattern := regexp.MustCompile(`(?m)\b` + regexp.QuoteMeta(name) + `\s*(?::?=|:\s*(?:str\s*=)?)\s*(['"` + "`" + `][^'"` + "`" + `\n]*['"` + "`" + `])\s*[;,]?\s*$`)
-	for _, s := range files {
-		if at := pattern.FindStringSubmatchIndex(s.text); at != nil {
-			return s.text[at[2]:at[3]], s.place(at[0])
-		}
+	if h, ok := firstIn(files, pattern); ok {
+		return h.group(1), h.where()
 	}
 	return "", Place{}
 }

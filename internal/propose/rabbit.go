@@ -82,12 +82,7 @@ type declared struct {
 func declaredIn(files []*source) []declared {
 	var list []declared
 	for _, h := range find(files, declaration()) {
-		end := min(len(h.text), closing(h.text, h.at+strings.LastIndex(h.text[h.at:h.end], "("))-1)
-		text := h.text[h.end:max(h.end, end)]
-		arguments := splitTop(text)
-		for i := range arguments {
-			arguments[i] = strings.TrimSpace(arguments[i])
-		}
+		text, arguments := h.inside().text(), h.arguments()
 		d := declared{hit: h, queue: strings.Contains(strings.ToLower(h.group(1)), "queue")}
 		name := cmp.Or(argument(arguments, "exchange", 0), argument(arguments, "queue", 0), argument(arguments, "name", 0))
 		d.name, _ = textIn(name, h.where(), files)
@@ -131,9 +126,9 @@ var (
 // or else a header that is called so.
 func idProperty(calls []publish) (name string, where Place) {
 	for _, call := range calls {
-		from := max(call.line(call.at)-nearPublish, 1)
-		text := call.lines(from, max(call.until, call.line(call.at)+2))
-		at := func(offset int) Place { return call.place(call.starts[from-1] + offset) }
+		message := call.message()
+		text := message.text()
+		at := func(offset int) Place { return call.place(message.from + offset) }
 		for _, m := range stringify().FindAllStringIndex(text, mostHits) {
 			end := closing(text, m[1]-1)
 			text = text[:m[1]] + strings.Repeat(" ", end-m[1]) + text[end:]

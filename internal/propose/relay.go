@@ -88,7 +88,7 @@ func (p *Proposal) findRelay() {
 		}
 		p.found(Relay, notes...)
 	default:
-		p.calls = publishes(p.t.of(golang, python, node, java))
+		p.calls = publishes(codeIn(p.t.files))
 		p.lacks(Relay, "no program here publishes to "+Brokers("or"))
 	}
 	if p.relay != nil && p.relay != p.app {
@@ -225,7 +225,7 @@ func (p *Proposal) findLedgers() {
 
 // findEvent finds how an event is read.
 func (p *Proposal) findEvent() {
-	code := p.t.of(golang, python, node, java)
+	code := codeIn(p.t.files)
 	b := bodyOf(p.calls, p.inserts, p.outbox, code)
 	unread := ""
 	if hits := find(p.callers, encoded()); p.m.Broker.Kind == kafkaKind && len(hits) > 0 {

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -11,9 +12,12 @@ import (
 type route struct {
 	method, path string
 	where        Place
-	source       *source
-	// from and to bound the text that handles it.
-	from, to int
+	span         // the text that handles it
+}
+
+// route is one that is handled from the hit that names it up to an offset.
+func (h hit) route(method, path string, to int) route {
+	return route{strings.ToUpper(method), path, h.where(), span{h.source, h.at, to}}
 }
 
 var (
@@ -60,7 +64,7 @@ func routesOf(files []*source) []route {
 		var found []route
 		switch s.lang {
 		case python:
-			found = append(pythonRoutes(s, files), djangoRoutes(s, files)...)
+			found = append(pythonRoutes(s), djangoRoutes(s, files)...)
 		case node:
 			found = nodeRoutes(s)
 		case golang:
@@ -96,13 +100,13 @@ func mountsOf(files []*source) map[string]string {
 		switch s.lang {
 		case python:
 			for _, h := range s.all(included()) {
-				m := prefixText().FindStringSubmatch(h.group(2))
+				prefix := submatch(prefixText(), h.group(2))
 				module, _, _ := strings.Cut(h.group(1), ".")
 				for _, other := range files {
 					named := strings.TrimSuffix(path.Base(other.path), ".py") == module
 					defines := other != s && regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(module)+`\s*=`).MatchString(other.text) && strings.Contains(s.text, module)
-					if m != nil && (named || defines) {
-						mounts[other.path] = m[1]
+					if prefix != "" && (named || defines) {
+						mounts[other.path] = prefix
 					}
 				}
 			}
@@ -112,14 +116,8 @@ func mountsOf(files []*source) map[string]string {
 				from[h.group(1)] = h.group(2)
 			}
 			for _, h := range s.all(nodeUse()) {
-				prefix := h.group(1)
-				if m := prefixText().FindStringSubmatch(h.group(4)); m != nil && prefix == "" {
-					prefix = m[1]
-				}
-				file := h.group(2)
-				if file == "" {
-					file = from[h.group(3)]
-				}
+				prefix := cmp.Or(h.group(1), submatch(prefixText(), h.group(4)))
+				file := cmp.Or(h.group(2), from[h.group(3)])
 				if prefix == "" || file == "" {
 					continue
 				}
@@ -136,7 +134,7 @@ func mountsOf(files []*source) map[string]string {
 	return mounts
 }
 
-func pythonRoutes(s *source, files []*source) []route {
+func pythonRoutes(s *source) []route {
 	var list []route
 	prefixes := map[string]string{}
 	for _, h := range s.all(prefixed()) {
@@ -145,7 +143,7 @@ func pythonRoutes(s *source, files []*source) []route {
 		}
 	}
 	for _, h := range s.all(decorated()) {
-		r := route{method: strings.ToUpper(h.group(2)), path: join(prefixes[h.group(1)], h.group(3)), where: h.where(), source: s, from: h.at, to: endOfBlock(s, h.end)}
+		r := h.route(h.group(2), join(prefixes[h.group(1)], h.group(3)), endOfBlock(s, h.end))
 		if h.group(2) == "route" {
 			r.method = "GET"
 			if strings.Contains(h.group(4), "POST") {
@@ -155,14 +153,13 @@ func pythonRoutes(s *source, files []*source) []route {
 		list = append(list, r)
 	}
 	for _, h := range s.all(doMethod()) {
-		to := endOfBlock(s, h.end)
-		body := s.text[h.end:to]
-		m := compared().FindAllStringSubmatchIndex(body, 20)
-		for _, at := range m {
-			list = append(list, route{h.group(2), body[at[2]:at[3]], s.place(h.end + at[2]), s, h.at, to})
+		r := h.route(h.group(2), "/", endOfBlock(s, h.end))
+		paths := span{s, h.end, r.to}.find(compared(), 20)
+		for _, named := range paths {
+			list = append(list, route{r.method, named.group(1), named.part(1).where(), r.span})
 		}
-		if len(m) == 0 && h.group(2) == "POST" {
-			list = append(list, route{"POST", "/", h.where(), s, h.at, to})
+		if len(paths) == 0 && r.method == "POST" {
+			list = append(list, r)
 		}
 	}
 	return list
@@ -196,11 +193,9 @@ func djangoRoutes(s *source, files []*source) []route {
 	}
 	prefix := ""
 	module := strings.ReplaceAll(strings.TrimSuffix(s.path, ".py"), "/", ".")
-	for _, other := range files {
-		for _, h := range other.all(djangoPath()) {
-			if h.group(2) != "" && (h.group(3) == module || strings.HasSuffix(module, "."+h.group(3))) {
-				prefix = h.group(1)
-			}
+	for _, h := range find(files, djangoPath()) {
+		if h.group(2) != "" && (h.group(3) == module || strings.HasSuffix(module, "."+h.group(3))) {
+			prefix = h.group(1)
 		}
 	}
 	var list []route
@@ -209,13 +204,13 @@ func djangoRoutes(s *source, files []*source) []route {
 		if view == "" {
 			continue
 		}
-		r := route{method: "GET", path: join(prefix, h.group(1)), where: h.where(), source: s, from: h.at, to: h.end}
+		r := h.route("GET", join(prefix, h.group(1)), h.end)
 		if strings.HasSuffix(h.group(1), "/") && !strings.HasSuffix(r.path, "/") {
 			r.path += "/"
 		}
-		if in, from, to := definition(files, view); in != nil {
-			r.source, r.from, r.to = in, from, to
-			body := in.lines(in.line(from)-3, in.line(from)) + in.text[from:to]
+		if defined, ok := definition(files, view); ok {
+			r.span = defined
+			body := r.s.around(r.from, 3, 0) + r.text()
 			if strings.Contains(body, "POST") || strings.Contains(body, "def post(") || strings.Contains(body, "def create(") {
 				r.method = "POST"
 			}
@@ -230,25 +225,21 @@ func nodeRoutes(s *source) []route {
 	foreign := []string{"axios", "http", "https", "client", "api", "got", "request", "supertest", "fetch", "superagent"}
 	for _, h := range s.all(nodeRoute()) {
 		if !slices.Contains(foreign, strings.ToLower(h.group(1))) {
-			list = append(list, route{strings.ToUpper(h.group(2)), h.group(3), h.where(), s, h.at, closing(s.text, h.at+strings.Index(s.text[h.at:h.end], "("))})
+			list = append(list, h.route(h.group(2), h.group(3), closing(s.text, h.at+strings.Index(h.group(0), "("))))
 		}
 	}
 	for _, h := range s.all(nodeObject()) {
-		list = append(list, route{h.group(1), h.group(2), h.where(), s, h.at, closing(s.text, max(0, strings.LastIndex(s.text[:h.at], "{")))})
+		list = append(list, h.route(h.group(1), h.group(2), closing(s.text, max(0, strings.LastIndex(s.text[:h.at], "{")))))
 	}
 	for _, h := range s.all(nodePlain()) {
-		list = append(list, route{h.group(1) + h.group(4) + h.group(5), h.group(2) + h.group(3) + h.group(6), h.where(), s, h.at, s.starts[min(len(s.starts)-1, s.line(h.at)+60)]})
+		list = append(list, h.route(h.group(1)+h.group(4)+h.group(5), h.group(2)+h.group(3)+h.group(6), s.lineSpan(1, s.line(h.at)+60).to))
 	}
 	if !slices.ContainsFunc(list, func(r route) bool { return r.method == "POST" }) {
 		list = append(list, bareRoutes(s)...)
 	}
 	if class := nestClass().FindStringSubmatch(s.text); class != nil {
 		for _, h := range s.all(nestRoute()) {
-			to := h.end
-			if open := strings.IndexByte(s.text[h.end:], '{'); open >= 0 {
-				to = closing(s.text, h.end+open)
-			}
-			list = append(list, route{strings.ToUpper(h.group(1)), join(class[1], h.group(2)), h.where(), s, h.at, to})
+			list = append(list, h.route(h.group(1), join(class[1], h.group(2)), behindBraces(s.text, h.end)))
 		}
 	}
 	return list
@@ -257,17 +248,17 @@ func nodeRoutes(s *source) []route {
 func goRoutes(s *source, files []*source) []route {
 	var list []route
 	add := func(h hit, method, name, handler string) {
-		r := route{strings.ToUpper(method), name, h.where(), s, h.at, min(len(s.text), h.end+4000)}
+		r := h.route(method, name, min(len(s.text), h.end+4000))
 		if _, rest, _ := strings.Cut(s.text[h.at:min(len(s.text), h.end+20)], ","); strings.HasPrefix(strings.TrimSpace(rest), "func(") {
 			if open := strings.IndexByte(s.text[h.at:], '{'); open >= 0 {
 				r.to = closing(s.text, h.at+open)
 			}
-		} else if in, from, to := definition(files, handler); in != nil {
-			r.source, r.from, r.to = in, from, to
+		} else if defined, ok := definition(files, handler); ok {
+			r.span = defined
 		}
 		if r.method == "" {
 			r.method = "GET"
-			if goPost().MatchString(r.source.text[r.from:r.to]) {
+			if goPost().MatchString(r.text()) {
 				r.method = "POST"
 			}
 		}
@@ -291,7 +282,7 @@ func goRoutes(s *source, files []*source) []route {
 			name = join(groups[h.group(1)], name)
 		}
 		for _, outer := range slices.Backward(nested) {
-			if outer.at < h.at && h.at < closing(s.text, outer.end-1) {
+			if outer.at < h.at && h.at < outer.block().to {
 				name = join(outer.group(1), name)
 			}
 		}
@@ -305,39 +296,22 @@ func goRoutes(s *source, files []*source) []route {
 
 func javaRoutes(s *source) []route {
 	var list []route
-	pathIn := func(arguments string) string {
-		if m := aQuoted().FindStringSubmatch(arguments); m != nil {
-			return m[1]
-		}
-		return ""
-	}
-	prefix := ""
-	if m := springClass().FindStringSubmatch(s.text); m != nil {
-		prefix = pathIn(m[1])
-	}
+	prefix := submatch(aQuoted(), submatch(springClass(), s.text))
 	add := func(h hit, method, name string) {
-		to := h.end
-		if open := strings.IndexByte(s.text[h.end:], '{'); open >= 0 {
-			to = closing(s.text, h.end+open)
-		}
-		list = append(list, route{strings.ToUpper(method), join(prefix, name), h.where(), s, h.at, to})
+		list = append(list, h.route(method, join(prefix, name), behindBraces(s.text, h.end)))
 	}
 	for _, h := range s.all(springRoute()) {
-		add(h, h.group(1), pathIn(h.group(2)))
+		add(h, h.group(1), submatch(aQuoted(), h.group(2)))
 	}
 	for _, h := range s.all(springOther()) {
-		add(h, h.group(2), pathIn(h.group(1)))
+		add(h, h.group(2), submatch(aQuoted(), h.group(1)))
 	}
 	if s.has("@Path") {
 		if m := jaxPath().FindStringSubmatch(s.text); m != nil {
 			prefix = m[1]
 		}
 		for _, h := range s.all(jaxRoute()) {
-			name := ""
-			if m := jaxPath().FindStringSubmatch(s.text[h.at:h.end]); m != nil {
-				name = m[1]
-			}
-			add(h, h.group(1), name)
+			add(h, h.group(1), submatch(jaxPath(), h.group(0)))
 		}
 	}
 	return list

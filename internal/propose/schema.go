@@ -106,7 +106,7 @@ func schemaByApp(t *tree, app *program, files []*source) (schemaFound, bool) {
 		if strings.Contains(s.path, "migrations/") || strings.Contains(s.path, "alembic/") {
 			continue
 		}
-		if hits := s.all(createTable()); len(hits) > 0 && (s.lang == python || s.lang == node || s.lang == golang || s.lang == java) {
+		if hits := s.all(createTable()); len(hits) > 0 && s.lang.isCode() {
 			found.where, found.how = hits[0].where(), "CREATE TABLE in the service's own text"
 			return found, true
 		}
@@ -232,7 +232,7 @@ func schemaByScript(t *tree) (schemaFound, bool) {
 			if migrateScript().MatchString(name) {
 				return schemaFound{
 					schema: targets.Schema{Run: []string{"npm", "run", name}, Dir: workDir(path.Dir(s.path))},
-					where:  s.place(max(0, strings.Index(s.raw, `"`+name+`"`))), how: "a script that migrates", ok: true,
+					where:  s.placeOf(`"` + name + `"`), how: "a script that migrates", ok: true,
 				}, true
 			}
 		}

@@ -43,9 +43,21 @@ const (
 	definitions // what a RabbitMQ is given to begin with
 )
 
+// only are those of the files that are in one of the languages.
+func only(files []*source, languages ...language) []*source {
+	return slices.DeleteFunc(slices.Clone(files), func(s *source) bool { return !slices.Contains(languages, s.lang) })
+}
+
+// isCode tells whether programs are written in a language.
+func (l language) isCode() bool { return l == golang || l == python || l == node || l == java }
+
+// codeIn are those of the files that are in such a language.
+func codeIn(files []*source) []*source {
+	return slices.DeleteFunc(slices.Clone(files), func(s *source) bool { return !s.lang.isCode() })
+}
+
 func languageOf(name string) language {
-	base := path.Base(name)
-	lower := strings.ToLower(base)
+	lower := strings.ToLower(path.Base(name))
 	switch lower {
 	case "package.json", "pom.xml", "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts", "go.mod",
 		"pyproject.toml", "requirements.txt", "setup.cfg", "pipfile", "alembic.ini", "application.conf":
@@ -91,13 +103,13 @@ type source struct {
 	text, raw string
 	starts    []int // where its lines begin
 	// defined is what definitions found; nil: it was not asked for.
-	defined map[string][2]int
+	defined map[string]hit
 	hits    map[*regexp.Regexp][]hit
 }
 
 // newSource returns nil for a text that a program wrote.
 func newSource(name string, lang language, text string) *source {
-	s := &source{path: name, lang: lang, raw: text, starts: []int{0}}
+	s := &source{path: name, lang: lang, raw: text, starts: []int{0}, hits: map[*regexp.Regexp][]hit{}}
 	var out strings.Builder
 	mark := commentMark(lang)
 	block := false
@@ -109,13 +121,9 @@ func newSource(name string, lang language, text string) *source {
 		bare := strings.TrimSpace(line)
 		comment := mark != "" && strings.HasPrefix(bare, mark) && !strings.HasPrefix(bare, "//go:embed")
 		if mark == "//" {
-			if !block && strings.HasPrefix(bare, "/*") {
-				block = true
-			}
+			block = block || strings.HasPrefix(bare, "/*")
 			comment = comment || block
-			if block && strings.Contains(bare, "*/") {
-				block = false
-			}
+			block = block && !strings.Contains(bare, "*/")
 		}
 		if comment {
 			line = blanked(line)
@@ -151,14 +159,19 @@ func (s *source) line(at int) int {
 
 func (s *source) place(at int) Place { return Place{s.path, s.line(at)} }
 
-// lines are the lines from one to another, both included, counted from 1.
-func (s *source) lines(from, to int) string {
+// placeOf is where a text first stands, in a comment or not; the first line where it does not.
+func (s *source) placeOf(text string) Place { return s.place(max(0, strings.Index(s.raw, text))) }
+
+// lineSpan are the lines from one to another, both included, counted from 1.
+func (s *source) lineSpan(from, to int) span {
 	from, to = max(from, 1), min(to, len(s.starts)-1)
 	if from > to {
-		return ""
+		return span{s: s}
 	}
-	return s.text[s.starts[from-1]:s.starts[to]]
+	return span{s, s.starts[from-1], s.starts[to]}
 }
+
+func (s *source) lines(from, to int) string { return s.lineSpan(from, to).text() }
 
 // around are the lines near an offset.
 func (s *source) around(at, before, after int) string {
@@ -166,75 +179,4 @@ func (s *source) around(at, before, after int) string {
 	return s.lines(line-before, line+after)
 }
 
-// hit is where a pattern was found.
-type hit struct {
-	*source
-	at, end int
-	groups  []string
-}
-
-func (h hit) where() Place { return h.place(h.at) }
-
-// group is a group of the pattern; empty where it is not part of the match.
-func (h hit) group(i int) string { return h.groups[i] }
-
-const mostHits = 200 // of one pattern in one file
-
-// all are the places where a pattern is found. They are kept: an answer has much looked
-// up anew.
-func (s *source) all(pattern *regexp.Regexp) []hit {
-	if hits, known := s.hits[pattern]; known {
-		return slices.Clip(hits)
-	}
-	var hits []hit
-	for _, at := range pattern.FindAllStringSubmatchIndex(s.text, mostHits) {
-		h := hit{source: s, at: at[0], end: at[1]}
-		for i := 0; i < len(at); i += 2 {
-			if at[i] < 0 {
-				h.groups = append(h.groups, "")
-				continue
-			}
-			h.groups = append(h.groups, s.text[at[i]:at[i+1]])
-		}
-		hits = append(hits, h)
-	}
-	if s.hits == nil {
-		s.hits = map[*regexp.Regexp][]hit{}
-	}
-	s.hits[pattern] = hits
-	return slices.Clip(hits)
-}
-
-func find(files []*source, pattern *regexp.Regexp) []hit {
-	var hits []hit
-	for _, s := range files {
-		hits = append(hits, s.all(pattern)...)
-	}
-	return hits
-}
-
 func (s *source) has(text string) bool { return strings.Contains(s.text, text) }
-
-// closing is the offset behind the bracket that closes the one at an offset; the
-// end of what is looked at where none does. Brackets in strings are not told
-// apart: they are usually paired.
-func closing(text string, open int) int {
-	const most = 64 << 10
-	depth := 0
-	for i := open; i < len(text) && i < open+most; i++ {
-		switch text[i] {
-		case '(', '[', '{':
-			depth++
-		case ')', ']', '}':
-			if depth--; depth == 0 {
-				return i + 1
-			}
-		}
-	}
-	return min(len(text), open+most)
-}
-
-// inBrackets is what stands between the bracket at an offset and the one that closes it.
-func inBrackets(text string, open int) string {
-	return text[open+1 : max(open+1, closing(text, open)-1)]
-}

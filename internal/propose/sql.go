@@ -248,7 +248,7 @@ func plainName(name string) string {
 	return strings.Join(names, ".")
 }
 
-// bare is a table's name without its schema.
+// bare is a name without what qualifies it: a table's without its schema, a field's without its object.
 func bare(name string) string { return name[strings.LastIndex(name, ".")+1:] }
 
 var unquoted = lazily(`^[a-z_][a-z0-9_]*$`)

@@ -22,8 +22,8 @@ func (p *Proposal) proposeSQL() bool {
 	if made = append(made, also...); len(made) > 0 {
 		notes = append(notes, "made up, see that your relay takes them: "+strings.Join(made, ", "))
 	}
-	if l, _ := p.example(); l.s != nil {
-		notes = append(notes, fmt.Sprintf("an event has the keys of %s", l.s.place(l.from)))
+	if l, _ := p.example(); l.source != nil {
+		notes = append(notes, fmt.Sprintf("an event has the keys of %s", l.where()))
 	}
 	if !ok || !good {
 		return false
@@ -121,7 +121,7 @@ func (p *Proposal) orderWord() string {
 // payload makes an event up: it has the keys of one that a program writes, where there is one.
 func (p *Proposal) payload(c column) string {
 	object := "json_build_object('order', '" + p.orderWord() + "')"
-	if l, values := p.example(); l.s != nil {
+	if l, values := p.example(); l.source != nil {
 		object = objectLike(l.keys, nil, values)
 	}
 	switch {
@@ -136,14 +136,14 @@ func (p *Proposal) payload(c column) string {
 // example is an event that a program writes into the outbox, with what goes into the keys that
 // name its order and itself, by their rules.
 func (p *Proposal) example() (literal, map[string]string) {
-	code := p.t.of(golang, python, node, java)
+	code := codeIn(p.t.files)
 	stored := bodyOf(publishes(code), p.inserts, p.outbox, code).stored
 	none := func(*regexp.Regexp) (string, Place) { return "", Place{} }
 	order, ok := body{stored: stored}.orderRule(p.token, p.hasToken, p.orders, none)
 	if !ok {
 		return literal{}, nil
 	}
-	l := stored[slices.IndexFunc(stored, func(l literal) bool { return l.s.place(l.from) == order.where })]
+	l := stored[slices.IndexFunc(stored, func(l literal) bool { return l.where() == order.where })]
 	values := map[string]string{}
 	if id, ok := (body{stored: []literal{l}}).idRule(order, "", Place{}); ok {
 		values[id.text] = "gen_random_uuid()"

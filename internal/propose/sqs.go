@@ -29,10 +29,7 @@ func sqsPublishes(files []*source) []publish {
 		return nil
 	}
 	var list []publish
-	for _, s := range files {
-		if s.lang != golang && s.lang != python && s.lang != node && s.lang != java {
-			continue
-		}
+	for _, s := range codeIn(files) {
 		for _, h := range s.all(sqsCall()) {
 			if sendsToSQS(h, files) {
 				list = append(list, sentToSQS(h, files))
@@ -61,14 +58,13 @@ func sendsToSQS(h hit, files []*source) bool {
 	if strings.HasPrefix(h.group(0), "new") || sqsRequest().MatchString(strings.Join(h.arguments(), ",")) {
 		return true
 	}
-	name := strings.Trim(h.group(0), ".({ \t\r\n")
-	own, _, _ := definition(files, name)
-	return own == nil && sqsReceiver().MatchString(h.before())
+	_, own := definition(files, strings.Trim(h.group(0), ".({ \t\r\n"))
+	return !own && sqsReceiver().MatchString(h.before())
 }
 
 // sentToSQS reads a call with the parts of its message, which may be made before it.
 func sentToSQS(h hit, files []*source) publish {
-	end := min(len(h.text), closing(h.text, h.at+strings.LastIndexAny(h.text[h.at:h.end], "({")))
+	end := h.callEnd()
 	call := publish{hit: h, kind: sqsKind, until: h.line(end)}
 	call.topic = partOfMessage(h, end, queueGiven(), files)
 	call.key = partOfMessage(h, end, groupGiven(), files).text
@@ -86,7 +82,7 @@ func partOfMessage(h hit, end int, part *regexp.Regexp, files []*source) express
 		return list[len(list)-1]
 	}
 	for _, s := range files {
-		if list := partsIn(span{s, 0, len(s.text)}, part); len(list) > 0 {
+		if list := partsIn(s.whole(), part); len(list) > 0 {
 			return list[0]
 		}
 	}
@@ -96,35 +92,15 @@ func partOfMessage(h hit, end int, part *regexp.Regexp, files []*source) express
 // partsIn are the expressions behind the names that a pattern finds. A name that is a value as
 // well, as {QueueUrl} in JavaScript, is its group.
 func partsIn(x span, part *regexp.Regexp) []expression {
+	const longest = 300
 	var list []expression
-	for _, m := range part.FindAllStringSubmatchIndex(x.text(), mostHits) {
-		if len(m) > 2 && m[2] >= 0 {
-			list = append(list, expression{x.s, x.from + m[2], x.text()[m[2]:m[3]]})
-		} else if text := firstValue(x.s.text[x.from+m[1]:]); text != "" {
-			list = append(list, expression{x.s, x.from + m[1], text})
+	for _, h := range x.find(part, mostHits) {
+		value, ends := cutValue(h.text[h.end:min(len(h.text), h.end+longest)], ",;\n")
+		if value = strings.TrimSpace(value); h.captured().text != "" {
+			list = append(list, h.captured())
+		} else if ends && value != "" {
+			list = append(list, expression{x.s, h.end, value})
 		}
 	}
 	return list
-}
-
-// firstValue is what a text begins with, up to the comma, the bracket or the line that ends it.
-func firstValue(text string) string {
-	const most = 300
-	depth := 0
-	for i := range len(text[:min(most, len(text))]) {
-		switch text[i] {
-		case '(', '[', '{':
-			depth++
-			continue
-		case ')', ']', '}':
-			depth--
-		case ',', ';', '\n':
-		default:
-			continue
-		}
-		if depth < 0 || depth == 0 && strings.IndexByte(",;\n", text[i]) >= 0 {
-			return strings.TrimSpace(text[:i])
-		}
-	}
-	return ""
 }

@@ -2,7 +2,6 @@ package propose
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -36,7 +35,7 @@ func queuesOf(call publish, files []*source) []meaning {
 		if len(list) > 0 {
 			break
 		}
-		for _, name := range partsIn(span{s, 0, len(s.text)}, queueNamed()) {
+		for _, name := range partsIn(s.whole(), queueNamed()) {
 			list = append(list, name.meanings(files, mostSteps)...)
 		}
 	}
@@ -84,5 +83,5 @@ func forDeduplication(files []*source) string {
 // asksByName tells whether a program looks for its queue by a name. One that does not has to be
 // told the URL, whatever it calls that.
 func asksByName(files []*source) bool {
-	return slices.ContainsFunc(files, func(s *source) bool { return len(s.all(queueNamed()))+len(s.all(typedSQS())) > 0 })
+	return len(find(files, queueNamed()))+len(find(files, typedSQS())) > 0
 }

@@ -36,21 +36,21 @@ func (p *Proposal) streamMade(files []*source) (ownStream, bool) {
 		config := h.configuration()
 		text := config.text()
 		made := ownStream{where: h.where()}
-		if at := nameGiven().FindStringIndex(text); at != nil {
-			made.name = p.streamName(config.expressionAt(at[1]), files, &made)
+		if name, ok := config.first(nameGiven()); ok {
+			made.name = p.streamName(config.expressionAt(name.end), files, &made)
 		} else if shorthand(text, "name") {
 			made.name = p.streamName(expression{config.s, config.from, "name"}, files, &made)
 		}
-		switch at := takesGiven().FindStringIndex(text); {
-		case at != nil && text[at[1]-1] == '(' && !listBegins().MatchString(text[at[1]:]): // subjects("a", "b")
-			made.subjects = p.subjectsIn(expression{config.s, config.from + at[1], "[" + inBrackets(text, at[1]-1) + "]"}, files)
-		case at != nil:
-			made.subjects = p.subjectsIn(config.expressionAt(at[1]), files)
+		switch takes, ok := config.first(takesGiven()); {
+		case ok && h.text[takes.end-1] == '(' && !listBegins().MatchString(h.text[takes.end:config.to]): // subjects("a", "b")
+			made.subjects = p.subjectsIn(expression{config.s, takes.end, "[" + config.inBrackets(takes.end-1).text() + "]"}, files)
+		case ok:
+			made.subjects = p.subjectsIn(config.expressionAt(takes.end), files)
 		case shorthand(text, "subjects"):
 			made.subjects = p.subjectsIn(expression{config.s, config.from, "subjects"}, files)
 		}
-		if at := notKept().FindStringIndex(text); at != nil {
-			made.notes = append(made.notes, fmt.Sprintf("%s: a stream that drops what is acknowledged cannot be read by the harness: have it keep its messages (retention by limits) in the trial", config.s.place(config.from+at[0])))
+		if drops, ok := config.first(notKept()); ok {
+			made.notes = append(made.notes, fmt.Sprintf("%s: a stream that drops what is acknowledged cannot be read by the harness: have it keep its messages (retention by limits) in the trial", drops.where()))
 		}
 		return made, true
 	}
@@ -65,24 +65,23 @@ func shorthand(text, name string) bool {
 // configuration is the text that says what a stream is like: the arguments of the call that
 // makes it, or what the last of them was set to.
 func (h hit) configuration() span {
-	own := span{h.source, h.end, h.end + len(inBrackets(h.text, h.end-1))}
+	own := h.inside()
 	if nameGiven().MatchString(own.text()) || shorthand(own.text(), "name") {
 		return own
 	}
-	arguments := splitTop(own.text())
-	for _, text := range slices.Backward(arguments) {
-		text = strings.TrimLeft(strings.TrimSpace(text), "&*")
+	for _, text := range slices.Backward(h.arguments()) {
+		text = strings.TrimLeft(text, "&*")
 		if _, value, named := strings.Cut(text, "="); named {
 			text = strings.TrimSpace(value)
 		}
 		if !variableName().MatchString(text) {
 			continue
 		}
-		set := regexp.MustCompile(`\b`+text+`\b[^=;\n]*?:?=\s*`).FindAllStringIndex(h.text[:h.at], -1)
-		if len(set) == 0 {
+		set, ok := h.ahead().last(regexp.MustCompile(`\b` + text + `\b[^=;\n]*?:?=\s*`))
+		if !ok {
 			continue
 		}
-		from := set[len(set)-1][1]
+		from := set.end
 		to := from + strings.IndexByte(h.text[from:], ';')
 		if open := strings.IndexAny(h.text[from:], "({"); h.lang != java && open >= 0 {
 			to = closing(h.text, from+open)
@@ -94,23 +93,11 @@ func (h hit) configuration() span {
 	return own
 }
 
-// expressionAt is what stands at an offset of a part, up to the comma or the bracket behind it.
+// expressionAt is what stands at an offset of the file, up to the comma or the bracket behind it,
+// as far as the part reaches.
 func (x span) expressionAt(at int) expression {
-	text := x.text()[at:]
-	depth := 0
-	for i := range len(text) {
-		switch text[i] {
-		case '(', '[', '{':
-			depth++
-		case ')', ']', '}':
-			depth--
-		}
-		if depth < 0 || depth == 0 && (text[i] == ',' || text[i] == ';') {
-			text = text[:i]
-			break
-		}
-	}
-	return expression{x.s, x.from + at, strings.TrimSpace(text)}
+	text, _ := cutValue(x.s.text[at:x.to], ",;")
+	return expression{x.s, at, strings.TrimSpace(text)}
 }
 
 // streamName is what a stream is called. Where a variable says it, it is what the variable is
@@ -143,13 +130,11 @@ func (p *Proposal) willHold(v variable) string {
 
 // subjectsIn are the subjects of a list, or of what its name was set to.
 func (p *Proposal) subjectsIn(e expression, files []*source) []string {
-	if variable := e.text[strings.LastIndex(e.text, ".")+1:]; fieldName().MatchString(e.text) {
-		set := regexp.MustCompile(`\b` + variable + `\b[^=;\n]*?:?=\s*((?:\[\]string\s*\{|\[|\w+\.(?:of|asList)\())`)
-		for _, s := range append([]*source{e.source}, files...) {
-			if at := set.FindStringSubmatchIndex(s.text); at != nil {
-				e = expression{s, at[2], s.text[at[2]:closing(s.text, at[3]-1)]}
-				break
-			}
+	if fieldName().MatchString(e.text) {
+		set := regexp.MustCompile(`\b` + bare(e.text) + `\b[^=;\n]*?:?=\s*((?:\[\]string\s*\{|\[|\w+\.(?:of|asList)\())`)
+		if h, ok := firstIn(append([]*source{e.source}, files...), set); ok {
+			list := h.part(1)
+			e = list.with(h.text[list.at:h.block().to])
 		}
 	}
 	items := []string{e.text}
@@ -158,7 +143,7 @@ func (p *Proposal) subjectsIn(e expression, files []*source) []string {
 	}
 	var subjects []string
 	for _, item := range items {
-		one := expression{e.source, e.at, strings.TrimSpace(item)}
+		one := e.with(strings.TrimSpace(item))
 		var texts []string
 		if v, ok := one.variable(files); ok {
 			texts = append(texts, p.willHold(v))
@@ -182,10 +167,9 @@ func (e expression) variable(files []*source) (variable, bool) {
 	if aString().MatchString(e.text) || e.text == "" {
 		return variable{}, false
 	}
-	name := e.text[strings.LastIndex(e.text, ".")+1:]
 	var set *regexp.Regexp
 	if fieldName().MatchString(e.text) {
-		set = regexp.MustCompile(`\b` + name + "\\b\\s*(?::|=|[\\w.]+\\s*(?:=|`))")
+		set = regexp.MustCompile(`\b` + bare(e.text) + "\\b\\s*(?::|=|[\\w.]+\\s*(?:=|`))")
 	}
 	for _, v := range variablesOf(files) {
 		if regexp.MustCompile(`\b` + regexp.QuoteMeta(v.name) + `\b`).MatchString(e.text) {

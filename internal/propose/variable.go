@@ -59,11 +59,7 @@ func variablesOf(files []*source) []variable {
 			}
 			settings(s, add)
 			for _, h := range s.all(pythonFlag()) {
-				sample := ""
-				if m := flagSample().FindStringSubmatch(h.group(2)); m != nil {
-					sample = m[1]
-				}
-				add(variable{name: strings.ToUpper(snake(h.group(1))), where: h.where(), sample: sample, flag: "--" + h.group(1)})
+				add(variable{name: strings.ToUpper(snake(h.group(1))), where: h.where(), sample: submatch(flagSample(), h.group(2)), flag: "--" + h.group(1)})
 			}
 		case node:
 			for _, h := range s.all(nodeEnv()) {
@@ -108,21 +104,14 @@ func variablesOf(files []*source) []variable {
 
 // settings reads the classes of pydantic-settings, whose fields are variables.
 func settings(s *source, add func(variable)) {
-	for _, h := range s.all(settingClass()) {
-		body := s.text[h.end:]
-		if end := topLevel().FindStringIndex(body); end != nil {
-			body = body[:end[0]]
+	for _, class := range s.all(settingClass()) {
+		body := span{s, class.end, len(s.text)}
+		if next, ok := body.first(topLevel()); ok {
+			body.to = next.at
 		}
-		prefix := ""
-		if m := envPrefix().FindStringSubmatch(body); m != nil {
-			prefix = m[1]
-		}
-		for _, m := range settingField().FindAllStringSubmatchIndex(body, mostHits) {
-			sample := ""
-			if m[4] >= 0 {
-				sample = unquote(strings.TrimSpace(body[m[4]:m[5]]))
-			}
-			add(variable{name: strings.ToUpper(prefix + body[m[2]:m[3]]), where: s.place(h.end + m[2]), sample: sample, needed: m[4] < 0})
+		prefix := submatch(envPrefix(), body.text())
+		for _, h := range body.find(settingField(), mostHits) {
+			add(variable{name: strings.ToUpper(prefix + h.group(1)), where: h.where(), sample: unquote(strings.TrimSpace(h.group(2))), needed: !strings.Contains(h.group(0), "=")})
 		}
 	}
 }

@@ -41,15 +41,7 @@ func (t *tree) file(name string) *source {
 	return nil
 }
 
-func (t *tree) of(languages ...language) []*source {
-	var list []*source
-	for _, s := range t.files {
-		if slices.Contains(languages, s.lang) {
-			list = append(list, s)
-		}
-	}
-	return list
-}
+func (t *tree) of(languages ...language) []*source { return only(t.files, languages...) }
 
 // skipped are folders that hold what others wrote, or what was built.
 func skipped(name string) bool {
