@@ -114,9 +114,10 @@ func (s *service) mounts() map[string]string {
 func literal(words []string) []string {
 	var list []string
 	for _, word := range words {
-		list = append(list, escape(word))
+		list = append(list, Escape(word))
 	}
 	return list
 }
 
-func escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }
+// Escape is a text that means itself in a template.
+func Escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }

@@ -128,7 +128,7 @@ func (s standIn) redirectURL(value string) (string, bool) {
 	}
 	scheme, user, query := m[1], m[2], m[5]
 	if s.is == HostBroker {
-		return "{{.Broker.URL}}" + escape(query), slices.Contains(s.schemes, scheme) // not its web pages
+		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.schemes, scheme) // not its web pages
 	}
 	if !hasAny(scheme, "postgres", "pgsql") {
 		return "", false
@@ -136,7 +136,7 @@ func (s standIn) redirectURL(value string) (string, bool) {
 	if user != "" {
 		user = "{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@"
 	}
-	return escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectQuery(query), true
+	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectQuery(query), true
 }
 
 // redirectQuery replaces what a query says of the user and of TLS, which the harness's
@@ -157,7 +157,7 @@ func redirectQuery(query string) string {
 		case "ssl":
 			parts[i] = "ssl=false"
 		default:
-			parts[i] = escape(part)
+			parts[i] = Escape(part)
 		}
 	}
 	return "?" + strings.Join(parts, "&")

@@ -34,7 +34,7 @@ func redirect(name, value string, servers []standIn) string {
 	if len(found) == 1 {
 		return found[0]
 	}
-	return escape(value) // it means none of them, or nobody can tell which
+	return Escape(value) // it means none of them, or nobody can tell which
 }
 
 // redirectPart is for a variable that has one part of what a client needs; empty when the

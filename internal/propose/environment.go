@@ -1,12 +1,14 @@
 package propose
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -24,16 +26,12 @@ var (
 	usesNodeNATS  = lazily(`(?:require\(|from\s*)\s*['"](?:nats|@nats-io/[\w-]+)['"]`)
 	springAddress = lazily(`(?m)^[ \t]*([a-z][\w.-]*(?:url|server|servers))\s*=\s*(nats://\S+)`)
 	springRabbit  = lazily(`org\.springframework\.amqp|spring\.rabbitmq\.|(?m)^[ \t]+rabbitmq:`)
-	serverAddress = lazily(`\.Postgres\.|\.Postgres\b`)
+	dataSource    = lazily(`datasource`)
+	serverAddress = lazily(`\.Postgres\b`)
 )
 
 // sample is what is known of a variable's value.
-func (p *Proposal) sample(v variable) string {
-	if v.sample != "" {
-		return v.sample
-	}
-	return p.set.examples[v.name].value
-}
+func (p *Proposal) sample(v variable) string { return cmp.Or(v.sample, p.set.examples[v.name].value) }
 
 // valueOf is what a variable has to hold; empty: not known.
 func (p *Proposal) valueOf(v variable) string {
@@ -49,38 +47,41 @@ func (p *Proposal) valueOf(v variable) string {
 
 // findEnvironment proposes the environments of the roles.
 func (p *Proposal) findEnvironment() {
-	if p.app != nil && len(p.m.App.SQL) == 0 {
-		p.env[targets.RoleApp] = p.environmentOf(p.app, Start, &p.m.App.Process, p.m.Relay.InApp)
+	var app, relay []entry
+	if len(p.m.App.SQL) == 0 {
+		app = p.environmentOf(p.app, Start, &p.m.App.Process, p.m.Relay.InApp)
+		p.m.App.Env = p.keepEnvironment(Start, app)
 	}
-	if p.relay != nil && !p.m.Relay.InApp {
-		p.env[targets.RoleRelay] = p.environmentOf(p.relay, Relay, &p.m.Relay.Process, true)
-	}
-	unknown := fmt.Sprintf("it is no program of this folder, so that nobody knows what it reads: %s, %s, %s and %s are set", targets.EnvPostgresURL, targets.EnvBrokerURL, targets.EnvTopic, targets.EnvPort)
-	if p.app == nil && len(p.m.App.Start) > 0 {
-		p.envNotes[Start] = append(p.envNotes[Start], unknown)
-	}
-	if p.relay == nil && len(p.m.Relay.Start) > 0 {
-		p.envNotes[Relay] = append(p.envNotes[Relay], unknown)
+	if !p.m.Relay.InApp {
+		relay = p.environmentOf(p.relay, Relay, &p.m.Relay.Process, true)
+		p.m.Relay.Env = p.keepEnvironment(Relay, relay)
 	}
 	if len(p.m.Schema.Run) > 0 {
-		p.migrationEnvironment()
-	}
-	for name, value := range p.givenEnv {
-		for _, role := range []string{targets.RoleApp, targets.RoleRelay} {
-			if role == targets.RoleApp && len(p.m.App.SQL) == 0 || role == targets.RoleRelay && !p.m.Relay.InApp {
-				p.env[role] = withEntry(p.env[role], entry{name: name, value: value, comment: "given"})
-			}
-		}
-	}
-	for role, process := range map[string]*targets.Process{targets.RoleApp: &p.m.App.Process, targets.RoleRelay: &p.m.Relay.Process} {
-		process.Env = envOf(p.env[role])
+		p.env[Schema] = p.migrationEnvironment(slices.Concat(app, relay))
+		p.m.Schema.Env = envOf(p.env[Schema])
 	}
 }
 
-func withEntry(list []entry, e entry) []entry {
-	list = slices.DeleteFunc(list, func(o entry) bool { return o.name == e.name })
-	at, _ := slices.BinarySearchFunc(list, e, func(a, b entry) int { return strings.Compare(a.name, b.name) })
-	return slices.Insert(list, at, e)
+// keepEnvironment keeps the variables that were given and those that were found for the process
+// of a part, and returns what the process gets.
+func (p *Proposal) keepEnvironment(part Part, found []entry) map[string]string {
+	var given []entry
+	for name, value := range p.givenEnv {
+		given = append(given, entry{name: name, value: value, comment: "given"})
+	}
+	p.env[part] = byName(append(given, found...))
+	return envOf(p.env[part])
+}
+
+// byName sorts entries, and keeps the first of each name.
+func byName(list []entry) []entry {
+	slices.SortStableFunc(list, func(a, b entry) int { return strings.Compare(a.name, b.name) })
+	return slices.CompactFunc(list, func(a, b entry) bool { return a.name == b.name })
+}
+
+// anyValue tells whether the value of an entry has a text in it.
+func anyValue(list []entry, text string) bool {
+	return slices.ContainsFunc(list, func(e entry) bool { return strings.Contains(e.value, text) })
 }
 
 func envOf(list []entry) map[string]string {
@@ -99,11 +100,17 @@ func envOf(list []entry) map[string]string {
 // environmentOf proposes the environment of a program, and adds the flags that it takes
 // to its command.
 func (p *Proposal) environmentOf(prog *program, part Part, process *targets.Process, publishes bool) []entry {
+	note := func(format string, args ...any) {
+		p.notes[part] = append(p.notes[part], fmt.Sprintf(format, args...))
+	}
+	if prog == nil {
+		if len(process.Start) > 0 {
+			note("it is no program of this folder, so that nobody knows what it reads: %s, %s, %s and %s are set", targets.EnvPostgresURL, targets.EnvBrokerURL, targets.EnvTopic, targets.EnvPort)
+		}
+		return nil
+	}
 	var list []entry
 	postgres, broker := false, false
-	note := func(format string, args ...any) {
-		p.envNotes[part] = append(p.envNotes[part], fmt.Sprintf(format, args...))
-	}
 	byNode := find(prog.files, usesNodeNATS())
 	for _, v := range variablesOf(prog.files) {
 		value := p.valueOf(v)
@@ -113,7 +120,7 @@ func (p *Proposal) environmentOf(prog *program, part Part, process *targets.Proc
 		postgres = postgres || strings.Contains(value, "{{.Postgres.") || v.name == targets.EnvPostgresURL
 		broker = broker || strings.Contains(value, "{{.Broker.") || v.name == targets.EnvBrokerURL
 		if v.flag != "" {
-			if value != "" && strings.Contains(value, "{{") && !mentionsFlag(process.Start, v.flag) {
+			if strings.Contains(value, "{{") && !mentionsFlag(process.Start, v.flag) {
 				process.Start = append(process.Start, v.flag+"="+value)
 				note("%s takes %s", v.where, v.flag)
 			}
@@ -125,48 +132,46 @@ func (p *Proposal) environmentOf(prog *program, part Part, process *targets.Proc
 	}
 	if prog.lang == java {
 		list = append(list, springEntries(prog, list, p.m.Broker.Kind)...)
-		for _, e := range list {
-			postgres = postgres || strings.Contains(e.value, "{{.Postgres.")
-			broker = broker || strings.Contains(e.value, "{{.Broker.")
-		}
+		postgres = postgres || anyValue(list, "{{.Postgres.")
+		broker = broker || anyValue(list, "{{.Broker.")
 	}
 	if hits := find(prog.files, noArguments()); !postgres && len(hits) > 0 {
-		postgres = true
 		for _, part := range []string{"Host", "Port", "User", "Password", "Database"} {
 			list = append(list, entry{name: "PG" + strings.ToUpper(part), value: "{{.Postgres." + part + "}}", comment: hits[0].where().String() + " names no address, so that the client takes these"})
 		}
+	} else if !postgres {
+		missingAddress(prog, "PostgreSQL", fixedPostgres(), targets.EnvPostgresURL, note)
 	}
-	list = append(list, p.missingAddress(prog, "PostgreSQL", postgres, fixedPostgres(), targets.EnvPostgresURL, note)...)
-	if publishes && p.m.Broker.Kind == sqsKind {
+	switch kind := p.m.Broker.Kind; {
+	case !publishes:
+	case kind == sqsKind:
 		list = append(list, sqsEntries(prog, list, note)...)
-	} else if publishes && p.m.Broker.Kind == kafkaKind {
+	case kind == kafkaKind:
 		kafkaNotes(prog, broker, note)
-	} else if publishes && !broker && len(byNode) > 0 {
+	case !broker && len(byNode) > 0:
 		note("NOT FOUND: where it learns the address of the broker: have it read a variable, and give that {{.Broker.Addr}} under env (%s: nats.js reads no user from a URL)", byNode[0].where())
-	} else if publishes {
-		list = append(list, p.missingAddress(prog, "the broker", broker, fixedBroker(), targets.EnvBrokerURL, note)...)
-		if p.m.Broker.Kind == rabbitKind {
-			virtualHostNote(list, note)
+	default:
+		if !broker {
+			missingAddress(prog, "the broker", fixedBroker(), targets.EnvBrokerURL, note)
+		}
+		if kind == rabbitKind && lacksVirtualHost(list) {
+			note("NOT FOUND: where it learns the virtual host, of which each trial has one of its own: have it read %s, which is set", targets.EnvStream)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b entry) int { return strings.Compare(a.name, b.name) })
-	return slices.CompactFunc(list, func(a, b entry) bool { return a.name == b.name })
+	return byName(list)
 }
 
 func mentionsFlag(words []string, flag string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return w == flag || strings.HasPrefix(w, flag+"=") })
 }
 
-func (p *Proposal) missingAddress(prog *program, server string, known bool, fixed *regexp.Regexp, variable string, note func(string, ...any)) []entry {
-	if known {
-		return nil
-	}
+// missingAddress notes that a program is not told where a server is.
+func missingAddress(prog *program, server string, fixed *regexp.Regexp, variable string, note func(string, ...any)) {
 	if hits := find(prog.files, fixed); len(hits) > 0 {
 		note("NOT FOUND: where it learns the address of %s. %s has one in its text: have it read %s, which is set", server, hits[0].where(), variable)
-		return nil
+		return
 	}
 	note("NOT FOUND: where it learns the address of %s: have it read %s, which is set, or name its variable under env", server, variable)
-	return nil
 }
 
 // entryFor is the line of a variable, if it has one.
@@ -179,21 +184,18 @@ func (p *Proposal) entryFor(v variable, value string) (entry, bool) {
 	switch {
 	case p.m.Broker.Kind == kafkaKind && loginOfKafka(v.name):
 		e.off, e.comment = true, e.comment+" reads it; the harness's Kafka has neither a login nor TLS"
-		return e, true
 	case value != "":
-		return e, true
 	case has && !example.private:
-		e.value = literalText(example.value)
+		e.value = manifest.Escape(example.value)
 		e.comment += ", its value from " + example.where.String()
-		return e, true
 	case has:
 		e.off, e.comment = true, e.comment+" reads it; "+example.where.String()+" has a value, which is not copied: it may be a secret"
-		return e, true
 	case v.needed:
 		e.off, e.comment = true, e.comment+" reads it, and nothing here says what it wants"
-		return e, true
+	default:
+		return entry{}, false
 	}
-	return entry{}, false
+	return e, true
 }
 
 // aboutMachine are variables that every process has anyway, or that change nothing.
@@ -201,82 +203,64 @@ func aboutMachine(name string) bool {
 	return slices.Contains([]string{"HOME", "PATH", "USER", "HOSTNAME", "TMPDIR", "LANG", "TZ", "NODE_ENV", "LOG_LEVEL", "DEBUG", "PYTHONUNBUFFERED", "PWD", "SHELL", "TERM", "CI", "DJANGO_SETTINGS_MODULE"}, name)
 }
 
-// literalText is a text that means itself in a template.
-func literalText(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }
-
-// springEntries follow Spring Boot's rule for variables: spring.datasource.url is
-// SPRING_DATASOURCE_URL; see "Externalized Configuration" in its reference.
+// springEntries are the variables that Spring Boot reads by itself, beside those that are known.
 func springEntries(prog *program, known []entry, kind string) []entry {
-	has := func(part string) bool {
-		return slices.ContainsFunc(known, func(e entry) bool { return strings.Contains(e.value, part) })
-	}
-	spring := slices.ContainsFunc(prog.files, func(s *source) bool { return s.has("org.springframework") })
-	if !spring {
+	if !slices.ContainsFunc(prog.files, func(s *source) bool { return s.has("org.springframework") }) {
 		return nil
 	}
 	var list []entry
+	configuration := only(prog.files, properties)
 	at := prog.where.String()
-	for _, s := range prog.files {
-		if i := strings.Index(s.text, "datasource"); s.lang == properties && i >= 0 {
-			at = s.place(i).String()
-			break
-		}
+	if hits := find(configuration, dataSource()); len(hits) > 0 {
+		at = hits[0].where().String()
 	}
-	if !has("{{.Postgres.") {
+	if !anyValue(known, "{{.Postgres.") {
 		list = append(list,
 			entry{name: "SPRING_DATASOURCE_URL", value: "jdbc:postgresql://{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}?sslmode=disable", comment: at},
 			entry{name: "SPRING_DATASOURCE_USERNAME", value: "{{.Postgres.User}}", comment: at},
 			entry{name: "SPRING_DATASOURCE_PASSWORD", value: "{{.Postgres.Password}}", comment: at})
 	}
-	if hits := find(prog.files, springRabbit()); kind == rabbitKind && len(hits) > 0 && !has(brokerURL) {
+	if hits := find(prog.files, springRabbit()); kind == rabbitKind && len(hits) > 0 && !anyValue(known, brokerURL) {
 		// It goes before the host, the user and the virtual host of other properties.
 		list = append(list, entry{name: "SPRING_RABBITMQ_ADDRESSES", value: brokerURL, comment: hits[0].where().String()})
 	}
-	if kind == kafkaKind && !has("{{.Broker.") {
+	switch {
+	case anyValue(known, "{{.Broker."):
+	case kind == kafkaKind:
 		list = append(list, springKafka(prog)...)
-	}
-	for _, s := range prog.files {
-		if s.lang != properties || kind == kafkaKind || has("{{.Broker.") {
-			continue
-		}
-		for _, h := range s.all(springAddress()) {
-			name := strings.ToUpper(strings.ReplaceAll(strings.ReplaceAll(h.group(1), "-", ""), ".", "_"))
-			list = append(list, entry{name: name, value: brokerURL, comment: h.where().String()})
+	default:
+		for _, h := range find(configuration, springAddress()) {
+			list = append(list, entry{name: variableOfProperty(h.group(1)), value: brokerURL, comment: h.where().String()})
 		}
 	}
-	if !has(portNumber) && !slices.ContainsFunc(prog.files, func(s *source) bool { return s.lang == properties && s.has("${PORT") }) {
+	if !anyValue(known, portNumber) && !slices.ContainsFunc(configuration, func(s *source) bool { return s.has("${PORT") }) {
 		list = append(list, entry{name: "SERVER_PORT", value: portNumber, comment: "Spring Boot listens there"})
 	}
 	return list
 }
 
-// virtualHostNote warns where a client of RabbitMQ is told a host and no virtual host.
-func virtualHostNote(list []entry, note func(string, ...any)) {
-	has := func(part string) bool {
-		return slices.ContainsFunc(list, func(e entry) bool { return strings.Contains(e.value, part) })
-	}
-	if !has(brokerURL) && !has(streamName) && (has("{{.Broker.Host}}") || has("{{.Broker.Addr}}")) {
-		note("NOT FOUND: where it learns the virtual host, of which each trial has one of its own: have it read %s, which is set", targets.EnvStream)
-	}
+// lacksVirtualHost tells whether a client of RabbitMQ is told a host and no virtual host.
+func lacksVirtualHost(list []entry) bool {
+	return !anyValue(list, brokerURL) && !anyValue(list, streamName) && (anyValue(list, "{{.Broker.Host}}") || anyValue(list, brokerAddr))
 }
 
-// migrationEnvironment gives a migration command what the app reads of the database.
-func (p *Proposal) migrationEnvironment() {
+// migrationEnvironment gives a migration command what the roles read of the database.
+func (p *Proposal) migrationEnvironment(ofRoles []entry) []entry {
 	var list []entry
-	for _, e := range append(slices.Clone(p.env[targets.RoleApp]), p.env[targets.RoleRelay]...) {
+	add := func(e entry) {
 		if serverAddress().MatchString(e.value) && !slices.ContainsFunc(list, func(o entry) bool { return o.name == e.name }) {
 			list = append(list, e)
 		}
 	}
+	for _, e := range ofRoles {
+		add(e)
+	}
 	for _, s := range p.t.of(python) {
 		if strings.HasSuffix(path.Dir(s.path), "alembic") || path.Base(s.path) == "env.py" {
 			for _, v := range variablesOf([]*source{s}) {
-				if value := p.valueOf(v); serverAddress().MatchString(value) && !slices.ContainsFunc(list, func(o entry) bool { return o.name == v.name }) {
-					list = append(list, entry{name: v.name, value: value, comment: v.where.String()})
-				}
+				add(entry{name: v.name, value: p.valueOf(v), comment: v.where.String()})
 			}
 		}
 	}
-	p.env["schema"] = list
-	p.m.Schema.Env = envOf(list)
+	return list
 }

@@ -17,12 +17,9 @@ var (
 
 // kafkaTemplate is what a variable has to hold for a client of Kafka: the address of its
 // brokers is host:port, without a scheme. ok is false where the variable is none of Kafka's.
-func kafkaTemplate(name string, words []string, sample string) (value string, ok bool) {
-	has := func(list ...string) bool {
-		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(list, w) })
-	}
-	last := words[len(words)-1]
-	about := brokerNamed(strings.ToLower(name)) == kafkaKind || has("BROKER", "BROKERS", "BOOTSTRAP")
+func kafkaTemplate(name nameWords, sample string) (value string, ok bool) {
+	has, last := name.has, name.last()
+	about := name.broker == kafkaKind || has("BROKER", "BROKERS", "BOOTSTRAP")
 	switch low := strings.ToLower(sample); {
 	case strings.HasPrefix(low, "kafka://"):
 		return brokerURL, true
@@ -32,8 +29,6 @@ func kafkaTemplate(name string, words []string, sample string) (value string, ok
 		return "", false
 	case kafkaHosts().MatchString(low) && (about || kafkaPort().MatchString(low)):
 		return brokerAddr, true
-	}
-	switch {
 	case has("TOPIC", "TOPICS"):
 		if has("PREFIX", "SUFFIX", "DLQ", "DLT", "DEAD", "RETRY", "ERROR", "ERRORS", "PARTITIONS", "REPLICATION", "CREATE", "REGEX", "PATTERN") {
 			return "", true
@@ -57,11 +52,9 @@ func kafkaTemplate(name string, words []string, sample string) (value string, ok
 
 // loginOfKafka tells whether a variable is for a login or for TLS, which the harness's Kafka
 // does not have.
-func loginOfKafka(name string) bool {
-	words := strings.Split(strings.ToUpper(snake(name)), "_")
-	return brokerNamed(strings.ToLower(name)) == kafkaKind && slices.ContainsFunc(words, func(w string) bool {
-		return slices.Contains([]string{"SASL", "SSL", "TLS", "USER", "USERNAME", "PASSWORD", "PASS", "SECRET", "CERT", "CA", "KEYSTORE", "TRUSTSTORE", "MECHANISM"}, w)
-	})
+func loginOfKafka(variable string) bool {
+	name := wordsOfName(variable)
+	return name.broker == kafkaKind && name.has("SASL", "SSL", "TLS", "USER", "USERNAME", "PASSWORD", "PASS", "SECRET", "CERT", "CA", "KEYSTORE", "TRUSTSTORE", "MECHANISM")
 }
 
 // kafkaNotes tell what a program that publishes has to change to reach the harness's Kafka.
@@ -81,13 +74,10 @@ func kafkaNotes(prog *program, told bool, note func(string, ...any)) {
 // Kafka: that of the producer goes before the common one.
 func springKafka(prog *program) []entry {
 	var list []entry
-	for _, s := range prog.files {
-		if s.lang != properties {
-			continue
-		}
+	for _, s := range only(prog.files, properties) {
 		for _, p := range propertiesIn(s) {
 			if strings.HasSuffix(p.name, "bootstrap-servers") || kafkaHosts().MatchString(p.text) && kafkaPort().MatchString(p.text) {
-				list = append(list, entry{name: strings.ToUpper(strings.NewReplacer("-", "", ".", "_").Replace(p.name)), value: brokerAddr, comment: p.place(p.at).String()})
+				list = append(list, entry{name: variableOfProperty(p.name), value: brokerAddr, comment: p.where().String()})
 			}
 		}
 	}

@@ -14,18 +14,20 @@ func injected(name string) *regexp.Regexp {
 // propertyOf are the values of a property in application.properties and application.yml.
 func propertyOf(files []*source, name string) []expression {
 	var list []expression
-	for _, s := range files {
-		if s.lang != properties {
-			continue
-		}
+	for _, s := range only(files, properties) {
 		for _, p := range propertiesIn(s) {
 			if relaxed(p.name) == relaxed(name) && p.text != "" && !strings.Contains(p.text, "${") {
-				p.text = `"` + strings.Trim(p.text, `'"`) + `"`
-				list = append(list, p.expression)
+				list = append(list, p.with(`"`+strings.Trim(p.text, `'"`)+`"`))
 			}
 		}
 	}
 	return list
+}
+
+// variableOfProperty follows Spring Boot's rule for variables: spring.datasource.url is
+// SPRING_DATASOURCE_URL; see "Externalized Configuration" in its reference.
+func variableOfProperty(name string) string {
+	return strings.ToUpper(strings.NewReplacer("-", "", ".", "_").Replace(name))
 }
 
 // relaxed is a property's name as Spring Boot compares it: see "Relaxed Binding" in its

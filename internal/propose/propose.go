@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/targets"
@@ -39,9 +38,9 @@ func Parts() []Part {
 type Proposal struct {
 	m targets.Manifest
 	// notes are the comments of a part; absent says what was looked for in vain.
-	notes, envNotes map[Part][]string
-	absent          map[Part]string
-	env             map[string][]entry // by role
+	notes  map[Part][]string
+	absent map[Part]string
+	env    map[Part][]entry // of what is run for Start, Relay and Schema
 	// also are comments that belong to no part.
 	also []string
 	// named are the supported brokers that the folder names, by kind; others are the others,
@@ -96,7 +95,7 @@ func Look(ctx context.Context, folder fs.FS, name string) (*Proposal, error) {
 // is found follows from it.
 func (p *Proposal) propose() error {
 	p.m = targets.Manifest{Name: p.m.Name}
-	p.notes, p.envNotes, p.absent, p.env = map[Part][]string{}, map[Part][]string{}, map[Part]string{}, map[string][]entry{}
+	p.notes, p.absent, p.env = map[Part][]string{}, map[Part]string{}, map[Part][]entry{}
 	p.also, p.routes, p.calls, p.callers, p.queueNotes = nil, nil, nil, nil, nil
 	p.app, p.relay, p.route, p.token, p.hasToken = nil, nil, nil, token{}, false
 	if p.t.partly != "" {
@@ -226,7 +225,7 @@ func (p *Proposal) Why(part Part) []string {
 	if text := p.absent[part]; text != "" {
 		lines = append(lines, "NOT FOUND: "+text)
 	}
-	return slices.Concat(lines, p.notes[part], p.envNotes[part])
+	return append(lines, p.notes[part]...)
 }
 
 // Value is a part as it can be given to [Proposal.Set]; empty where there is none.

@@ -193,7 +193,7 @@ func (p *Proposal) renderSchema(w *page) {
 		if s.Dir != "" {
 			w.line("  dir: %s", word(s.Dir))
 		}
-		renderEnv(w, 2, p.env["schema"])
+		renderEnv(w, p.env[Schema])
 	case len(s.Files) > 4:
 		w.line("schema:")
 		for _, f := range s.Files {
@@ -222,7 +222,7 @@ func (p *Proposal) renderApp(w *page) {
 	w.comment(0, "What takes orders.")
 	w.line("app:")
 	w.comments(2, p.Why(Start))
-	p.renderProcess(w, a.Process, targets.RoleApp)
+	p.renderProcess(w, a.Process, Start)
 	if ready := a.Ready; ready != (targets.Ready{}) {
 		w.comments(2, append([]string{"It gets orders as soon as this works."}, p.Why(Ready)...))
 		w.line("  ready: %s", readyWord(ready))
@@ -263,35 +263,30 @@ func (p *Proposal) renderRelay(w *page) {
 	}
 	w.line("relay:")
 	w.comments(2, p.Why(Relay))
-	p.renderProcess(w, p.m.Relay.Process, targets.RoleRelay)
+	p.renderProcess(w, p.m.Relay.Process, Relay)
 }
 
-func (p *Proposal) renderProcess(w *page, process targets.Process, role string) {
+func (p *Proposal) renderProcess(w *page, process targets.Process, part Part) {
 	if len(process.Start) > 0 {
 		w.line("  start: %s", list(process.Start))
 	}
 	if process.Dir != "" {
 		w.line("  dir: %s", word(process.Dir))
 	}
-	renderEnv(w, 2, p.env[role])
+	renderEnv(w, p.env[part])
 }
 
-func renderEnv(w *page, indent int, env []entry) {
-	if len(env) == 0 {
-		return
-	}
-	margin := strings.Repeat(" ", indent)
-	on := slices.ContainsFunc(env, func(e entry) bool { return !e.off })
-	if on {
-		w.line("%senv:", margin)
-	} else {
-		w.line("%s# env:", margin)
+func renderEnv(w *page, env []entry) {
+	if envOf(env) != nil {
+		w.line("  env:")
+	} else if len(env) > 0 {
+		w.line("  # env:")
 	}
 	for _, e := range env {
 		if e.off {
-			w.line("%s  # %s: ''   # %s", margin, e.name, printable(e.comment))
+			w.line("    # %s: ''   # %s", e.name, printable(e.comment))
 			continue
 		}
-		w.line("%s  %s: %s   # %s", margin, word(e.name), word(e.value), printable(e.comment))
+		w.line("    %s: %s   # %s", word(e.name), word(e.value), printable(e.comment))
 	}
 }

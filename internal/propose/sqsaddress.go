@@ -27,12 +27,9 @@ var (
 
 // sqsTemplate is what a variable has to hold for a client of SQS. ok is false where the variable
 // is none of its.
-func sqsTemplate(name string, words []string, sample string) (value string, ok bool) {
-	has := func(list ...string) bool {
-		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(list, w) })
-	}
-	last := words[len(words)-1]
-	about := brokerNamed(strings.ToLower(name)) == sqsKind || has("AWS")
+func sqsTemplate(name nameWords, sample string) (value string, ok bool) {
+	has, last := name.has, name.last()
+	about := name.broker == sqsKind || has("AWS")
 	switch {
 	case has("S3", "SNS", "DYNAMODB", "SES", "KMS", "DLQ", "DEAD", "RETRY", "ERROR", "PREFIX", "SUFFIX", "ARN"), has("TOPIC") && !has("QUEUE"):
 		return "", about || has("QUEUE", "TOPIC", "S3")
@@ -46,7 +43,7 @@ func sqsTemplate(name string, words []string, sample string) (value string, ok b
 			return topicName, true
 		}
 		return "", true
-	case !about && !(len(words) < 3 && has("ENDPOINT")):
+	case !about && !(len(name.words) < 3 && has("ENDPOINT")):
 		return "", false
 	case last == "SQS" && has("URL"), last == "ENDPOINT", has("ENDPOINT") && last == "URL", last == "URL" && (sample == "" || bareURL().MatchString(sample)):
 		return brokerURL, true

@@ -27,7 +27,7 @@ var (
 	nodeEnvList  = lazily(`(?:const|let|var)\s*\{([^}]*)\}\s*=\s*process\.env\b`)
 	goEnv        = lazily(`\bos\.(?:Getenv|LookupEnv)\(\s*"([A-Za-z_]\w*)"|\b\w*(?:[eE]nv|ENV)\w*\(\s*"([A-Z][A-Z0-9_]*)"(?:\s*,\s*("[^"\n]*"|\d+))?|\b(?:env|envconfig):"([A-Z][A-Z0-9_]*)`)
 	goOr         = lazily(`cmp\.Or\(\s*os\.Getenv\(\s*"(\w+)"\s*\)\s*,\s*("[^"\n]*")`)
-	goFallback   = lazily(`==\s*""\s*\{\s*\w+\s*=\s*"([^"\n]*)"`)
+	goFallback   = lazily(`==\s*""\s*\{\s*\w+\s*=\s*("[^"\n]*")`)
 	javaEnv      = lazily(`System\.getenv\(\s*"([A-Za-z_]\w*)"|\.getOrDefault\(\s*"([A-Z][A-Z0-9_]*)"\s*,\s*("[^"\n]*")`)
 	placeholder  = lazily(`\$\{([A-Z][A-Z0-9_]*)(?::([^}\n]*))?\}`)
 
@@ -40,22 +40,22 @@ var (
 func variablesOf(files []*source) []variable {
 	var list []variable
 	add := func(v variable) {
-		for i := range list {
-			if list[i].name == v.name && list[i].flag == v.flag {
-				if list[i].sample == "" {
-					list[i].sample = v.sample
-				}
-				list[i].needed = list[i].needed && v.needed
-				return
-			}
+		i := slices.IndexFunc(list, func(o variable) bool { return o.name == v.name && o.flag == v.flag })
+		if i < 0 {
+			list = append(list, v)
+			return
 		}
-		list = append(list, v)
+		list[i].sample, list[i].needed = cmp.Or(list[i].sample, v.sample), list[i].needed && v.needed
+	}
+	// read adds the variable that a hit names, with the default that is written there, if one is.
+	read := func(h hit, fallback string) {
+		add(variable{name: h.captured().text, where: h.where(), sample: unquote(fallback), needed: fallback == ""})
 	}
 	for _, s := range files {
 		switch s.lang {
 		case python:
 			for _, h := range s.all(pythonEnv()) {
-				add(variable{name: h.group(1) + h.group(2), where: h.where(), sample: unquote(h.group(3)), needed: h.group(3) == ""})
+				read(h, h.group(3))
 			}
 			settings(s, add)
 			for _, h := range s.all(pythonFlag()) {
@@ -63,7 +63,7 @@ func variablesOf(files []*source) []variable {
 			}
 		case node:
 			for _, h := range s.all(nodeEnv()) {
-				add(variable{name: h.group(1), where: h.where(), sample: unquote(h.group(2)), needed: h.group(2) == ""})
+				read(h, h.group(2))
 			}
 			for _, h := range s.all(nodeEnvList()) {
 				for _, item := range strings.Split(h.group(1), ",") {
@@ -76,21 +76,17 @@ func variablesOf(files []*source) []variable {
 			}
 		case golang:
 			for _, h := range s.all(goOr()) {
-				add(variable{name: h.group(1), where: h.where(), sample: unquote(h.group(2))})
+				read(h, h.group(2))
 			}
 			for _, h := range s.all(goEnv()) {
-				if m := goFallback().FindStringSubmatch(s.around(h.at, 0, 2)); h.group(3) == "" && m != nil {
-					add(variable{name: h.group(1) + h.group(2) + h.group(4), where: h.where(), sample: m[1]})
-					continue
-				}
-				add(variable{name: h.group(1) + h.group(2) + h.group(4), where: h.where(), sample: unquote(h.group(3)), needed: h.group(3) == ""})
+				read(h, cmp.Or(h.group(3), submatch(goFallback(), s.around(h.at, 0, 2))))
 			}
 			for _, h := range s.all(goFlag()) {
 				add(variable{name: strings.ToUpper(snake(h.group(1))), where: h.where(), sample: unquote(h.group(2)), flag: "-" + h.group(1)})
 			}
 		case java:
 			for _, h := range s.all(javaEnv()) {
-				add(variable{name: h.group(1) + h.group(2), where: h.where(), sample: unquote(h.group(3)), needed: h.group(3) == ""})
+				read(h, h.group(3))
 			}
 		}
 		if s.lang == java || s.lang == properties {
@@ -144,22 +140,35 @@ var (
 	rabbitPort = lazily(`^[\w.-]+:5672$`)
 )
 
+// nameWords is the name of a variable in its words, which are in capitals.
+type nameWords struct {
+	words  []string
+	broker string // that it names, as by brokerNamed
+}
+
+func wordsOfName(name string) nameWords {
+	return nameWords{strings.Split(strings.ToUpper(snake(name)), "_"), brokerNamed(strings.ToLower(name))}
+}
+
+func (n nameWords) has(words ...string) bool {
+	return slices.ContainsFunc(n.words, func(w string) bool { return slices.Contains(words, w) })
+}
+
+func (n nameWords) last() string { return n.words[len(n.words)-1] }
+
 // template is what a variable has to hold, told by the kind of the broker, by its name and
 // by a sample of its value; empty: not known.
-func template(kind, name, sample string) string {
-	rabbit, nats := kind == rabbitKind, cmp.Or(kind, natsKind) == natsKind
-	words := strings.Split(strings.ToUpper(snake(name)), "_")
-	last := words[len(words)-1]
-	has := func(list ...string) bool {
-		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(list, w) })
-	}
-	named := brokerNamed(strings.ToLower(name))
-	if named != "" && named != cmp.Or(kind, natsKind) || strings.HasPrefix(name, "OUTBOXTEST_") {
+func template(kind, variable, sample string) string {
+	kind = cmp.Or(kind, natsKind)
+	rabbit, nats := kind == rabbitKind, kind == natsKind
+	name := wordsOfName(variable)
+	words, has, last := name.words, name.has, name.last()
+	if name.broker != "" && name.broker != kind || strings.HasPrefix(variable, "OUTBOXTEST_") {
 		return ""
 	}
-	own := map[string]func(string, []string, string) (string, bool){kafkaKind: kafkaTemplate, sqsKind: sqsTemplate}[kind]
+	own := map[string]func(nameWords, string) (string, bool){kafkaKind: kafkaTemplate, sqsKind: sqsTemplate}[kind]
 	if own != nil {
-		if value, ok := own(name, words, sample); ok {
+		if value, ok := own(name, sample); ok {
 			return value
 		}
 	}
@@ -170,7 +179,7 @@ func template(kind, name, sample string) string {
 	case strings.HasPrefix(low, "postgres://"), strings.HasPrefix(low, "postgresql://"):
 		return postgresURL
 	case jdbcURL().MatchString(low):
-		return jdbcURL().FindStringSubmatch(low)[1] + postgresOfJava + tlsOff(low)
+		return urlOfJava(submatch(jdbcURL(), low))
 	case strings.Contains(low, "dbname=") && strings.Contains(low, "host="):
 		return "host={{.Postgres.Host}} port={{.Postgres.Port}} user={{.Postgres.User}} password={{.Postgres.Password}} dbname={{.Postgres.Database}} sslmode=disable"
 	case nats && (strings.HasPrefix(low, "nats://") || strings.HasPrefix(low, "tls://")), rabbit && strings.HasPrefix(low, "amqp"):
@@ -183,7 +192,7 @@ func template(kind, name, sample string) string {
 	whole := strings.Join(words, "")
 	switch {
 	case has("JDBC") && last == "URL":
-		return "jdbc" + postgresOfJava + tlsOff("jdbc")
+		return urlOfJava("jdbc")
 	case strings.HasPrefix(whole, "PG") && len(words) == 1:
 		return partOf(strings.TrimPrefix(whole, "PG"), "Postgres")
 	case has("DB", "DATABASE", "POSTGRES", "POSTGRESQL", "PG", "PSQL", "DATASOURCE", "SQLALCHEMY") || whole == "DSN":
@@ -194,7 +203,7 @@ func template(kind, name, sample string) string {
 		return streamName
 	case rabbit && (has("TOPIC", "SUBJECT", "STREAM", "MANAGEMENT", "QUEUE") || last == "KEY"):
 		return "" // a key of its own routes, or something else
-	case named != "" && rabbit:
+	case name.broker != "" && rabbit:
 		return partOf(last, "Broker")
 	case has("SUBJECT", "SUBJECTS", "TOPIC") && !has("PREFIX"):
 		return topicName
@@ -202,7 +211,7 @@ func template(kind, name, sample string) string {
 		return streamName
 	case has("NATS", "BROKER", "JETSTREAM"):
 		return partOf(last, "Broker")
-	case last == "PORT" && has("PORT", "HTTP", "SERVER", "APP", "LISTEN", "API", "WEB", "SERVICE") && !has("METRICS", "ADMIN", "DEBUG", "GRPC", "SMTP", "MANAGEMENT"):
+	case last == "PORT" && !has("METRICS", "ADMIN", "DEBUG", "GRPC", "SMTP", "MANAGEMENT"):
 		return portNumber
 	case slices.Contains([]string{"ADDR", "LISTEN", "BIND", "LISTEN_ADDR", "HTTP_ADDR", "BIND_ADDR", "SERVER_ADDR", "LISTEN_ADDRESS", "BIND_ADDRESS", "HTTP_LISTEN", "SERVER_ADDRESS", "HTTP_ADDRESS"}, strings.Join(words, "_")):
 		return localPort
@@ -212,20 +221,20 @@ func template(kind, name, sample string) string {
 	return ""
 }
 
-// tlsOff keeps a driver of Java from asking for TLS, which is all that a URL's own
-// parameters would be needed for.
-func tlsOff(url string) string {
-	if strings.HasPrefix(url, "jdbc") {
-		return "?sslmode=disable"
+// urlOfJava is the address for a driver of Java. One of JDBC is kept from asking for TLS, which
+// is all that a URL's own parameters would be needed for.
+func urlOfJava(driver string) string {
+	if driver == "jdbc" {
+		return driver + postgresOfJava + "?sslmode=disable"
 	}
-	return ""
+	return driver + postgresOfJava
 }
 
 // partOf is the template of the part of an address that the last word of a name means.
 func partOf(word, server string) string {
 	field := ""
 	switch word {
-	case "URL", "URI", "DSN", "CONNECTION", "CONN", "SERVER", "SERVERS", "URLS", "":
+	case "URL", "URI", "DSN", "CONNECTION", "CONN", "SERVER", "SERVERS", "URLS", "", "NATS", "BROKER", "RABBITMQ", "AMQP":
 		field = "URL"
 	case "ADDR", "ADDRESS":
 		field = "Addr"
@@ -247,8 +256,6 @@ func partOf(word, server string) string {
 		field = "Database"
 	case "SSLMODE":
 		return "disable"
-	case "NATS", "BROKER", "RABBITMQ", "AMQP":
-		field = "URL"
 	default:
 		return ""
 	}
