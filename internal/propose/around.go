@@ -2,6 +2,7 @@ package propose
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -65,7 +66,7 @@ var (
 
 func (x *setting) dotenv(s *source) {
 	name := strings.ToLower(path.Base(s.path))
-	public := slices.ContainsFunc([]string{"example", "sample", "template", "dist", "default"}, func(mark string) bool { return strings.Contains(name, mark) })
+	public := containsAny(name, "example", "sample", "template", "dist", "default")
 	for _, h := range s.all(envLine()) {
 		value := unquote(strings.TrimSpace(h.group(2)))
 		if value != "" {
@@ -100,15 +101,11 @@ func (x *setting) compose(s *source) {
 		return
 	}
 	for _, name := range sortedKeys(file.Services) {
-		service, ok := file.Services[name].(map[string]any)
-		if !ok {
-			continue
-		}
+		service, _ := file.Services[name].(map[string]any)
 		image, _ := service["image"].(string)
 		low := strings.ToLower(image)
 		where := s.placeOf(image)
 		switch named := brokerNamed(low); {
-		case image == "":
 		case named != "":
 			x.broker(named, where)
 		case strings.Contains(low, "redis") || strings.Contains(low, "valkey"):
@@ -146,10 +143,8 @@ func (x *setting) environment(s *source, environment any) {
 	switch list := environment.(type) {
 	case []any:
 		for _, item := range list {
-			if text, ok := item.(string); ok {
-				name, value, _ := strings.Cut(text, "=")
-				add(name, value)
-			}
+			name, value, _ := strings.Cut(textOf(item), "=")
+			add(name, value)
 		}
 	case map[string]any:
 		for _, name := range sortedKeys(list) {
@@ -182,14 +177,7 @@ func wordsOf(command any) []string {
 	return nil
 }
 
-func sortedKeys[V any](m map[string]V) []string {
-	var keys []string
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // aDependency is a name in a file of dependencies that is the client of a broker.
 var aDependency = lazily(`(?i)[\w./@-]*(?:kafka|sarama|franz-go|rabbitmq|amqp|\bpika\b|pulsar|activemq|artemis|mqtt|sqs|\bnats\b|jnats|nats\.go|nats-py)[\w./@-]*`)

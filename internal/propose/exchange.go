@@ -2,7 +2,6 @@ package propose
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -114,18 +113,15 @@ func (p *Proposal) findQueues(straight []publish) {
 // boundQueues are the queues of a file of definitions that get messages of these exchanges,
 // or of any where none is given. See https://www.rabbitmq.com/docs/definitions.
 func boundQueues(s *source, exchanges []string) []string {
-	var file struct {
+	type file struct {
 		Bindings []struct {
 			Source      string `json:"source"`
 			Destination string `json:"destination"`
 			Kind        string `json:"destination_type"`
 		} `json:"bindings"`
 	}
-	if json.Unmarshal([]byte(s.raw), &file) != nil {
-		return nil
-	}
 	var names []string
-	for _, b := range file.Bindings {
+	for _, b := range decoded[file]([]byte(s.raw)).Bindings {
 		if b.Kind == "queue" && (len(exchanges) == 0 || slices.Contains(exchanges, b.Source)) {
 			names = append(names, b.Destination)
 		}

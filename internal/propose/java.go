@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"encoding/xml"
 	"path"
 	"strings"
@@ -28,34 +29,26 @@ var (
 )
 
 // javaPrograms are the modules of Maven and Gradle that have a main class.
-func javaPrograms(t *tree, exists func(string) bool) []*program {
+func javaPrograms(t *tree) []*program {
 	var list []*program
-	for _, s := range t.of(project) {
-		base := path.Base(s.path)
-		if base != "pom.xml" && base != "build.gradle" && base != "build.gradle.kts" {
-			continue
-		}
-		dir := path.Dir(s.path)
+	for _, s := range t.called("pom.xml", "build.gradle", "build.gradle.kts") {
+		dir, base := path.Dir(s.path), path.Base(s.path)
 		p := &program{lang: java, entry: dir, dir: workDir(dir)}
 		for _, f := range t.of(java, properties) {
 			if projectOf(t, f.path, base) == dir {
 				p.files = append(p.files, f)
 			}
 		}
-		for _, f := range p.files {
-			if at := javaMain().FindStringIndex(f.text); at != nil && f.lang == java {
-				p.where, p.how = f.place(at[0]), "a main class"
-				break
-			}
-		}
-		if p.how == "" {
+		main, has := firstIn(only(p.files, java), javaMain())
+		if !has {
 			continue
 		}
-		jar, command := gradleJar(t, s, exists)
+		p.where, p.how = main.where(), "a main class"
+		jar, command := gradleJar(t, s)
 		if base == "pom.xml" {
-			jar, command = mavenJar(s, exists)
+			jar, command = mavenJar(t, s)
 		}
-		if jar == "" || !simpleWord().MatchString(jar) {
+		if !simpleWord().MatchString(jar) {
 			continue
 		}
 		p.start = []string{"java", "-jar", jar}
@@ -68,36 +61,30 @@ func javaPrograms(t *tree, exists func(string) bool) []*program {
 	return list
 }
 
-func mavenJar(s *source, exists func(string) bool) (jar string, command []string) {
+func mavenJar(t *tree, s *source) (jar string, command []string) {
 	var p pom
 	decoder := xml.NewDecoder(strings.NewReader(s.raw))
 	decoder.Strict = false
 	if decoder.Decode(&p) != nil || p.Packaging == "pom" {
 		return "", nil
 	}
-	version := p.Version
-	if version == "" {
-		version = p.Parent.Version
-	}
 	name := p.Build.FinalName
 	if name == "" || strings.Contains(name, "$") {
-		name = p.ArtifactID + "-" + version
+		name = p.ArtifactID + "-" + cmp.Or(p.Version, p.Parent.Version)
 	}
 	command = []string{"mvn", "-q", "-DskipTests", "package"}
-	if exists(path.Join(path.Dir(s.path), "mvnw")) {
+	if t.exists(path.Join(path.Dir(s.path), "mvnw")) {
 		command[0] = "./mvnw"
 	}
 	return "target/" + strings.TrimSpace(name) + ".jar", command
 }
 
-func gradleJar(t *tree, s *source, exists func(string) bool) (jar string, command []string) {
+func gradleJar(t *tree, s *source) (jar string, command []string) {
 	dir := path.Dir(s.path)
 	name := path.Base(dir)
 	for _, settings := range []string{"settings.gradle", "settings.gradle.kts"} {
 		if f := t.file(path.Join(dir, settings)); f != nil {
-			if m := gradleName().FindStringSubmatch(f.raw); m != nil {
-				name = m[1]
-			}
+			name = cmp.Or(submatch(gradleName(), f.raw), name)
 		}
 	}
 	if name == "." || name == "/" {
@@ -111,8 +98,20 @@ func gradleJar(t *tree, s *source, exists func(string) bool) (jar string, comman
 		task = "bootJar"
 	}
 	command = []string{"gradle", "-q", task}
-	if exists(path.Join(dir, "gradlew")) {
+	if t.exists(path.Join(dir, "gradlew")) {
 		command[0] = "./gradlew"
 	}
 	return "build/libs/" + name + ".jar", command
+}
+
+// dependencyOf is where the project of a program in Java names one of these libraries.
+func dependencyOf(t *tree, prog *program, libraries ...string) (Place, bool) {
+	for _, s := range t.of(project) {
+		for _, library := range libraries {
+			if prog.lang == java && inside(prog.dir, s.path) && strings.Contains(s.raw, library) {
+				return s.placeOf(library), true
+			}
+		}
+	}
+	return Place{}, false
 }

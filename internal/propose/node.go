@@ -1,8 +1,8 @@
 package propose
 
 import (
+	"cmp"
 	"encoding/json"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -12,28 +12,28 @@ import (
 
 // packageJSON is what matters of a package.json.
 type packageJSON struct {
-	Main            string            `json:"main"`
-	Scripts         map[string]string `json:"scripts"`
-	Dependencies    map[string]string `json:"dependencies"`
-	DevDependencies map[string]string `json:"devDependencies"`
+	Main                                   string
+	Scripts, Dependencies, DevDependencies map[string]string
 }
 
 // readPackage takes what can be read: a key of another type is as good as none.
 func readPackage(text string) packageJSON {
-	var keys map[string]json.RawMessage
-	var p packageJSON
-	if json.Unmarshal([]byte(text), &keys) != nil {
-		return p
+	keys := decoded[map[string]json.RawMessage]([]byte(text))
+	return packageJSON{
+		Main:            decoded[string](keys["main"]),
+		Scripts:         decoded[map[string]string](keys["scripts"]),
+		Dependencies:    decoded[map[string]string](keys["dependencies"]),
+		DevDependencies: decoded[map[string]string](keys["devDependencies"]),
 	}
-	if json.Unmarshal(keys["main"], &p.Main) != nil {
-		p.Main = ""
+}
+
+// decoded is what a text of JSON holds; the zero value where that is no T.
+func decoded[T any](text []byte) T {
+	var value, none T
+	if json.Unmarshal(text, &value) != nil {
+		return none
 	}
-	for name, into := range map[string]*map[string]string{"scripts": &p.Scripts, "dependencies": &p.Dependencies, "devDependencies": &p.DevDependencies} {
-		if json.Unmarshal(keys[name], into) != nil {
-			*into = nil
-		}
-	}
-	return p
+	return value
 }
 
 var (
@@ -55,7 +55,7 @@ func nodeFile(t *tree, name string) *source {
 	return nil
 }
 
-func nodePrograms(t *tree, exists func(string) bool) []*program {
+func nodePrograms(t *tree) []*program {
 	imports := func(s *source) []*source {
 		var list []*source
 		for _, h := range s.all(nodeImport()) {
@@ -63,12 +63,7 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 		}
 		return list
 	}
-	imported := map[*source]bool{}
-	for _, s := range t.of(node) {
-		for _, other := range imports(s) {
-			imported[other] = true
-		}
-	}
+	imported := importedBy(t.of(node), imports)
 	var list []*program
 	seen := map[*source]bool{}
 	add := func(dir string, s *source, where Place, how string, start []string, build []targets.Command) {
@@ -76,14 +71,14 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 			return
 		}
 		seen[s] = true
+		if t.names[path.Join(dir, "package-lock.json")] && !t.exists(path.Join(dir, "node_modules")) {
+			build = append([]targets.Command{{Run: []string{"npm", "ci"}, Dir: workDir(dir)}}, build...)
+		}
 		list = append(list, &program{lang: node, entry: s.path, dir: workDir(dir), files: reached(s, imports), start: start, build: build, where: where, how: how})
 	}
-	for _, manifest := range t.of(project) {
-		if path.Base(manifest.path) != "package.json" {
-			continue
-		}
+	for _, manifest := range t.called("package.json") {
 		dir, p := path.Dir(manifest.path), readPackage(manifest.raw)
-		names := slices.Sorted(maps.Keys(p.Scripts))
+		names := sortedKeys(p.Scripts)
 		// The scripts that start a service in production come first.
 		slices.SortStableFunc(names, func(a, b string) int { return scriptRank(a) - scriptRank(b) })
 		for _, name := range names {
@@ -93,7 +88,7 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 			}
 			file := path.Clean(m[3])
 			s, build := nodeFile(t, path.Join(dir, file)), []targets.Command(nil)
-			start := append([]string{"node"}, append(nodeFlags(m[2]), below(".", file))...)
+			start := append([]string{"node"}, append(nodeFlags(m[2]), file)...)
 			if s == nil {
 				// What is built lies in a folder that is not looked into.
 				s = sourceOfBuilt(t, dir, file)
@@ -113,9 +108,6 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 	}
 	for _, s := range t.of(node) {
 		dir := projectOf(t, s.path, "package.json")
-		if dir == "" {
-			dir = "."
-		}
 		at := nodeListen().FindStringIndex(s.text)
 		if at == nil && !imported[s] {
 			at = nodeTop().FindStringIndex(s.text)
@@ -128,12 +120,6 @@ func nodePrograms(t *tree, exists func(string) bool) []*program {
 			start = typeScript(below(dir, s.path), packageOf(t, dir))
 		}
 		add(dir, s, s.place(at[0]), "a main program", start, nil)
-	}
-	for _, p := range list {
-		dir := p.dir
-		if t.names[path.Join(dir, "package-lock.json")] && !exists(path.Join(dir, "node_modules")) {
-			p.build = append([]targets.Command{{Run: []string{"npm", "ci"}, Dir: dir}}, p.build...)
-		}
 	}
 	return list
 }
@@ -171,15 +157,11 @@ func nodeFlags(text string) []string {
 // typeScript starts a file in the process that the harness knows, and not in a child
 // of a wrapper.
 func typeScript(file string, p packageJSON) []string {
-	all := maps.Clone(p.Dependencies)
-	if all == nil {
-		all = map[string]string{}
-	}
-	maps.Copy(all, p.DevDependencies)
+	has := func(name string) bool { return cmp.Or(p.DevDependencies[name], p.Dependencies[name]) != "" }
 	switch {
-	case all["tsx"] != "":
+	case has("tsx"):
 		return []string{"node", "--import", "tsx", file}
-	case all["ts-node"] != "":
+	case has("ts-node"):
 		return []string{"node", "-r", "ts-node/register", file}
 	}
 	return []string{"node", file}
@@ -191,10 +173,5 @@ func sourceOfBuilt(t *tree, dir, built string) *source {
 	if !ok {
 		return nil
 	}
-	for _, base := range []string{"src", ".", ""} {
-		if s := nodeFile(t, path.Join(dir, base, rest)); s != nil {
-			return s
-		}
-	}
-	return nil
+	return cmp.Or(nodeFile(t, path.Join(dir, "src", rest)), nodeFile(t, path.Join(dir, rest)))
 }

@@ -1,7 +1,6 @@
 package propose
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -213,12 +212,9 @@ func (p *Proposal) findReady(prog *program) {
 			return
 		}
 	}
-	for _, s := range p.t.of(project) {
-		if prog.lang == java && inside(cmp.Or(prog.dir, "."), s.path) && strings.Contains(s.raw, "starter-actuator") {
-			p.m.App.Ready.Get = "/actuator/health"
-			p.found(Ready, s.place(strings.Index(s.raw, "starter-actuator")).String()+" (Spring Boot Actuator)")
-			return
-		}
+	if where, ok := dependencyOf(p.t, prog, "starter-actuator"); ok {
+		p.m.App.Ready.Get = "/actuator/health"
+		p.found(Ready, where.String()+" (Spring Boot Actuator)")
 	}
 }
 

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -25,16 +26,6 @@ type program struct {
 	notes []string
 }
 
-// programs finds what can be started, the likeliest first.
-func programs(t *tree, exists func(string) bool) []*program {
-	var list []*program
-	list = append(list, goPrograms(t)...)
-	list = append(list, javaPrograms(t, exists)...)
-	list = append(list, nodePrograms(t, exists)...)
-	list = append(list, pythonPrograms(t, exists)...)
-	return list
-}
-
 // mentions tells whether a command that somebody wrote starts the program.
 func (p *program) mentions(command []string) bool {
 	for _, word := range command {
@@ -54,12 +45,7 @@ func (p *program) mentions(command []string) bool {
 }
 
 // below is a path as it is seen from a folder in which it lies.
-func below(dir, name string) string {
-	if dir == "" || dir == "." {
-		return name
-	}
-	return strings.TrimPrefix(name, dir+"/")
-}
+func below(dir, name string) string { return strings.TrimPrefix(name, dir+"/") }
 
 // inside tells whether a path lies in a folder.
 func inside(dir, name string) bool {
@@ -68,17 +54,41 @@ func inside(dir, name string) bool {
 
 // up is the way from a folder to the one that everything lies in.
 func up(dir string) string {
-	if dir == "" || dir == "." {
+	if dir == "." {
 		return ""
 	}
 	return strings.Repeat("../", strings.Count(dir, "/")+1)
 }
+
+// fromFolder is a path as a command in a folder names it: so that it is not taken for a name on
+// the PATH.
+func fromFolder(dir, name string) string { return cmp.Or(up(dir), "./") + name }
 
 func workDir(dir string) string {
 	if dir == "." {
 		return ""
 	}
 	return dir
+}
+
+// projectOf is the nearest folder above a file that has one of these; the top where none has.
+func projectOf(t *tree, file string, names ...string) string {
+	dir := path.Dir(file)
+	for dir != "." && !slices.ContainsFunc(names, func(name string) bool { return t.names[path.Join(dir, name)] }) {
+		dir = path.Dir(dir)
+	}
+	return dir
+}
+
+// importedBy are the files that one of these imports.
+func importedBy(files []*source, imports func(*source) []*source) map[*source]bool {
+	imported := map[*source]bool{}
+	for _, s := range files {
+		for _, other := range imports(s) {
+			imported[other] = true
+		}
+	}
+	return imported
 }
 
 // reached are a file and all that it imports, directly or not.
@@ -110,15 +120,15 @@ func goPrograms(t *tree) []*program {
 	}
 	var list []*program
 	for _, s := range t.of(golang) {
-		if !goMain().MatchString(s.text) || !goFunc().MatchString(s.text) {
+		main, has := s.whole().first(goFunc())
+		if !has || !goMain().MatchString(s.text) {
 			continue
 		}
 		dir := path.Dir(s.path)
-		mod, module := moduleOf(t, dir)
-		if mod == nil {
+		root, module := moduleOf(t, dir)
+		if module == "" {
 			continue
 		}
-		root := path.Dir(mod.path)
 		imports := func(s *source) []*source {
 			files := slices.Clone(packages[path.Dir(s.path)])
 			for _, h := range s.all(goImport()) {
@@ -129,7 +139,7 @@ func goPrograms(t *tree) []*program {
 			return files
 		}
 		name := path.Base(dir)
-		if dir == "." || dir == root {
+		if dir == root {
 			name = path.Base(module)
 		}
 		if !simpleWord().MatchString(name) {
@@ -140,35 +150,24 @@ func goPrograms(t *tree) []*program {
 			target = "./" + below(root, dir)
 		}
 		binary := ".outboxtest/bin/" + name
-		at := goFunc().FindStringIndex(s.text)[0]
 		list = append(list, byWord(program{
 			lang: golang, entry: dir, files: reached(s, imports), dir: workDir(root),
-			start: []string{pathOf(up(root), binary)},
+			start: []string{fromFolder(root, binary)},
 			build: []targets.Command{{Run: []string{"go", "build", "-o", up(root) + binary, target}, Dir: workDir(root)}},
-			where: s.place(at), how: "func main",
+			where: main.where(), how: "func main",
 		}, packages[dir])...)
 	}
 	return list
 }
 
-// pathOf makes a path that is taken for one, and not for a name on the PATH.
-func pathOf(up, name string) string {
-	if up == "" {
-		return "./" + name
-	}
-	return up + name
-}
-
-func moduleOf(t *tree, dir string) (*source, string) {
+// moduleOf is the module that a folder lies in, and that module's folder; empty: none.
+func moduleOf(t *tree, dir string) (root, module string) {
 	for ; ; dir = path.Dir(dir) {
 		if s := t.file(path.Join(dir, "go.mod")); s != nil {
-			if m := goModule().FindStringSubmatch(s.raw); m != nil {
-				return s, m[1]
-			}
-			return nil, ""
+			return dir, submatch(goModule(), s.raw)
 		}
 		if dir == "." {
-			return nil, ""
+			return "", ""
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/targets"
@@ -56,10 +57,9 @@ type Proposal struct {
 	givenEnv map[string]string
 
 	folder   fs.FS
-	there    map[string]bool // what was asked of it by name
 	t        *tree
 	set      setting
-	programs []*program
+	programs []*program // what can be started, the likeliest first
 	tables   []table
 	inserts  []insert
 	made     []insert  // by a model's class
@@ -82,7 +82,7 @@ func Look(ctx context.Context, folder fs.FS, name string) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Proposal{folder: folder, there: map[string]bool{}, t: t, given: map[Part]string{}, givenEnv: map[string]string{}}
+	p := &Proposal{folder: folder, t: t, given: map[Part]string{}, givenEnv: map[string]string{}}
 	p.m.Name = goodName(name)
 	p.survey()
 	if err := ctx.Err(); err != nil {
@@ -142,24 +142,12 @@ func goodName(name string) string {
 	return good
 }
 
-// exists tells whether there is something of this name, read or not.
-func (p *Proposal) exists(name string) bool {
-	name = path.Clean(name)
-	is, known := p.there[name]
-	if !known && fs.ValidPath(name) {
-		_, err := fs.Stat(p.folder, name)
-		is = err == nil
-		p.there[name] = is
-	}
-	return is
-}
-
 // survey reads what the other steps look things up in.
 func (p *Proposal) survey() {
 	p.set = settingOf(p.t)
-	p.programs = programs(p.t, p.exists)
-	for _, s := range p.t.files {
-		if s.lang == sqlText && !downName().MatchString(path.Base(s.path)) {
+	p.programs = slices.Concat(goPrograms(p.t), javaPrograms(p.t), nodePrograms(p.t), pythonPrograms(p.t))
+	for _, s := range p.t.of(sqlText) {
+		if !downName().MatchString(path.Base(s.path)) {
 			p.tables = tablesIn(s, p.tables)
 		}
 	}

@@ -20,16 +20,13 @@ var (
 )
 
 // interpreter is the one of the folder's own environment, if it has one.
-func interpreter(dir string, exists func(string) bool) string {
-	for _, env := range []string{".venv", "venv"} {
-		for _, at := range []string{dir, "."} {
-			name := path.Join(at, env, "bin/python")
-			if exists(name) {
-				if at == "." {
-					return pathOf(up(dir), name)
-				}
-				return "./" + below(dir, name)
-			}
+func interpreter(t *tree, dir string) string {
+	for _, name := range []string{".venv/bin/python", "venv/bin/python"} {
+		if t.exists(path.Join(dir, name)) {
+			return "./" + name
+		}
+		if t.exists(name) {
+			return fromFolder(dir, name)
 		}
 	}
 	return "python3"
@@ -38,10 +35,8 @@ func interpreter(dir string, exists func(string) bool) string {
 // pythonImports are the files of the folder that a file imports.
 func pythonImports(t *tree, s *source) []*source {
 	var list []*source
-	bases := []string{path.Dir(s.path), ".", "src"}
-	if root := projectOf(t, s.path, "pyproject.toml", "requirements.txt", "manage.py"); root != "" {
-		bases = append(bases, root, path.Join(root, "src"))
-	}
+	root := projectOf(t, s.path, "pyproject.toml", "requirements.txt", "manage.py")
+	bases := []string{path.Dir(s.path), ".", "src", root, path.Join(root, "src")}
 	look := func(from, module string) {
 		in := bases
 		if dots := len(module) - len(strings.TrimLeft(module, ".")); dots > 0 {
@@ -80,42 +75,20 @@ func pythonImports(t *tree, s *source) []*source {
 	return list
 }
 
-// projectOf is the nearest folder above a file that has one of these; empty: none.
-func projectOf(t *tree, file string, names ...string) string {
-	for dir := path.Dir(file); ; dir = path.Dir(dir) {
-		for _, name := range names {
-			if t.names[path.Join(dir, name)] {
-				return dir
-			}
-		}
-		if dir == "." {
-			return ""
-		}
-	}
-}
-
-func pythonPrograms(t *tree, exists func(string) bool) []*program {
+func pythonPrograms(t *tree) []*program {
 	sources := t.of(python)
-	imported := map[*source]bool{}
 	imports := func(s *source) []*source { return pythonImports(t, s) }
-	for _, s := range sources {
-		for _, other := range imports(s) {
-			imported[other] = true
-		}
-	}
+	imported := importedBy(sources, imports)
 	var list []*program
 	for _, s := range sources {
-		dir := "."
-		if root := projectOf(t, s.path, "manage.py", "pyproject.toml", "requirements.txt", "setup.py", "Pipfile"); root != "" {
-			dir = root
-		}
+		dir := projectOf(t, s.path, "manage.py", "pyproject.toml", "requirements.txt", "setup.py", "Pipfile")
 		p := &program{lang: python, entry: s.path, dir: workDir(dir), files: reached(s, imports)}
-		python := interpreter(dir, exists)
+		python := interpreter(t, dir)
 		file := below(dir, s.path)
 		module := strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", ".")
-		script := []string{python, file}
+		p.start = []string{python, file} // unless a framework has another way
 		if strings.Contains(s.text, "\nfrom .") || strings.HasPrefix(s.text, "from .") {
-			script = []string{python, "-m", strings.TrimSuffix(module, ".__main__")}
+			p.start = []string{python, "-m", strings.TrimSuffix(module, ".__main__")}
 		}
 		at := func(pattern *regexp.Regexp, how string) {
 			p.where, p.how = s.place(pattern.FindStringIndex(s.text)[0]), how
@@ -150,13 +123,10 @@ func pythonPrograms(t *tree, exists func(string) bool) []*program {
 			}
 		case pythonMain().MatchString(s.text):
 			at(pythonMain(), "a main program")
-			p.start = script
 		case !imported[s] && pythonServes().MatchString(s.text):
 			at(pythonServes(), "a main program")
-			p.start = script
-		case !imported[s] && pythonCall().MatchString(s.text) && path.Base(s.path) != "setup.py" && !strings.Contains(s.path, "migrations/") && !strings.Contains(s.path, "alembic/"):
+		case !imported[s] && pythonCall().MatchString(s.text) && path.Base(s.path) != "setup.py" && !containsAny(s.path, "migrations/", "alembic/"):
 			at(pythonCall(), "a main program")
-			p.start = script
 		default:
 			continue
 		}

@@ -10,8 +10,8 @@ import (
 
 // findSchema finds how the tables are made.
 func (p *Proposal) findSchema() {
-	found := schemaOf(p.t, p.app, p.set, p.exists)
-	if !found.ok {
+	found := schemaOf(p.t, p.app, p.set)
+	if found == nil {
 		p.lacks(Schema, "no SQL file, no migrations and no CREATE TABLE in the service's text")
 		return
 	}

@@ -3,7 +3,6 @@ package propose
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,7 +15,6 @@ type schemaFound struct {
 	where  Place
 	how    string
 	notes  []string
-	ok     bool
 }
 
 var (
@@ -30,62 +28,50 @@ var (
 	makesAll    = lazily(`\bmetadata\.create_all\b|\bdb\.create_all\(|\bsequelize\.sync\(|\bsynchronize:\s*true|\.AutoMigrate\(|\bcreate_tables\(|migrate\.latest\(|command\.upgrade\(|runMigrations\(|\bmigrate\.New\w*\(|goose\.Up\w*\(|ddl-auto\s*[:=]\s*(?:update|create)`)
 )
 
-// schemaOf finds how the tables are made.
-func schemaOf(t *tree, app *program, set setting, exists func(string) bool) schemaFound {
-	if found, ok := schemaByTool(t, exists); ok {
-		return found
-	}
+// schemaOf finds how the tables are made; nil where nothing shows it.
+func schemaOf(t *tree, app *program, set setting) *schemaFound {
 	files := schemaFiles(t, set.mounted)
 	// An app that makes its tables itself stumbles over those that are there already.
-	if app != nil {
-		if found, ok := schemaByApp(t, app, files); ok {
-			return found
+	return cmp.Or(schemaByTool(t), schemaByApp(t, app, files), schemaByFiles(files), schemaByScript(t))
+}
+
+// schemaByFiles: SQL files, which the harness applies unless they are a tool's.
+func schemaByFiles(files []*source) *schemaFound {
+	if len(files) == 0 {
+		return nil
+	}
+	found := &schemaFound{where: Place{File: files[0].path}, how: "SQL files"}
+	for _, s := range files {
+		found.schema.Files = append(found.schema.Files, s.path)
+		if twoWay().MatchString(s.raw) {
+			return schemaTwoWay(s)
+		}
+		if metaCommand().MatchString(s.raw) {
+			found.notes = append(found.notes, s.path+" has commands of psql, which are no SQL: take them out, or have psql run the file: {run: [psql, '{{.Postgres.URL}}', -f, "+s.path+"]}")
 		}
 	}
-	if len(files) > 0 {
-		found := schemaFound{where: Place{File: files[0].path}, how: "SQL files", ok: true}
-		for _, s := range files {
-			found.schema.Files = append(found.schema.Files, s.path)
-			if twoWay().MatchString(s.raw) {
-				return schemaTwoWay(s)
-			}
-			if metaCommand().MatchString(s.raw) {
-				found.notes = append(found.notes, s.path+" has commands of psql, which are no SQL: take them out, or have psql run the file: {run: [psql, '{{.Postgres.URL}}', -f, "+s.path+"]}")
-			}
-		}
-		return found
-	}
-	if found, ok := schemaByScript(t); ok {
-		return found
-	}
-	return schemaFound{}
+	return found
 }
 
 // schemaByTool: a tool that keeps the migrations in a form of its own.
-func schemaByTool(t *tree, exists func(string) bool) (schemaFound, bool) {
-	for _, s := range t.files {
-		dir := path.Dir(s.path)
-		python := interpreter(dir, exists)
-		found := schemaFound{where: Place{File: s.path}, ok: true}
-		switch path.Base(s.path) {
-		case "manage.py":
-			found.how = "Django's migrations"
-			found.schema = targets.Schema{Run: []string{python, "manage.py", "migrate", "--noinput"}, Dir: workDir(dir)}
-		case "alembic.ini":
-			found.how = "Alembic's migrations"
-			found.schema = targets.Schema{Run: []string{python, "-m", "alembic", "upgrade", "head"}, Dir: workDir(dir)}
-		default:
-			continue
-		}
-		return found, true
+func schemaByTool(t *tree) *schemaFound {
+	files := t.called("manage.py", "alembic.ini")
+	if len(files) == 0 {
+		return nil
 	}
-	return schemaFound{}, false
+	name := files[0].path
+	dir := path.Dir(name)
+	how, run := "Alembic's migrations", []string{interpreter(t, dir), "-m", "alembic", "upgrade", "head"}
+	if path.Base(name) == "manage.py" {
+		how, run = "Django's migrations", []string{interpreter(t, dir), "manage.py", "migrate", "--noinput"}
+	}
+	return &schemaFound{schema: targets.Schema{Run: run, Dir: workDir(dir)}, where: Place{File: name}, how: how}
 }
 
 // schemaTwoWay: a file that holds the way back too would undo what it makes.
-func schemaTwoWay(s *source) schemaFound {
+func schemaTwoWay(s *source) *schemaFound {
 	dir := path.Dir(s.path)
-	found := schemaFound{where: s.place(0), ok: true, how: "migrations with their way back in the same file"}
+	found := &schemaFound{where: s.place(0), how: "migrations with their way back in the same file"}
 	switch {
 	case strings.Contains(s.raw, "+goose"):
 		found.schema.Run = []string{"goose", "-dir", dir, "postgres", postgresURL, "up"}
@@ -100,43 +86,37 @@ func schemaTwoWay(s *source) schemaFound {
 }
 
 // schemaByApp: the program's text makes tables when it starts.
-func schemaByApp(t *tree, app *program, files []*source) (schemaFound, bool) {
-	found := schemaFound{schema: targets.Schema{ByApp: true}, ok: true}
+func schemaByApp(t *tree, app *program, files []*source) *schemaFound {
+	if app == nil {
+		return nil
+	}
+	found := func(where Place, how string) *schemaFound {
+		return &schemaFound{schema: targets.Schema{ByApp: true}, where: where, how: how}
+	}
 	for _, s := range app.files {
-		if strings.Contains(s.path, "migrations/") || strings.Contains(s.path, "alembic/") {
+		if containsAny(s.path, "migrations/", "alembic/") {
 			continue
 		}
 		if hits := s.all(createTable()); len(hits) > 0 && s.lang.isCode() {
-			found.where, found.how = hits[0].where(), "CREATE TABLE in the service's own text"
-			return found, true
+			return found(hits[0].where(), "CREATE TABLE in the service's own text")
 		}
 		if hits := s.all(makesAll()); len(hits) > 0 {
-			found.where, found.how = hits[0].where(), "the service makes its tables when it starts"
-			return found, true
+			return found(hits[0].where(), "the service makes its tables when it starts")
 		}
 		for _, f := range files {
 			name := path.Base(f.path)
-			if at := strings.Index(s.text, name+`"`); at >= 0 || strings.Contains(s.text, name+"'") {
-				found.where, found.how = s.place(max(0, at)), "the service reads "+f.path+" itself"
-				return found, true
+			if at := strings.Index(s.text, name+`"`); at >= 0 || s.has(name+"'") {
+				return found(s.place(max(0, at)), "the service reads "+f.path+" itself")
 			}
 		}
-		if at := strings.Index(s.text, "//go:embed"); at >= 0 && len(files) > 0 && strings.Contains(s.lines(s.line(at), s.line(at)), path.Base(path.Dir(files[0].path))) {
-			found.where, found.how = s.place(at), "the service carries its migrations with it"
-			return found, true
+		if at := strings.Index(s.text, "//go:embed"); at >= 0 && len(files) > 0 && strings.Contains(s.around(at, 0, 0), path.Base(path.Dir(files[0].path))) {
+			return found(s.place(at), "the service carries its migrations with it")
 		}
 	}
-	if app.lang == java {
-		for _, s := range t.of(project) {
-			for _, word := range []string{"flyway-core", "liquibase-core", "flyway-database-postgresql"} {
-				if at := strings.Index(s.raw, word); at >= 0 && inside(cmp.Or(app.dir, "."), s.path) {
-					found.where, found.how = s.place(at), "the service migrates when it starts"
-					return found, true
-				}
-			}
-		}
+	if where, ok := dependencyOf(t, app, "flyway-core", "liquibase-core", "flyway-database-postgresql"); ok {
+		return found(where, "the service migrates when it starts")
 	}
-	return schemaFound{}, false
+	return nil
 }
 
 // schemaFiles are the SQL files that make the tables, in their order: those of one
@@ -161,7 +141,7 @@ func schemaFiles(t *tree, mounted []string) []*source {
 			if createTable().MatchString(s.text) {
 				score = max(score, 2)
 			}
-			if regexp.MustCompile(`(?i)outbox`).MatchString(s.raw) {
+			if strings.Contains(strings.ToLower(s.raw), "outbox") {
 				score = max(score, 10)
 			}
 		}
@@ -186,7 +166,7 @@ func schemaFiles(t *tree, mounted []string) []*source {
 // compareVersions orders V2__b.sql before V10__a.sql, and what can be repeated last.
 func compareVersions(a, b string) int {
 	repeated := func(name string) int {
-		if m := flyway().FindStringSubmatch(path.Base(name)); m != nil && strings.EqualFold(m[1], "R") {
+		if strings.EqualFold(submatch(flyway(), path.Base(name)), "R") {
 			return 1
 		}
 		return 0
@@ -222,20 +202,16 @@ func version(name string) []string {
 var migrateScript = lazily(`^(?:db[:-])?migrat(?:e|ions?)(?::(?:up|latest|deploy|run))?$`)
 
 // schemaByScript: a script of a package.json that migrates.
-func schemaByScript(t *tree) (schemaFound, bool) {
-	for _, s := range t.of(project) {
-		if path.Base(s.path) != "package.json" {
-			continue
-		}
-		p := readPackage(s.raw)
-		for _, name := range sortedKeys(p.Scripts) {
+func schemaByScript(t *tree) *schemaFound {
+	for _, s := range t.called("package.json") {
+		for _, name := range sortedKeys(readPackage(s.raw).Scripts) {
 			if migrateScript().MatchString(name) {
-				return schemaFound{
+				return &schemaFound{
 					schema: targets.Schema{Run: []string{"npm", "run", name}, Dir: workDir(path.Dir(s.path))},
-					where:  s.placeOf(`"` + name + `"`), how: "a script that migrates", ok: true,
-				}, true
+					where:  s.placeOf(`"` + name + `"`), how: "a script that migrates",
+				}
 			}
 		}
 	}
-	return schemaFound{}, false
+	return nil
 }

@@ -68,7 +68,7 @@ func languageOf(name string) language {
 		return compose
 	}
 	switch {
-	case lower == ".env" || strings.HasPrefix(lower, ".env.") || strings.HasSuffix(lower, ".env"):
+	case strings.HasPrefix(lower, ".env.") || strings.HasSuffix(lower, ".env"):
 		return dotenv
 	case strings.HasPrefix(lower, "dockerfile"):
 		return dockerfile
@@ -180,3 +180,8 @@ func (s *source) around(at, before, after int) string {
 }
 
 func (s *source) has(text string) bool { return strings.Contains(s.text, text) }
+
+// containsAny tells whether a text has one of the parts in it.
+func containsAny(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}

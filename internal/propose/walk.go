@@ -25,9 +25,12 @@ const (
 
 // tree is what was read of a folder.
 type tree struct {
-	files []*source
+	folder fs.FS
+	files  []*source
 	// names are all regular files and links that were seen, read or not.
 	names map[string]bool
+	// there is what was asked of the folder by name.
+	there map[string]bool
 	// partly says what was left out because of a bound; empty: nothing.
 	partly string
 }
@@ -43,6 +46,23 @@ func (t *tree) file(name string) *source {
 
 func (t *tree) of(languages ...language) []*source { return only(t.files, languages...) }
 
+// called are the files that have one of these names, in whatever folder.
+func (t *tree) called(names ...string) []*source {
+	return slices.DeleteFunc(slices.Clone(t.files), func(s *source) bool { return !slices.Contains(names, path.Base(s.path)) })
+}
+
+// exists tells whether there is something of this name, read or not.
+func (t *tree) exists(name string) bool {
+	name = path.Clean(name)
+	is, known := t.there[name]
+	if !known && fs.ValidPath(name) {
+		_, err := fs.Stat(t.folder, name)
+		is = err == nil
+		t.there[name] = is
+	}
+	return is
+}
+
 // skipped are folders that hold what others wrote, or what was built.
 func skipped(name string) bool {
 	switch strings.ToLower(name) {
@@ -57,7 +77,7 @@ func skipped(name string) bool {
 // read reads a folder breadth first, so that a bound leaves out what lies deep.
 // Links are not followed: they may lead out of the folder, or round in it.
 func read(ctx context.Context, folder fs.FS) (*tree, error) {
-	t := &tree{names: map[string]bool{}}
+	t := &tree{folder: folder, names: map[string]bool{}, there: map[string]bool{}}
 	entries, text := 0, 0
 	for level, depth := []string{"."}, 0; len(level) > 0; depth++ {
 		if depth > deepest {
