@@ -108,10 +108,10 @@ func (x *setting) compose(s *source) {
 		switch named := brokerNamed(low); {
 		case named != "":
 			x.broker(named, where)
-		case strings.Contains(low, "redis") || strings.Contains(low, "valkey"):
+		case containsAny(low, "redis", "valkey"):
 			x.broker("Redis", where)
 		}
-		if strings.Contains(low, "postgres") || strings.Contains(low, "postgis") {
+		if containsAny(low, "postgres", "postgis") {
 			x.mounts(service["volumes"])
 		}
 		if service["build"] == nil && image != "" {

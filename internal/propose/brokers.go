@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // The kinds of broker whose clients are read, as a manifest names them. A manifest
@@ -91,8 +89,6 @@ func (p *Proposal) OtherBrokers() []string {
 // findBroker finds the kind of the broker: the one that the relay publishes to, or else the
 // only one that the folder names.
 func (p *Proposal) findBroker() {
-	p.m.Broker, p.differing = targets.Broker{}, false
-	p.found(Broker)
 	var kinds, places []string
 	for _, c := range p.calls {
 		if c.kind != "" && !slices.Contains(kinds, c.kind) {
@@ -129,63 +125,59 @@ func (p *Proposal) Seen(part Part) bool { return p.absent[part] == "" }
 // renderBroker writes the key broker, where there is something to say.
 func (p *Proposal) renderBroker(w *page) {
 	b := p.m.Broker
-	if len(b.Topics) == 0 && len(p.Why(Topic)) == 0 && b.Kind == "" {
+	named := len(b.Topics)+len(p.Why(Topic)) > 0
+	if b.Kind == rabbitKind {
+		p.renderRabbit(w, named)
 		return
 	}
-	w.line("")
-	if b.Kind != rabbitKind {
-		what := "subjects"
-		if b.Kind != "" {
-			what = "topics"
-			if b.Kind == sqsKind {
-				what = "queues"
-			}
-			w.comment(0, "The broker, which has fresh "+what+" for each trial.")
-			w.comments(0, p.Why(Broker))
+	what, keys := "subjects", ""
+	if b.Kind != "" {
+		what, keys = "topics", "kind: "+word(b.Kind)+", "
+		if b.Kind == sqsKind {
+			what = "queues"
 		}
-		switch named := len(b.Topics)+len(p.Why(Topic)) > 0; {
-		case named && b.Kind == sqsKind:
-			w.comment(0, "The queues that are there before the service starts.")
-		case named:
-			w.comment(0, "The "+what+" that the service publishes to, as it cannot be told another one.")
-		}
-		w.comments(0, p.Why(Topic))
-		stream := ""
-		if b.Stream != "" {
-			stream = "stream: " + word(b.Stream) + ", "
-		}
-		switch kind := ""; {
-		case len(b.Topics) == 0 && b.Kind == "":
-			w.line("# broker: {%stopics: [orders.placed]}", stream)
-		case len(b.Topics) == 0:
-			w.line("broker: {kind: %s}", word(b.Kind))
-		default:
-			if b.Kind != "" {
-				kind = "kind: " + word(b.Kind) + ", "
-			}
-			w.line("broker: {%s%stopics: %s}", kind, stream, list(b.Topics))
-		}
-		return
+		w.section("The broker, which has fresh "+what+" for each trial.", p.Why(Broker)...)
+	} else if named {
+		w.line("")
 	}
-	w.comment(0, "The broker, which has a virtual host for each trial.")
-	w.comments(0, p.Why(Broker))
+	switch {
+	case named && b.Kind == sqsKind:
+		w.comment(0, "The queues that are there before the service starts.")
+	case named:
+		w.comment(0, "The "+what+" that the service publishes to, as it cannot be told another one.")
+	}
+	w.comment(0, p.Why(Topic)...)
+	if b.Stream != "" {
+		keys += "stream: " + word(b.Stream) + ", "
+	}
+	switch {
+	case len(b.Topics) > 0:
+		w.line("broker: {%stopics: %s}", keys, list(b.Topics))
+	case b.Kind != "":
+		w.line("broker: {kind: %s}", word(b.Kind))
+	case named:
+		w.line("# broker: {%stopics: [orders.placed]}", keys)
+	}
+}
+
+// renderRabbit writes the key broker for RabbitMQ. named: there is something to say of its exchanges.
+func (p *Proposal) renderRabbit(w *page, named bool) {
+	b := p.m.Broker
+	w.section("The broker, which has a virtual host for each trial.", p.Why(Broker)...)
 	w.line("broker:")
 	w.line("  kind: %s", b.Kind)
-	if len(b.Topics)+len(p.Why(Topic)) > 0 {
+	if named {
 		w.comment(2, "The exchanges that the service publishes to, as it cannot be told another one. They are there before it starts, and durable.")
-		w.comments(2, p.Why(Topic))
+		w.comment(2, p.Why(Topic)...)
 		if len(b.Topics) == 0 {
 			w.line("  # topics: [orders]")
-		} else {
-			w.line("  topics: %s", list(b.Topics))
 		}
 	}
-	if b.ExchangeType != "" {
-		w.line("  exchange-type: %s", b.ExchangeType)
-	}
+	w.list("topics", b.Topics)
+	w.word("exchange-type", b.ExchangeType)
 	if len(b.Queues) > 0 {
 		w.comment(2, "The queues that are there in production before anything starts.")
-		w.comments(2, p.queueNotes)
-		w.line("  queues: %s", list(b.Queues))
+		w.comment(2, p.queueNotes...)
 	}
+	w.list("queues", b.Queues)
 }

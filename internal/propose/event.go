@@ -1,18 +1,19 @@
 package propose
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// rule is a field rule, with the place that shows it.
+// rule is a field rule, with the place that shows it; the zero rule: none was found.
 type rule struct {
 	text  string
 	where Place
 	// guess says why it may be wrong; empty: the place shows it.
 	guess string
 }
+
+func headerRule(name string, where Place) rule { return rule{text: "header:" + name, where: where} }
 
 // body is what is known of the messages: what is made where they are published, and
 // what was made where the row of the outbox is written.
@@ -95,10 +96,10 @@ func givenTo(inserts []insert, outbox *table, all []*source) []literal {
 func namesModel(l literal, outbox string) bool {
 	near := strings.ToLower(strings.ReplaceAll(l.around(l.at, nearInsert, 8), "_", ""))
 	name := strings.ReplaceAll(strings.ToLower(bare(outbox)), "_", "")
-	return strings.Contains(near, name) || strings.Contains(near, strings.TrimSuffix(name, "s")) || strings.Contains(near, "outbox")
+	return containsAny(near, strings.TrimSuffix(name, "s"), "outbox")
 }
 
-// path is a way into a body.
+// pathRule is the rule for a way into a body.
 func pathRule(keys []string) string {
 	var b strings.Builder
 	b.WriteString("body:$")
@@ -134,7 +135,7 @@ func search(list []literal, worth func(literalKey) int) (way []string, where Pla
 // the message, a part of it, or below the key of the message that takes it.
 func (b body) find(worth func(literalKey) int) (rule, int) {
 	way, where, best := search(b.published, worth)
-	holder, holderAt, _ := search(b.published, func(k literalKey) int {
+	holder, _, _ := search(b.published, func(k literalKey) int {
 		if k.inner == nil && slices.Contains([]string{"payload", "data", "body", "event", "message", "content", "order"}, strings.ToLower(k.name)) {
 			return 1
 		}
@@ -144,12 +145,8 @@ func (b body) find(worth func(literalKey) int) (rule, int) {
 		return slices.ContainsFunc(l.keys, func(k literalKey) bool { return k.name == spread })
 	})
 	if best == 0 || holder != nil || takes {
-		inner, innerAt, w := search(b.stored, worth)
-		if w > best {
-			way, where, best = append(slices.Clone(holder), inner...), innerAt, w
-			if holder != nil && holderAt.File == innerAt.File {
-				where = innerAt
-			}
+		if inner, innerAt, w := search(b.stored, worth); w > best {
+			way, where, best = slices.Concat(holder, inner), innerAt, w
 		}
 	}
 	if best == 0 {
@@ -160,20 +157,24 @@ func (b body) find(worth func(literalKey) int) (rule, int) {
 
 var orderNames = lazily(`^(?:order|order_ref|order_reference|order_id|order_uuid|order_number|order_no|order_token|order_key|ref|reference|aggregate_id|aggregateid|entity_id|external_id|external_ref|subject_id)$`)
 
-// orderRule is where an event names its order.
-func (b body) orderRule(t token, has bool, orders *table, header func(*regexp.Regexp) (string, Place)) (rule, bool) {
+// meansOrder tells whether a name is a usual one for an order, or that of a reference to its row.
+func meansOrder(name string, orders *table) bool {
+	return orderNames().MatchString(name) || orders != nil && name == strings.TrimSuffix(strings.ToLower(bare(orders.name)), "s")+"_id"
+}
+
+// orderRule is where the body of an event names its order.
+func (b body) orderRule(t token, has bool, orders *table) rule {
 	found, best := b.find(func(k literalKey) int {
 		name := snake(k.name)
 		score := 0
 		switch {
-		case eventIDName().MatchString(name) && (name != "id" || k.cloud):
+		case k.inner != nil, eventIDName().MatchString(name) && (name != "id" || k.cloud):
 			return 0
 		case k.cloud && name == "subject" && !aString().MatchString(k.value):
 			score = 45
 		case has && (name == snake(t.field.name) || name == strings.ToLower(t.column.name)) && !t.weak:
 			score = 60
-		case orderNames().MatchString(name), orders != nil && name != "id" && name == strings.ToLower(orders.primaryKey()),
-			orders != nil && name == strings.TrimSuffix(strings.ToLower(bare(orders.name)), "s")+"_id":
+		case meansOrder(name, orders), orders != nil && name != "id" && name == strings.ToLower(orders.primaryKey()):
 			score = 40
 		case has && name == snake(t.field.name):
 			score = 20
@@ -187,21 +188,12 @@ func (b body) orderRule(t token, has bool, orders *table, header func(*regexp.Re
 		default:
 			score += 30
 		}
-		if k.inner != nil {
-			score = 0
-		}
 		return score
 	})
-	if best > 0 {
-		if best <= 20 {
-			found.guess = "its name does not say that it is the order's"
-		}
-		return found, true
+	if best > 0 && best <= 20 {
+		found.guess = "its name does not say that it is the order's"
 	}
-	if name, where := header(orderHeader()); name != "" {
-		return rule{text: "header:" + name, where: where}, true
-	}
-	return rule{}, false
+	return found
 }
 
 var (
@@ -210,14 +202,13 @@ var (
 )
 
 // idRule is where an event carries its id.
-func (b body) idRule(order rule, header string, headerAt Place) (rule, bool) {
+func (b body) idRule(order, header rule) rule {
 	const guess = "see that it is the event's own, the same in every repeat, and not the order's"
-	if header != "" {
-		r := rule{text: "header:" + header, where: headerAt}
-		if bareID().MatchString(header) {
-			r.guess = guess
+	if header.text != "" {
+		if bareID().MatchString(strings.TrimPrefix(header.text, "header:")) {
+			header.guess = guess
 		}
-		return r, true
+		return header
 	}
 	found, best := b.find(func(k literalKey) int {
 		name := snake(k.name)
@@ -234,10 +225,10 @@ func (b body) idRule(order rule, header string, headerAt Place) (rule, bool) {
 		return 0
 	})
 	if best == 0 || found.text == order.text {
-		return rule{}, false
+		return rule{}
 	}
 	if best <= 20 {
 		found.guess = guess
 	}
-	return found, true
+	return found
 }

@@ -53,7 +53,7 @@ func javaPrograms(t *tree) []*program {
 		}
 		p.start = []string{"java", "-jar", jar}
 		p.build = []targets.Command{{Run: command, Dir: p.dir}}
-		if !strings.Contains(s.raw, "spring-boot") && !strings.Contains(s.raw, "shade") && !strings.Contains(s.raw, "assembly") && !strings.Contains(s.raw, "shadow") {
+		if !containsAny(s.raw, "spring-boot", "shade", "assembly", "shadow") {
 			p.notes = append(p.notes, "nothing in "+s.path+" says that the jar holds what the program depends on: see that java -jar can start it")
 		}
 		list = append(list, p)

@@ -100,7 +100,7 @@ func endOfCall(h hit) int {
 func (k *kafkaReader) sends(h hit) bool {
 	if h.lang == golang {
 		rest := h.text[h.end:min(len(h.text), h.end+200)]
-		return !strings.Contains(rest, "sqs.") && !strings.Contains(rest, "nats.") && !publishMade().MatchString(h.before())
+		return !containsAny(rest, "sqs.", "nats.") && !publishMade().MatchString(h.before())
 	}
 	method := h.group(1)
 	receiver := submatch(receiverName(), h.text[max(0, h.at-100):h.at])

@@ -1,32 +1,23 @@
 package propose
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // encoded: what writes the bodies by a schema of a registry, Avro mostly.
 var encoded = lazily(`\b(?:Avro|Protobuf|JSON|KafkaAvro|KafkaProtobuf|KafkaJsonSchema)Serializer\b|confluent-schema-registry|confluent-kafka-go/v?\d*/?schemaregistry`)
 
 // namesOrder tells whether a name in the expression of a key means the order.
 func (p *Proposal) namesOrder(name string) bool {
-	switch {
-	case orderNames().MatchString(name):
-		return true
-	case p.orders != nil && name == strings.TrimSuffix(strings.ToLower(bare(p.orders.name)), "s")+"_id":
-		return true
-	}
-	return p.hasToken && name != "id" && name == snake(p.token.field.name)
+	return meansOrder(name, p.orders) || p.hasToken && name != "id" && name == snake(p.token.field.name)
 }
 
 // keyRule is an event's key as a rule, where its expression has a name that tells so much.
-func keyRule(calls []publish, like func(name string) bool) (rule, bool) {
+func keyRule(calls []publish, like func(name string) bool) rule {
 	for _, call := range calls {
 		if name := keyName(call.key); name != "" && like(name) {
-			return rule{text: "key", where: call.where()}, true
+			return rule{text: "key", where: call.where()}
 		}
 	}
-	return rule{}, false
+	return rule{}
 }
 
 // keyName is what the expression of a key is about: order_ref of str(row["order_ref"]), and

@@ -124,7 +124,7 @@ func recordAt(h hit, files []*source) (record, bool) {
 	topic, at := "", open
 	switch {
 	case h.lang == node:
-		if !strings.Contains(text, "messages") && !strings.Contains(text, "topicMessages") {
+		if !containsAny(text, "messages", "topicMessages") {
 			return r, false
 		}
 		topic, at = field(nodeTopic())

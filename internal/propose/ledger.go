@@ -46,9 +46,9 @@ func ordersTable(tables []table, inserts []insert) *table {
 // outboxTable is the table that keeps what is to be published.
 func outboxTable(tables []table) *table {
 	for _, pattern := range []*regexp.Regexp{isOutbox(), events()} {
-		for i := range tables {
-			name := strings.ToLower(bare(tables[i].name))
-			if pattern.MatchString(name) && (pattern == isOutbox() || marker(tables[i]) != "" || slices.ContainsFunc(tables[i].columns, isPayload)) {
+		for i, t := range tables {
+			condition, _ := marker(t)
+			if pattern.MatchString(strings.ToLower(bare(t.name))) && (pattern == isOutbox() || condition != "" || slices.ContainsFunc(t.columns, isPayload)) {
 				return &tables[i]
 			}
 		}
@@ -73,26 +73,24 @@ var (
 
 // marker is the condition by which rows that were not published yet are told, as far
 // as the columns say: empty where none does.
-func marker(t table) string {
+func marker(t table) (condition string, where Place) {
 	for _, c := range t.columns {
 		name := strings.ToLower(c.name)
 		switch {
 		case doneAt().MatchString(name) && (strings.HasPrefix(c.kind, "timestamp") || strings.HasPrefix(c.kind, "date")):
-			return quoted(c.name) + " IS NULL"
+			return quoted(c.name) + " IS NULL", c.where
 		case doneFlag().MatchString(name) && strings.HasPrefix(c.kind, "bool"):
-			return "NOT " + quoted(c.name)
+			return "NOT " + quoted(c.name), c.where
 		}
 	}
-	return ""
+	return "", Place{}
 }
 
-// unpublished is the condition for pending, with the place that shows it. all: rows are
-// deleted when they were published, so that every row is pending.
-func unpublished(t table, files []*source) (condition string, where Place, all, ok bool) {
-	if condition := marker(t); condition != "" {
-		name := strings.Trim(strings.TrimSuffix(strings.TrimPrefix(condition, "NOT "), " IS NULL"), `"`)
-		c, _ := t.column(name)
-		return condition, c.where, false, true
+// unpublished is the condition for pending, with the place that shows it. It is empty where rows
+// are deleted when they were published, so that every row is pending.
+func unpublished(t table, files []*source) (condition string, where Place, ok bool) {
+	if condition, where := marker(t); condition != "" {
+		return condition, where, true
 	}
 	for _, c := range t.columns {
 		if !state().MatchString(strings.ToLower(c.name)) {
@@ -102,22 +100,22 @@ func unpublished(t table, files []*source) (condition string, where Place, all, 
 		for _, h := range find(files, set) {
 			near := strings.ToLower(h.around(h.at, 12, 1))
 			if doneWord().MatchString(h.group(1)) && (strings.Contains(near, strings.ToLower(bare(t.name))) || strings.Contains(near, "outbox")) {
-				return fmt.Sprintf("%s <> '%s'", quoted(c.name), h.group(1)), h.where(), false, true
+				return fmt.Sprintf("%s <> '%s'", quoted(c.name), h.group(1)), h.where(), true
 			}
 		}
 	}
 	gone := regexp.MustCompile(`(?i)\bDELETE\s+FROM\s+"?(?:\w+\.)?` + regexp.QuoteMeta(bare(t.name)) + `\b`)
 	if hits := find(files, gone); len(hits) > 0 {
-		return "", hits[0].where(), true, true
+		return "", hits[0].where(), true
 	}
 	// A row that a model stands for: near what deletes it stands what it was read by.
 	for _, h := range find(files, deletesRow()) {
 		near := h.around(h.at, 15, 0)
 		if t.model != "" && strings.Contains(near, t.model) || strings.Contains(strings.ToLower(near), "outbox") {
-			return "", h.where(), true, true
+			return "", h.where(), true
 		}
 	}
-	return "", Place{}, false, false
+	return "", Place{}, false
 }
 
 // token is the field of a request that the order's row keeps.
@@ -143,7 +141,7 @@ func worth(c column) int {
 	switch {
 	case slices.Contains([]string{"status", "state", "type", "kind", "currency", "country", "locale", "password"}, name):
 		return 0
-	case c.isUUID() && (strings.Contains(name, "customer") || strings.Contains(name, "user") || strings.Contains(name, "product")):
+	case c.isUUID() && containsAny(name, "customer", "user", "product"):
 		return 5
 	case c.isUUID() && !c.hasDefault:
 		return 50
@@ -151,11 +149,11 @@ func worth(c column) int {
 		return 0
 	case c.unique:
 		return 60
-	case strings.Contains(name, "note"), strings.Contains(name, "comment"), strings.Contains(name, "description"), strings.Contains(name, "name"), strings.Contains(name, "title"):
+	case containsAny(name, "note", "comment", "description", "name", "title"):
 		return 30
 	case strings.Contains(name, "email"):
 		return 10
-	case strings.Contains(name, "customer"), strings.Contains(name, "user"), strings.Contains(name, "client"), strings.Contains(name, "buyer"):
+	case containsAny(name, "customer", "user", "client", "buyer"):
 		return 20
 	}
 	return 25

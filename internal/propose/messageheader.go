@@ -19,19 +19,19 @@ var (
 )
 
 // headerLike is the first header of a message whose name is such a one.
-func headerLike(like *regexp.Regexp, calls []publish, files []*source) (name string, where Place) {
+func headerLike(like *regexp.Regexp, calls []publish, files []*source) rule {
 	for _, call := range calls {
 		for _, x := range messageTexts(call, files) {
 			for _, e := range headerNames(x) {
 				for _, m := range e.meanings(files, mostSteps) {
 					if like.MatchString(m.text) {
-						return m.text, e.where()
+						return headerRule(m.text, e.where())
 					}
 				}
 			}
 		}
 	}
-	return "", Place{}
+	return rule{}
 }
 
 // messageTexts are where the message of a call is made: the lines near it, and the functions

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"path"
 	"strings"
-	"unicode"
 )
 
 // Models are classes that a library makes tables of. What is read is a table's name,
@@ -83,7 +82,7 @@ func djangoModel(s *source, c class) table {
 		switch {
 		case strings.Contains(kind, "UUID"):
 			col.kind = "uuid"
-		case strings.Contains(kind, "Char"), strings.Contains(kind, "Text"), strings.Contains(kind, "Slug"), strings.Contains(kind, "Email"):
+		case containsAny(kind, "Char", "Text", "Slug", "Email"):
 			col.kind = textKind(rest)
 		case strings.Contains(kind, "Boolean"):
 			col.kind = "boolean"
@@ -91,11 +90,11 @@ func djangoModel(s *source, c class) table {
 			col.kind = "timestamptz"
 		case strings.Contains(kind, "JSON"):
 			col.kind = "jsonb"
-		case strings.Contains(kind, "ForeignKey"), strings.Contains(kind, "OneToOne"):
+		case containsAny(kind, "ForeignKey", "OneToOne"):
 			col.name, col.kind, col.refers = name+"_id", "bigint", true
 		case strings.Contains(kind, "AutoField"):
 			col.kind, col.byItself = "bigint", true
-		case strings.Contains(kind, "Integer"), strings.Contains(kind, "Decimal"), strings.Contains(kind, "Float"):
+		case containsAny(kind, "Integer", "Decimal", "Float"):
 			col.kind = "numeric"
 		default:
 			continue
@@ -133,7 +132,7 @@ func alchemyModel(c class) table {
 		col.primary = strings.Contains(rest, "primary_key=True")
 		col.unique = col.primary || strings.Contains(rest, "unique=True")
 		col.hasDefault = strings.Contains(rest, "default=")
-		col.notNull = strings.Contains(rest, "nullable=False") || annotated != "" && !strings.Contains(annotated, "None") && !strings.Contains(annotated, "Optional")
+		col.notNull = strings.Contains(rest, "nullable=False") || annotated != "" && !containsAny(annotated, "None", "Optional")
 		col.byItself = col.primary && col.kind == "numeric"
 		col.refers = strings.Contains(rest, "ForeignKey(")
 		t.columns = append(t.columns, col)
@@ -169,7 +168,7 @@ func javaModel(s *source) table {
 	}
 	for _, h := range s.all(javaField()) {
 		marks, kind, name := h.group(1), h.group(2), h.group(3)
-		if strings.Contains(marks, "@Transient") || strings.Contains(marks, "ToMany") {
+		if containsAny(marks, "@Transient", "ToMany") {
 			continue
 		}
 		col := column{name: cmp.Or(submatch(javaColumn(), marks), snake(name)), kind: kindOfWord(kind), where: h.where()}
@@ -177,24 +176,18 @@ func javaModel(s *source) table {
 			col.kind = textKind(marks)
 		}
 		col.primary = strings.Contains(marks, "@Id")
-		col.unique = col.primary || strings.Contains(marks, "unique = true") || strings.Contains(marks, "unique=true")
+		col.unique = col.primary || containsAny(marks, "unique = true", "unique=true")
 		col.byItself = strings.Contains(marks, "@GeneratedValue")
-		col.notNull = col.primary || strings.Contains(marks, "nullable = false") || strings.Contains(marks, "nullable=false")
+		col.notNull = col.primary || containsAny(marks, "nullable = false", "nullable=false")
 		t.columns = append(t.columns, col)
 	}
 	return t
 }
 
+// wordEnds is where a capital follows a small letter or a digit.
+var wordEnds = lazily(`([\p{Ll}\p{Nd}])(\p{Lu})`)
+
 // snake is orderRef as order_ref.
 func snake(name string) string {
-	var b strings.Builder
-	var last rune
-	for i, r := range name {
-		if unicode.IsUpper(r) && i > 0 && (unicode.IsLower(last) || unicode.IsDigit(last)) {
-			b.WriteByte('_')
-		}
-		b.WriteRune(unicode.ToLower(r))
-		last = r
-	}
-	return strings.ReplaceAll(b.String(), "-", "_")
+	return strings.ReplaceAll(strings.ToLower(wordEnds().ReplaceAllString(name, "${1}_$2")), "-", "_")
 }

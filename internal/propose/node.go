@@ -137,7 +137,7 @@ func scriptRank(name string) int {
 		return 0
 	case name == "start":
 		return 1
-	case strings.Contains(name, "dev"), strings.Contains(name, "test"), strings.Contains(name, "watch"), strings.Contains(name, "debug"):
+	case containsAny(name, "dev", "test", "watch", "debug"):
 		return 3
 	}
 	return 2

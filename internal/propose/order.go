@@ -43,8 +43,7 @@ func (p *Proposal) findOrder() {
 	}
 	for _, prog := range p.programs {
 		for _, h := range find(prog.files, stdinLines()) {
-			if strings.Contains(h.text, "abort") || strings.Contains(h.text, `"op"`) || strings.Contains(h.text, `'op'`) {
-				p.app = prog
+			if containsAny(h.text, "abort", `"op"`, `'op'`) {
 				p.m.App.Stdio = true
 				p.found(Order, fmt.Sprintf("%s reads requests from its standard input: docs/stdio.md says what they are", h.where()))
 				if p.token, p.hasToken = tokenOf([]field{{name: "order", kind: "unknown"}}, p.orders, p.inserts); !p.hasToken {
@@ -104,15 +103,11 @@ func (p *Proposal) likely(r route, prog *program) int {
 
 // takeRoute proposes the request for a route.
 func (p *Proposal) takeRoute(c candidate) {
-	p.route, p.app = &c.route, c.program
 	request := targets.Request{HTTP: c.method + " " + c.path}
 	fields := fieldsOf(c.route, c.program.files)
 	above, id := c.named()
 	if p.token, p.hasToken = tokenOf(id, p.orders, p.written()); !p.hasToken {
-		p.token, p.hasToken = tokenOf(fields, p.orders, p.written())
-	}
-	if !p.hasToken && p.orders == nil {
-		p.token, p.hasToken = tokenByName(fields)
+		p.token, p.hasToken = p.tokenAmong(fields)
 	}
 	notes := []string{fmt.Sprintf("%s takes it", c.where)}
 	switch {
@@ -170,8 +165,11 @@ func (p *Proposal) takeRoute(c candidate) {
 // written are the rows that programs write, by statements and by models.
 func (p *Proposal) written() []insert { return slices.Concat(p.inserts, p.made) }
 
-// tokenByName takes a field for the order's by its name alone, where no table is known.
-func tokenByName(fields []field) (best token, ok bool) {
+// tokenAmong finds the field that the order's row keeps: by its name alone, where no table is known.
+func (p *Proposal) tokenAmong(fields []field) (best token, ok bool) {
+	if p.orders != nil {
+		return tokenOf(fields, p.orders, p.written())
+	}
 	score := 0
 	for _, f := range fields {
 		c := column{name: snake(f.name), kind: "text"}
@@ -185,8 +183,9 @@ func tokenByName(fields []field) (best token, ok bool) {
 	return best, score > 0
 }
 
-// startBy proposes how the app is started, and when it is ready.
+// startBy takes a program for the app, and proposes how it is started, and when it is ready.
 func (p *Proposal) startBy(prog *program) {
+	p.app = prog
 	start := prog.start
 	how := fmt.Sprintf("%s (%s)", prog.where, prog.how)
 	if c, ok := p.commandFor(prog, false); ok {
@@ -220,20 +219,18 @@ func (p *Proposal) findReady(prog *program) {
 
 // portNotes warns where a service does not listen where it is told to.
 func (p *Proposal) portNotes(prog *program) []string {
-	for _, word := range p.m.App.Start {
-		if strings.Contains(word, portNumber) {
-			return nil
-		}
+	if prog.lang == java || strings.Contains(strings.Join(p.m.App.Start, " "), portNumber) {
+		return nil
 	}
 	for _, v := range variablesOf(prog.files) {
 		if t := template("", v.name, v.sample); t == portNumber || t == localPort || v.name == "PORT" {
 			return nil
 		}
 	}
-	if hits := find(prog.files, hardPort()); len(hits) > 0 && prog.lang != java {
+	if hits := find(prog.files, hardPort()); len(hits) > 0 {
 		return []string{fmt.Sprintf("NOT FOUND: where the service learns its port. %s listens on %s: have it read the variable PORT instead", hits[0].where(), hits[0].group(1))}
 	}
-	if len(find(prog.files, readsPort())) == 0 && prog.lang != java {
+	if len(find(prog.files, readsPort())) == 0 {
 		return []string{"NOT FOUND: where the service learns its port: have it listen on the variable PORT, on 127.0.0.1"}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -71,7 +72,6 @@ type Proposal struct {
 	hasToken bool
 	app      *program
 	relay    *program
-	route    *route
 	routes   []candidate
 }
 
@@ -97,7 +97,7 @@ func (p *Proposal) propose() error {
 	p.m = targets.Manifest{Name: p.m.Name}
 	p.notes, p.absent, p.env = map[Part][]string{}, map[Part]string{}, map[Part][]entry{}
 	p.also, p.routes, p.calls, p.callers, p.queueNotes = nil, nil, nil, nil, nil
-	p.app, p.relay, p.route, p.token, p.hasToken = nil, nil, nil, token{}, false
+	p.app, p.relay, p.token, p.hasToken, p.differing = nil, nil, token{}, false, false
 	if p.t.partly != "" {
 		p.also = append(p.also, "This folder is large: "+p.t.partly+".")
 	}
@@ -124,22 +124,14 @@ func (p *Proposal) propose() error {
 	return nil
 }
 
+// notOfAName is a character that a manifest's name cannot have.
+var notOfAName = lazily(`[^A-Za-z0-9._-]`)
+
 // goodName makes a name that a manifest can have.
 func goodName(name string) string {
-	var b strings.Builder
-	for _, r := range name {
-		if r < 0x80 && (r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r)) {
-			b.WriteRune(r)
-		} else {
-			b.WriteByte('-')
-		}
-	}
 	const longest = 64
-	good := strings.Trim(b.String(), "._-")
-	if good = strings.TrimRight(good[:min(len(good), longest)], "._-"); good == "" {
-		return "my-outbox"
-	}
-	return good
+	good := strings.Trim(notOfAName().ReplaceAllString(name, "-"), "._-")
+	return cmp.Or(strings.TrimRight(good[:min(len(good), longest)], "._-"), "my-outbox")
 }
 
 // survey reads what the other steps look things up in.

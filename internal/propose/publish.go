@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -112,18 +113,18 @@ func kindsIn(files []*source) []string {
 }
 
 // header finds a header with such a name near what publishes.
-func (p *Proposal) header(like *regexp.Regexp) (name string, where Place) {
+func (p *Proposal) header(like *regexp.Regexp) rule {
 	if p.m.Broker.Kind == sqsKind {
 		return headerLike(like, p.calls, p.callers)
 	}
 	for _, call := range p.calls {
 		for _, e := range headerWords(call.near()) {
 			if strings.Contains(e.text, "-") && like.MatchString(e.text) {
-				return e.text, e.where()
+				return headerRule(e.text, e.where())
 			}
 		}
 	}
-	return "", Place{}
+	return rule{}
 }
 
 // headerWords are the texts in a part of a file that are written as names of headers are.
@@ -136,20 +137,17 @@ func headerWords(x span) []expression {
 }
 
 // idHeader is the header with the event's id, and where it is written.
-func idHeader(calls []publish, kind string, files []*source) (name string, where Place) {
+func idHeader(calls []publish, kind string, files []*source) (found rule) {
 	switch kind {
 	case rabbitKind:
 		return idProperty(calls)
 	case kafkaKind, sqsKind:
-		if name, where = headerLike(headerID(), calls, files); name == "" {
-			name, where = headerLike(bareID(), calls, files)
-		}
-		return name, where
+		return cmp.Or(headerLike(headerID(), calls, files), headerLike(bareID(), calls, files))
 	}
 	best := 0
 	take := func(candidate string, at Place, worth int) {
 		if headerID().MatchString(candidate) && worth > best {
-			name, where, best = candidate, at, worth
+			found, best = headerRule(candidate, at), worth
 		}
 	}
 	for _, call := range calls {
@@ -174,7 +172,7 @@ func idHeader(calls []publish, kind string, files []*source) (name string, where
 			}
 		}
 	}
-	return name, where
+	return found
 }
 
 var (

@@ -141,7 +141,7 @@ func pythonPrograms(t *tree) []*program {
 func djangoFiles(t *tree, dir string) []*source {
 	var list []*source
 	for _, s := range t.of(python) {
-		if inside(dir, s.path) && !strings.Contains(s.path, "migrations/") && !strings.Contains(s.path, "management/") {
+		if inside(dir, s.path) && !containsAny(s.path, "migrations/", "management/") {
 			list = append(list, s)
 		}
 	}

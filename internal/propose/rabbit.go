@@ -43,7 +43,7 @@ func destination(h hit, arguments []string) (exchange, queue string) {
 	switch {
 	case strings.Contains(call, "sendToQueue"):
 		return "", arguments[0]
-	case strings.Contains(call, "Template.send"), strings.Contains(call, "convertAndSend"):
+	case containsAny(call, "Template.send", "convertAndSend"):
 		// (exchange, key, message), (key, message), each with a processor behind it or not.
 		if n := len(arguments); strings.Contains(arguments[n-1], "->") || strings.Contains(arguments[n-1], "rocessor") {
 			arguments = arguments[:n-1]
@@ -124,7 +124,7 @@ var (
 
 // idProperty is what carries the event's id in a message of AMQP: the property message-id,
 // or else a header that is called so.
-func idProperty(calls []publish) (name string, where Place) {
+func idProperty(calls []publish) rule {
 	for _, call := range calls {
 		message := call.message()
 		text := message.text()
@@ -134,7 +134,7 @@ func idProperty(calls []publish) (name string, where Place) {
 			text = text[:m[1]] + strings.Repeat(" ", end-m[1]) + text[end:]
 		}
 		if m := idGiven().FindStringIndex(text); m != nil {
-			return "message-id", at(m[0])
+			return headerRule("message-id", at(m[0]))
 		}
 		for _, m := range tableGiven().FindAllStringSubmatchIndex(text, mostHits) {
 			for _, k := range tableKey().FindAllStringSubmatch(inBrackets(text, m[2]), mostHits) {
@@ -143,15 +143,15 @@ func idProperty(calls []publish) (name string, where Place) {
 					key, _ = textIn(key, Place{}, []*source{call.source})
 				}
 				if headerID().MatchString(key) {
-					return key, at(m[0])
+					return headerRule(key, at(m[0]))
 				}
 			}
 		}
 		for _, m := range setHeader().FindAllStringSubmatchIndex(text, mostHits) {
 			if headerID().MatchString(text[m[2]:m[3]]) {
-				return text[m[2]:m[3]], at(m[0])
+				return headerRule(text[m[2]:m[3]], at(m[0]))
 			}
 		}
 	}
-	return "", Place{}
+	return rule{}
 }

@@ -124,10 +124,8 @@ func (p *Proposal) consumerNotes() {
 	}
 }
 
-// findTopic finds the subject, where the service does not take it from outside.
+// findTopic finds what the service publishes to, where it does not take it from outside.
 func (p *Proposal) findTopic() {
-	p.m.Broker.Topics, p.m.Broker.Stream = nil, ""
-	p.found(Topic)
 	if p.callers == nil {
 		return
 	}
@@ -136,21 +134,25 @@ func (p *Proposal) findTopic() {
 	if slices.ContainsFunc(p.calls, func(c publish) bool { return !elsewhere(c) }) {
 		p.calls = slices.DeleteFunc(p.calls, elsewhere)
 	}
-	switch p.m.Broker.Kind {
+	switch kind {
 	case rabbitKind:
 		p.findExchange()
-		return
 	case kafkaKind:
 		p.followTopic(kafkaTopics())
-		return
 	case sqsKind:
 		p.findQueue()
-		return
+	default:
+		p.findSubject()
 	}
-	made, own := ownStream{}, false
-	if kind == natsKind {
-		made, own = p.streamMade(p.started())
+}
+
+// findSubject finds the subjects of a service that publishes to NATS, and a stream that it makes itself.
+func (p *Proposal) findSubject() {
+	started := p.callers // the files of what runs in a trial
+	if p.app != nil {
+		started = slices.Concat(started, p.app.files)
 	}
+	made, own := p.streamMade(started)
 	told := p.toldTopic()
 	if told && !own {
 		return
@@ -175,19 +177,6 @@ func (p *Proposal) findTopic() {
 	}
 }
 
-// started are the files of what runs in a trial.
-func (p *Proposal) started() []*source {
-	files := slices.Clone(p.callers)
-	if p.app != nil {
-		for _, s := range p.app.files {
-			if !slices.Contains(files, s) {
-				files = append(files, s)
-			}
-		}
-	}
-	return files
-}
-
 // findLedgers finds the queries for committed orders and for what is to be published.
 func (p *Proposal) findLedgers() {
 	switch {
@@ -209,13 +198,13 @@ func (p *Proposal) findLedgers() {
 		p.lacks(Pending, "no table that looks like an outbox")
 		return
 	}
-	condition, where, all, ok := unpublished(*p.outbox, p.t.of(golang, python, node, java, sqlText))
+	condition, where, ok := unpublished(*p.outbox, p.t.of(golang, python, node, java, sqlText))
 	if !ok {
 		p.lacks(Pending, fmt.Sprintf("how the rows of %s (%s) that are still to be published are told from the others", p.outbox.name, p.outbox.where))
 		return
 	}
 	p.m.Pending = "SELECT count(*) FROM " + quoted(p.outbox.name)
-	if all {
+	if condition == "" {
 		p.found(Pending, fmt.Sprintf("%s deletes rows that were published", where))
 		return
 	}
@@ -225,8 +214,7 @@ func (p *Proposal) findLedgers() {
 
 // findEvent finds how an event is read.
 func (p *Proposal) findEvent() {
-	code := codeIn(p.t.files)
-	b := bodyOf(p.calls, p.inserts, p.outbox, code)
+	b := bodyOf(p.calls, p.inserts, p.outbox, codeIn(p.t.files))
 	unread := ""
 	if hits := find(p.callers, encoded()); p.m.Broker.Kind == kafkaKind && len(hits) > 0 {
 		b, unread = body{}, fmt.Sprintf("; the bodies are no plain JSON (%s), and the harness cannot read them", hits[0].where())
@@ -234,46 +222,32 @@ func (p *Proposal) findEvent() {
 	if own := p.ownLiterals(); len(own) > 0 && unread == "" {
 		b.stored = own
 	}
-	order, ok := b.orderRule(p.token, p.hasToken, p.orders, p.header)
-	if !ok {
-		order, ok = keyRule(p.calls, p.namesOrder)
-	}
-	if ok {
-		p.m.Event.Order = order.text
-		p.found(EventOrder, rulesNote(order)...)
-	} else {
-		p.lacks(EventOrder, cmp.Or(p.nothingPublished(), "no key of what is published looks like the order's"+unread))
-	}
-	header, at := idHeader(p.calls, p.m.Broker.Kind, p.callers)
-	id, ok := b.idRule(order, header, at)
-	if !ok {
-		id, ok = keyRule(p.calls, func(name string) bool { return name != "id" && name != "uuid" && eventIDName().MatchString(name) })
-	}
-	if ok {
-		p.m.Event.ID = id.text
-		p.found(EventID, rulesNote(id)...)
-		return
-	}
+	order := cmp.Or(b.orderRule(p.token, p.hasToken, p.orders), p.header(orderHeader()), keyRule(p.calls, p.namesOrder))
+	p.m.Event.Order = order.text
+	p.noteRule(EventOrder, order, "no key of what is published looks like the order's"+unread)
+
+	namesEvent := func(name string) bool { return name != "id" && name != "uuid" && eventIDName().MatchString(name) }
+	id := cmp.Or(b.idRule(order, idHeader(p.calls, p.m.Broker.Kind, p.callers)), keyRule(p.calls, namesEvent))
 	if p.m.Broker.Kind == sqsKind {
 		unread += forDeduplication(p.callers)
 	}
-	p.lacks(EventID, cmp.Or(p.nothingPublished(), "no header and no key of what is published looks like the event's id"+unread))
+	p.m.Event.ID = id.text
+	p.noteRule(EventID, id, "no header and no key of what is published looks like the event's id"+unread)
 }
 
-func (p *Proposal) nothingPublished() string {
-	if len(p.calls) == 0 {
-		return "nothing that publishes was found, so that no event can be looked at"
-	}
-	return ""
-}
-
-func rulesNote(r rule) []string {
-	notes := []string{r.where.String()}
-	if r.where.File == "" {
-		notes = []string{"as app.sql writes it"}
+// noteRule says of a part where its rule was found, or else what was looked for in vain.
+func (p *Proposal) noteRule(part Part, r rule, inVain string) {
+	switch {
+	case r.text == "" && len(p.calls) == 0:
+		p.lacks(part, "nothing that publishes was found, so that no event can be looked at")
+	case r.text == "":
+		p.lacks(part, inVain)
+	case r.where.File == "":
+		p.found(part, "as app.sql writes it")
+	default:
+		p.found(part, r.where.String())
 	}
 	if r.guess != "" {
-		notes = append(notes, r.guess)
+		p.notes[part] = append(p.notes[part], r.guess)
 	}
-	return notes
 }

@@ -22,24 +22,40 @@ func (w *page) line(format string, args ...any) { fmt.Fprintf(&w.Builder, format
 // width is how wide comments are.
 const width = 100
 
-// comment writes a comment, in as many lines as it takes.
-func (w *page) comment(indent int, text string) {
-	text = printable(text)
+// comment writes comments, each in as many lines as it takes.
+func (w *page) comment(indent int, texts ...string) {
 	margin := strings.Repeat(" ", indent) + "#"
-	line := margin
-	for _, word := range strings.Fields(text) {
-		if len(line)+1+len(word) > width && line != margin {
-			w.line("%s", line)
-			line = margin + "  "
+	for _, text := range texts {
+		line := margin
+		for word := range strings.FieldsSeq(printable(text)) {
+			if len(line)+1+len(word) > width && line != margin {
+				w.line("%s", line)
+				line = margin + "  "
+			}
+			line += " " + word
 		}
-		line += " " + word
+		w.line("%s", line)
 	}
-	w.line("%s", line)
 }
 
-func (w *page) comments(indent int, texts []string) {
-	for _, text := range texts {
-		w.comment(indent, text)
+// section begins a key at the top: with what it is for, and why it is what it is.
+func (w *page) section(about string, why ...string) {
+	w.line("")
+	w.comment(0, about)
+	w.comment(0, why...)
+}
+
+// word writes a key below one at the top, unless its value is empty.
+func (w *page) word(key, value string) {
+	if value != "" {
+		w.line("  %s: %s", key, word(value))
+	}
+}
+
+// list writes such a key whose value is a list.
+func (w *page) list(key string, values []string) {
+	if len(values) > 0 {
+		w.line("  %s: %s", key, list(values))
 	}
 }
 
@@ -77,28 +93,24 @@ func word(text string) string {
 
 // doubleQuoted is a scalar with escapes, which those of JSON are.
 func doubleQuoted(text string) string {
-	quoted, err := json.Marshal(text)
-	if err != nil {
-		return `""`
-	}
+	quoted, _ := json.Marshal(text) // a string always has a JSON form
 	var b strings.Builder
 	for _, r := range string(quoted) {
-		if r < 0x7f {
+		switch {
+		case r < 0x7f:
 			b.WriteRune(r)
-			continue
-		}
-		if r > 0xffff {
+		case r > 0xffff:
 			fmt.Fprintf(&b, `\U%08x`, r)
-			continue
+		default:
+			fmt.Fprintf(&b, `\u%04x`, r)
 		}
-		fmt.Fprintf(&b, `\u%04x`, r)
 	}
 	return b.String()
 }
 
 // sentence is a scalar that stands alone behind its key, such as a statement.
 func sentence(text string) string {
-	plain := text != "" && text[0] >= 'A' && text[0] <= 'Z' && !strings.Contains(text, ": ") && !strings.Contains(text, " #") && text == strings.TrimSpace(text) &&
+	plain := text != "" && text[0] >= 'A' && text[0] <= 'Z' && !containsAny(text, ": ", " #") && text == strings.TrimSpace(text) &&
 		!strings.HasSuffix(text, ":") && strings.Contains(text, " ")
 	if plain && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > 0x7e }) {
 		return text
@@ -124,38 +136,31 @@ func (p *Proposal) render(name string) string {
 	w.comment(0, "Try it step by step: outboxtest doctor "+name)
 	w.comment(0, "Sweep it: outboxtest run "+name)
 	w.comment(0, "Every key: docs/manifest.md of outboxtest")
-	w.comments(0, p.also)
+	w.comment(0, p.also...)
 	w.line("name: %s", word(m.Name))
 	p.renderBuild(w)
 	p.renderSchema(w)
 	p.renderBroker(w)
 	p.renderApp(w)
 	p.renderRelay(w)
-	w.line("")
-	w.comment(0, "The committed orders: the column that keeps the harness's token, and the row's own id.")
-	w.comments(0, p.Why(Committed))
+	w.section("The committed orders: the column that keeps the harness's token, and the row's own id.", p.Why(Committed)...)
 	w.line("committed: %s", sentence(m.Committed))
-	w.line("")
-	w.comment(0, "How many events the relay has still to publish, those included that it has claimed. With it trials are shorter.")
-	w.comments(0, p.Why(Pending))
+	w.section("How many events the relay has still to publish, those included that it has claimed. With it trials are shorter.", p.Why(Pending)...)
 	if m.Pending == "" {
 		w.line("# pending: SELECT count(*) FROM outbox WHERE published_at IS NULL")
 	} else {
 		w.line("pending: %s", sentence(m.Pending))
 	}
-	w.line("")
-	w.comment(0, "How an event names its order (by the token, its UUID, or the row's own id), and where it carries its id, which is the same in every repeat.")
+	w.section("How an event names its order (by the token, its UUID, or the row's own id), and where it carries its id, which is the same in every repeat.")
 	w.line("event:")
-	w.comments(2, p.Why(EventOrder))
+	w.comment(2, p.Why(EventOrder)...)
 	w.line("  order: %s", word(m.Event.Order))
-	w.comments(2, p.Why(EventID))
+	w.comment(2, p.Why(EventID)...)
 	w.line("  id: %s", word(m.Event.ID))
 	w.comment(2, "Other messages than those of orders? when: 'body:$.type == OrderPlaced'")
-	w.line("")
-	w.comment(0, "The promise: with everything healthy an event is out within three polls and two seconds. A lease or a poll that takes longer wants more; outboxtest doctor measures it.")
+	w.section("The promise: with everything healthy an event is out within three polls and two seconds. A lease or a poll that takes longer wants more; outboxtest doctor measures it.")
 	w.line("# drain: {polls: 3, seconds: 2}")
-	w.line("")
-	w.comment(0, "What your documentation does not promise: at most so many relays, or a process that ends when a server fails it and counts on a supervisor.")
+	w.section("What your documentation does not promise: at most so many relays, or a process that ends when a server fails it and counts on a supervisor.")
 	w.line("# limits: {replicas: 1, exits-on-error: true}")
 	return w.String()
 }
@@ -164,8 +169,7 @@ func (p *Proposal) renderBuild(w *page) {
 	if len(p.m.Build) == 0 {
 		return
 	}
-	w.line("")
-	w.comment(0, "Run once, before anything else.")
+	w.section("Run once, before anything else.")
 	w.line("build:")
 	for _, c := range p.m.Build {
 		if c.Dir == "" {
@@ -178,21 +182,15 @@ func (p *Proposal) renderBuild(w *page) {
 
 func (p *Proposal) renderSchema(w *page) {
 	s := p.m.Schema
-	w.line("")
-	w.comment(0, "How the tables are made: once, in a database that every trial gets a copy of.")
-	w.comments(0, p.Why(Schema))
+	w.section("How the tables are made: once, in a database that every trial gets a copy of.", p.Why(Schema)...)
 	switch {
 	case s.ByApp:
 		w.line("schema: by app")
 	case len(s.Run) > 0:
 		w.line("schema:")
-		if len(s.Files) > 0 {
-			w.line("  files: %s", list(s.Files))
-		}
-		w.line("  run: %s", list(s.Run))
-		if s.Dir != "" {
-			w.line("  dir: %s", word(s.Dir))
-		}
+		w.list("files", s.Files)
+		w.list("run", s.Run)
+		w.word("dir", s.Dir)
 		renderEnv(w, p.env[Schema])
 	case len(s.Files) > 4:
 		w.line("schema:")
@@ -208,10 +206,8 @@ func (p *Proposal) renderSchema(w *page) {
 
 func (p *Proposal) renderApp(w *page) {
 	a := p.m.App
-	w.line("")
 	if len(a.SQL) > 0 {
-		w.comment(0, "What writes orders: these statements, in one transaction for each order.")
-		w.comments(0, p.Why(Order))
+		w.section("What writes orders: these statements, in one transaction for each order.", p.Why(Order)...)
 		w.line("app:")
 		w.line("  sql:")
 		for _, statement := range a.SQL {
@@ -219,17 +215,16 @@ func (p *Proposal) renderApp(w *page) {
 		}
 		return
 	}
-	w.comment(0, "What takes orders.")
+	w.section("What takes orders.")
 	w.line("app:")
-	w.comments(2, p.Why(Start))
 	p.renderProcess(w, a.Process, Start)
 	if ready := a.Ready; ready != (targets.Ready{}) {
-		w.comments(2, append([]string{"It gets orders as soon as this works."}, p.Why(Ready)...))
+		w.comment(2, append([]string{"It gets orders as soon as this works."}, p.Why(Ready)...)...)
 		w.line("  ready: %s", readyWord(ready))
 	} else if len(a.Place) > 0 {
 		w.comment(2, "It gets orders as soon as its port takes connections. Is there a better sign? ready: GET /healthz")
 	}
-	w.comments(2, p.Why(Order))
+	w.comment(2, p.Why(Order)...)
 	switch {
 	case a.Stdio:
 		w.line("  stdio: true")
@@ -254,25 +249,20 @@ func readyWord(r targets.Ready) string {
 }
 
 func (p *Proposal) renderRelay(w *page) {
-	w.line("")
-	w.comment(0, "What publishes.")
+	w.section("What publishes.")
 	if p.m.Relay.InApp {
-		w.comments(0, p.Why(Relay))
+		w.comment(0, p.Why(Relay)...)
 		w.line("relay: app")
 		return
 	}
 	w.line("relay:")
-	w.comments(2, p.Why(Relay))
 	p.renderProcess(w, p.m.Relay.Process, Relay)
 }
 
 func (p *Proposal) renderProcess(w *page, process targets.Process, part Part) {
-	if len(process.Start) > 0 {
-		w.line("  start: %s", list(process.Start))
-	}
-	if process.Dir != "" {
-		w.line("  dir: %s", word(process.Dir))
-	}
+	w.comment(2, p.Why(part)...)
+	w.list("start", process.Start)
+	w.word("dir", process.Dir)
 	renderEnv(w, p.env[part])
 }
 

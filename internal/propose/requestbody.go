@@ -44,19 +44,13 @@ func (p *Proposal) valueFor(f field) (value string, ours bool) {
 			}
 		}
 	}
-	text := func(uuid bool, token, id string) string {
-		if uuid {
-			return `"` + id + `"`
-		}
-		return `"` + token + `"`
-	}
-	person := strings.Contains(name, "customer") || strings.Contains(name, "user") || strings.Contains(name, "client") || strings.Contains(name, "buyer") || strings.Contains(name, "account")
+	person := containsAny(name, "customer", "user", "client", "buyer", "account")
 	amount := amountName().MatchString(name)
 	switch {
 	case f.name == p.token.field.name && strings.Contains(name, "email"):
 		return `"{{.Order}}@example.com"`, true
 	case f.name == p.token.field.name:
-		return text(p.token.uuid, "{{.Order}}", "{{.UUID}}"), true
+		return `"` + p.orderWord() + `"`, true
 	case f.example != "":
 		return f.example, false
 	case kind == "boolean":
@@ -71,10 +65,10 @@ func (p *Proposal) valueFor(f field) (value string, ours bool) {
 		return "{}", false
 	case strings.Contains(name, "email"):
 		return `"{{.Customer}}@example.com"`, true
-	case person && kind != "timestamptz":
-		return text(kind == "uuid", "{{.Customer}}", "{{.CustomerUUID}}"), true
 	case kind == "uuid":
-		return `"{{.CustomerUUID}}"`, false
+		return `"{{.CustomerUUID}}"`, person
+	case person && kind != "timestamptz":
+		return `"{{.Customer}}"`, true
 	case kind == "timestamptz":
 		return `"2030-01-01T00:00:00Z"`, false
 	case name == "items" || name == "lines":

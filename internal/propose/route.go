@@ -211,7 +211,7 @@ func djangoRoutes(s *source, files []*source) []route {
 		if defined, ok := definition(files, view); ok {
 			r.span = defined
 			body := r.s.around(r.from, 3, 0) + r.text()
-			if strings.Contains(body, "POST") || strings.Contains(body, "def post(") || strings.Contains(body, "def create(") {
+			if containsAny(body, "POST", "def post(", "def create(") {
 				r.method = "POST"
 			}
 		}

@@ -1,7 +1,6 @@
 package propose
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,27 +58,11 @@ func (p *Proposal) take(part Part, text string) error {
 	if !utf8.ValidString(text) {
 		return errors.New("it is no text in UTF-8, as a manifest is")
 	}
-	const given = "as given"
 	switch part {
 	case Order:
 		return p.takeOrder(text)
 	case Start:
-		words, err := splitWords(text)
-		if err != nil {
-			return err
-		}
-		if len(p.m.App.SQL) > 0 {
-			return errors.New("sql is run by the harness itself: there is nothing to start")
-		}
-		if prog := p.programOf(words); prog != nil && prog != p.app {
-			p.app = prog
-			p.startBy(prog)
-		}
-		if !slices.Equal(words, p.m.App.Start) {
-			p.m.App.Start = words
-			p.found(Start, given)
-		}
-		delete(p.absent, Start)
+		return p.takeStart(text)
 	case Ready:
 		p.m.App.Ready = targets.Ready{}
 		log, isLog := strings.CutPrefix(text, "log ")
@@ -94,57 +77,73 @@ func (p *Proposal) take(part Part, text string) error {
 		case text != "":
 			return fmt.Errorf("%q says not when it is ready: write GET /path, port, or log and a regular expression", text)
 		}
-		p.found(Ready, given)
 	case Schema:
 		return p.takeSchema(text)
 	case Relay:
-		if text == "app" {
-			p.m.Relay = targets.Relay{InApp: true}
-			p.relay = p.app
-			if p.app != nil {
-				p.calls, p.callers = publishes(p.app.files), p.app.files
-			}
-			p.found(Relay, given)
-			return nil
-		}
-		words, err := splitWords(text)
-		if err != nil {
-			return err
-		}
-		p.m.Relay = targets.Relay{Process: targets.Process{Start: words}}
-		if p.relay == nil || !p.relay.mentions(words) {
-			p.relay = nil
-		}
-		if prog := p.programOf(words); prog != nil {
-			p.takeRelay(prog, publishes(prog.files), words, given)
-		}
-		p.found(Relay, given)
+		return p.takePublisher(text)
 	case Broker:
 		if !slices.Contains(manifest.BrokerKinds(), text) {
 			return fmt.Errorf("%q is no kind of broker that is supported: there are %s", text, strings.Join(manifest.BrokerKinds(), ", "))
 		}
 		p.m.Broker.Kind = text
-		p.found(Broker, given)
 	case Topic:
 		if p.m.Broker.Topics = strings.Fields(text); text == "" {
 			p.m.Broker.Topics, p.m.Broker.Stream = nil, "" // the harness makes them
 		}
-		p.found(Topic, given)
 	case Committed:
 		p.m.Committed = text
-		p.found(Committed, given)
 	case Pending:
 		p.m.Pending = text
-		p.found(Pending, given)
 	case EventOrder:
 		p.m.Event.Order = text
-		p.found(EventOrder, given)
 	case EventID:
 		p.m.Event.ID = text
-		p.found(EventID, given)
 	default:
 		return fmt.Errorf("there is no part %q", part)
 	}
+	p.found(part, asGiven)
+	return nil
+}
+
+// asGiven is the note of a part that was set.
+const asGiven = "as given"
+
+func (p *Proposal) takeStart(text string) error {
+	words, err := splitWords(text)
+	if err != nil {
+		return err
+	}
+	if len(p.m.App.SQL) > 0 {
+		return errors.New("sql is run by the harness itself: there is nothing to start")
+	}
+	if prog := p.programOf(words); prog != nil && prog != p.app {
+		p.startBy(prog)
+	}
+	if !slices.Equal(words, p.m.App.Start) {
+		p.m.App.Start = words
+		p.found(Start, asGiven)
+	}
+	delete(p.absent, Start)
+	return nil
+}
+
+func (p *Proposal) takePublisher(text string) error {
+	words, err := splitWords(text)
+	if err != nil {
+		return err
+	}
+	switch prog := p.programOf(words); {
+	case text == "app":
+		p.m.Relay, p.relay = targets.Relay{InApp: true}, p.app
+		if p.app != nil {
+			p.calls, p.callers = publishes(p.app.files), p.app.files
+		}
+	case prog != nil:
+		p.takeRelay(prog, publishes(prog.files), words, asGiven)
+	default:
+		p.m.Relay, p.relay = targets.Relay{Process: targets.Process{Start: words}}, nil
+	}
+	p.found(Relay, asGiven)
 	return nil
 }
 
@@ -169,7 +168,7 @@ func (p *Proposal) takeOrder(text string) error {
 		p.m.App.SQL, p.m.App.Place, p.m.App.Stdio = nil, nil, true
 	case isSQL:
 		p.m.App = targets.App{SQL: splitStatements(statements)}
-		p.m.Build, p.app, p.route = nil, nil, nil
+		p.m.Build, p.app = nil, nil
 		p.found(Start)
 		p.found(Ready)
 		p.tokenOfStatements()
@@ -179,70 +178,56 @@ func (p *Proposal) takeOrder(text string) error {
 		if place == "" || strings.ToUpper(method) != method {
 			return fmt.Errorf(`%q is no way in: write a request, such as POST /orders {"ref": "{{.Order}}"}, or "sql" and statements, or "stdio"`, short(text))
 		}
-		return p.takeRequest(method, place, strings.TrimSpace(body))
+		p.takeRequest(method, place, strings.TrimSpace(body))
+		return nil
 	}
-	p.found(Order, "as given")
+	p.found(Order, asGiven)
 	return nil
 }
 
-func (p *Proposal) takeRequest(method, place, body string) error {
-	known := false
-	for _, c := range p.routes {
-		if c.takes(method, place) {
-			p.takeRoute(c)
-			p.m.App.Place[0].HTTP = method + " " + place
-			known = true
-			break
+func (p *Proposal) takeRequest(method, place, body string) {
+	if i := slices.IndexFunc(p.routes, func(c candidate) bool { return c.takes(method, place) }); i >= 0 {
+		p.takeRoute(p.routes[i])
+		p.m.App.Place[0].HTTP = method + " " + place
+		if body == "" {
+			return
 		}
-	}
-	if !known {
-		p.m.App.SQL, p.m.App.Stdio, p.route = nil, false, nil
+	} else {
+		p.m.App.SQL, p.m.App.Stdio = nil, false
 		p.m.App.Place = []targets.Request{{HTTP: method + " " + place}}
 		p.token, p.hasToken = token{}, false
 		if len(p.m.App.Start) == 0 && p.absent[Start] == "" {
 			p.lacks(Start, "what takes the orders was not found")
 		}
 	}
-	if body == "" && known {
-		return nil
-	}
 	p.m.App.Place[0].Body = body
-	if body == "" && !strings.Contains(place, "{{") {
-		p.lacks(Order, "which fields the body of "+method+" "+place+" has")
-		return nil
-	}
 	switch inPath := strings.Contains(place, "{{"); {
-	case !inPath || strings.Contains(body, "{{.Order}}") || strings.Contains(body, "{{.UUID}}"):
+	case body == "" && !inPath:
+		p.lacks(Order, "which fields the body of "+method+" "+place+" has")
+		return
+	case !inPath || hasOrder(body):
 		p.tokenOfBody(body)
 	case !p.hasToken:
 		p.bestColumn()
 	}
-	p.found(Order, "as given")
-	return nil
+	p.found(Order, asGiven)
 }
+
+// hasOrder tells whether a template has the order's name in it, or the UUID that stands for it.
+func hasOrder(text string) bool { return containsAny(text, "{{.Order}}", "{{.UUID}}") }
 
 // tokenOfBody learns from a body that was given which field is the order's.
 func (p *Proposal) tokenOfBody(body string) {
-	p.token, p.hasToken = token{}, false
-	var fields map[string]any
-	if json.Unmarshal([]byte(body), &fields) != nil {
-		return
-	}
+	fields := decoded[map[string]any]([]byte(body))
 	var list []field
 	uuid := false
 	for _, name := range sortedKeys(fields) {
-		text, _ := fields[name].(string)
-		if strings.Contains(text, "{{.Order}}") || strings.Contains(text, "{{.UUID}}") {
+		if text, _ := fields[name].(string); hasOrder(text) {
 			list = append(list, field{name: name, kind: "unknown"})
 			uuid = uuid || strings.Contains(text, "{{.UUID}}")
 		}
 	}
-	if p.token, p.hasToken = tokenOf(list, p.orders, p.written()); !p.hasToken && len(list) > 0 {
-		p.token, p.hasToken = tokenByName(list)
-		if p.orders != nil {
-			p.hasToken = false
-		}
-	}
+	p.token, p.hasToken = p.tokenAmong(list)
 	p.token.uuid = uuid
 }
 
@@ -256,7 +241,7 @@ func (p *Proposal) tokenOfStatements() {
 	for _, x := range insertsOf([]*source{s}) {
 		for _, c := range p.orders.columns {
 			given := x.given[c.name]
-			if sameTable(x.table, p.orders.name) && (strings.Contains(given, "{{.Order}}") || strings.Contains(given, "{{.UUID}}")) && !p.hasToken {
+			if sameTable(x.table, p.orders.name) && hasOrder(given) && !p.hasToken {
 				p.token, p.hasToken = token{field: field{name: c.name}, column: c, uuid: strings.Contains(given, "UUID")}, true
 			}
 		}
@@ -282,7 +267,7 @@ func (p *Proposal) readTables(names []string) {
 
 func (p *Proposal) takeSchema(text string) error {
 	p.m.Schema = targets.Schema{}
-	p.found(Schema, "as given")
+	p.found(Schema, asGiven)
 	switch text {
 	case "none":
 		return nil

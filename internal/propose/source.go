@@ -72,7 +72,7 @@ func languageOf(name string) language {
 		return dotenv
 	case strings.HasPrefix(lower, "dockerfile"):
 		return dockerfile
-	case strings.HasSuffix(lower, ".json") && (strings.Contains(lower, "definitions") || strings.Contains(lower, "rabbit")):
+	case strings.HasSuffix(lower, ".json") && containsAny(lower, "definitions", "rabbit"):
 		return definitions
 	case strings.HasPrefix(lower, "application") && (strings.HasSuffix(lower, ".properties") || strings.HasSuffix(lower, ".yml") || strings.HasSuffix(lower, ".yaml")):
 		return properties

@@ -22,17 +22,15 @@ type column struct {
 	kind                         string
 	primary, unique, notNull     bool
 	hasDefault, refers, byItself bool // byItself: the database makes the value
-	defaults                     string
 	where                        Place
 }
 
-func (t table) column(name string) (column, bool) {
-	for _, c := range t.columns {
-		if strings.EqualFold(c.name, name) {
-			return c, true
-		}
+// column is the one of this name; nil where there is none.
+func (t table) column(name string) *column {
+	if i := slices.IndexFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, name) }); i >= 0 {
+		return &t.columns[i]
 	}
-	return column{}, false
+	return nil
 }
 
 // primaryKey is the one column of the key; empty where there is none, or several.
@@ -62,12 +60,9 @@ func (c column) isText() bool {
 func (c column) isUUID() bool { return c.kind == "uuid" }
 
 func (c column) isNumber() bool {
-	for _, kind := range []string{"int", "integer", "bigint", "smallint", "numeric", "decimal", "real", "double precision", "float", "money"} {
-		if c.kind == kind || strings.HasPrefix(c.kind, kind+"(") {
-			return true
-		}
-	}
-	return strings.HasPrefix(c.kind, "int") || strings.HasPrefix(c.kind, "numeric") || strings.HasPrefix(c.kind, "float")
+	kind, _, _ := strings.Cut(c.kind, "(")
+	return slices.Contains([]string{"bigint", "smallint", "decimal", "real", "double precision", "money"}, kind) ||
+		strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "numeric") || strings.HasPrefix(kind, "float")
 }
 
 var (
@@ -90,26 +85,22 @@ var (
 // tablesIn reads the tables that a text creates, in SQL or within a string of a
 // program, and what it adds to them and takes from them.
 func tablesIn(s *source, tables []table) []table {
-	if !containsFold(s.text, "TABLE") {
+	if !containsAny(s.text, "TABLE", "table") {
 		return tables
 	}
 	for _, h := range s.all(createTable()) {
-		open := h.end - 1
-		body := inBrackets(s.text, open)
 		t := table{name: plainName(h.group(1)), where: h.where()}
-		for _, part := range parts(body) {
-			t.take(part.text, s, open+1+part.at)
+		for _, part := range parts(h.inside().text()) {
+			t.take(part.text, s, h.end+part.at)
 		}
 		if len(t.columns) == 0 || t.name == "" {
 			continue
 		}
-		if i := indexOfTable(tables, t.name); i >= 0 {
-			if len(tables[i].columns) < len(t.columns) {
-				tables[i] = t
-			}
-			continue
+		if i := indexOfTable(tables, t.name); i < 0 {
+			tables = append(tables, t)
+		} else if len(tables[i].columns) < len(t.columns) {
+			tables[i] = t
 		}
-		tables = append(tables, t)
 	}
 	for _, h := range s.all(alterTable()) {
 		i := indexOfTable(tables, plainName(h.group(1)))
@@ -128,30 +119,24 @@ func tablesIn(s *source, tables []table) []table {
 }
 
 func indexOfTable(tables []table, name string) int {
-	return slices.IndexFunc(tables, func(t table) bool { return strings.EqualFold(bare(t.name), bare(name)) })
+	return slices.IndexFunc(tables, func(t table) bool { return sameTable(t.name, name) })
 }
 
 // take reads one part of a definition: a column, or what makes a key of some.
 func (t *table) take(text string, s *source, at int) {
 	whole := text
-	text = strings.TrimSpace(uncommented(text))
-	mark := func(names string, set func(*column)) {
-		for _, name := range strings.Split(names, ",") {
-			name = plainName(strings.TrimSpace(name))
-			for i := range t.columns {
-				if strings.EqualFold(t.columns[i].name, name) {
-					set(&t.columns[i])
-				}
+	text = strings.TrimSpace(lineComment().ReplaceAllString(text, ""))
+	if m := keyOf().FindStringSubmatch(text); m != nil {
+		for name := range strings.SplitSeq(m[1], ",") {
+			if c := t.column(plainName(strings.TrimSpace(name))); c != nil {
+				c.primary = true
 			}
 		}
-	}
-	if m := keyOf().FindStringSubmatch(text); m != nil {
-		mark(m[1], func(c *column) { c.primary = true })
 		return
 	}
 	if m := uniqueOf().FindStringSubmatch(text); m != nil {
-		if !strings.Contains(m[1], ",") {
-			mark(m[1], func(c *column) { c.unique = true })
+		if c := t.column(plainName(strings.TrimSpace(m[1]))); c != nil && !strings.Contains(m[1], ",") {
+			c.unique = true
 		}
 		return
 	}
@@ -171,15 +156,11 @@ func (t *table) take(text string, s *source, at int) {
 	c.unique = c.primary || strings.Contains(flags, "UNIQUE")
 	c.notNull = c.primary || strings.Contains(flags, "NOT NULL")
 	c.refers = strings.Contains(flags, "REFERENCES")
-	if d := defaultOf().FindStringSubmatch(rest); d != nil {
-		c.hasDefault, c.defaults = true, d[1]
-	}
+	c.hasDefault = defaultOf().MatchString(rest)
 	c.byItself = makesItself().MatchString(c.kind) || strings.Contains(flags, "GENERATED")
-	for i := range t.columns {
-		if strings.EqualFold(t.columns[i].name, c.name) {
-			t.columns[i] = c
-			return
-		}
+	if known := t.column(c.name); known != nil {
+		*known = c
+		return
 	}
 	t.columns = append(t.columns, c)
 }
@@ -225,8 +206,6 @@ func parts(text string) []part {
 
 var lineComment = lazily(`--[^\n]*`)
 
-func uncommented(text string) string { return lineComment().ReplaceAllString(text, "") }
-
 // plainName is a name as the database keeps it: without quotes, and in lower case
 // where it had none. A schema, if any, stays. It is empty for a name that cannot be
 // written into a query.
@@ -269,8 +248,4 @@ func quoted(name string) string {
 func reserved(name string) bool {
 	return slices.Contains([]string{"all", "any", "as", "asc", "check", "default", "desc", "end", "from", "group", "limit", "offset",
 		"order", "primary", "references", "select", "table", "to", "user", "when", "where"}, name)
-}
-
-func containsFold(text, upper string) bool {
-	return strings.Contains(text, upper) || strings.Contains(text, strings.ToLower(upper))
 }

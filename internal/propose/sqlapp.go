@@ -2,7 +2,6 @@ package propose
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -138,14 +137,13 @@ func (p *Proposal) payload(c column) string {
 func (p *Proposal) example() (literal, map[string]string) {
 	code := codeIn(p.t.files)
 	stored := bodyOf(publishes(code), p.inserts, p.outbox, code).stored
-	none := func(*regexp.Regexp) (string, Place) { return "", Place{} }
-	order, ok := body{stored: stored}.orderRule(p.token, p.hasToken, p.orders, none)
-	if !ok {
+	order := body{stored: stored}.orderRule(p.token, p.hasToken, p.orders)
+	if order.text == "" {
 		return literal{}, nil
 	}
 	l := stored[slices.IndexFunc(stored, func(l literal) bool { return l.where() == order.where })]
 	values := map[string]string{}
-	if id, ok := (body{stored: []literal{l}}).idRule(order, "", Place{}); ok {
+	if id := (body{stored: []literal{l}}).idRule(order, rule{}); id.text != "" {
 		values[id.text] = "gen_random_uuid()"
 	}
 	values[order.text] = "'" + p.orderWord() + "'"

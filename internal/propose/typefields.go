@@ -27,10 +27,10 @@ func modelFields(files []*source, name string, list []field) []field {
 // kindOfField is the kind of a field; several values in one are a list.
 func kindOfField(text string) string {
 	low := strings.ToLower(text)
-	if strings.Contains(low, "list") || strings.Contains(low, "[]") || strings.Contains(low, "set<") || strings.Contains(low, "sequence") {
+	if containsAny(low, "list", "[]", "set<", "sequence") {
 		return "list"
 	}
-	if strings.Contains(low, "dict") || strings.Contains(low, "map") || strings.Contains(low, "object") {
+	if containsAny(low, "dict", "map", "object") {
 		return "map"
 	}
 	if dateAlone().MatchString(text) {

@@ -24,9 +24,7 @@ func splitStatements(text string) []string {
 			add(i)
 		}
 	}
-	if from <= len(text) {
-		add(len(text))
-	}
+	add(len(text))
 	return list
 }
 

@@ -26,8 +26,8 @@ func (p *Proposal) Write(name string) ([]byte, error) {
 // elsewhere is no mistake of the part.
 func (p *Proposal) Check(part Part) error {
 	_, err := targets.Parse("manifest", []byte(p.render("manifest")), p.folder, nil)
-	var problems targets.Problems
-	if !errors.As(err, &problems) {
+	problems, ok := errors.AsType[targets.Problems](err)
+	if !ok {
 		return err
 	}
 	var texts []string
