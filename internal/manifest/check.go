@@ -69,6 +69,23 @@ func text(f *findings, key, value, what string) bool {
 	return false
 }
 
+// choice is a key, and whether a manifest sets it.
+type choice struct {
+	key string
+	set bool
+}
+
+// chosen are the keys that are set.
+func chosen(choices []choice) []string {
+	var keys []string
+	for _, c := range choices {
+		if c.set {
+			keys = append(keys, c.key)
+		}
+	}
+	return keys
+}
+
 func checkEvent(e EventRules, f *findings) {
 	rule := func(key, value, what string, compile func(string) (rule, error)) {
 		if !text(f, key, value, what) {

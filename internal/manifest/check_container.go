@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"io/fs"
 	"maps"
 	"regexp"
 	"slices"
@@ -21,12 +22,7 @@ const containerForms = "image for an image that is there, dockerfile for one to 
 // checkContainer checks what a role says of its container, which may be nothing.
 func checkContainer(t Target, role string, p Process, f *findings) {
 	c := p.Container
-	var forms []string
-	for _, form := range []struct{ key, value string }{{"image", c.Image}, {"dockerfile", c.Dockerfile}, {"compose", c.Compose}} {
-		if form.value != "" {
-			forms = append(forms, form.key)
-		}
-	}
+	forms := chosen([]choice{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})
 	if len(forms) == 0 {
 		checkNoContainer(role, c, f)
 		return
@@ -73,23 +69,17 @@ func checkHosts(at string, hosts map[string]string, f *findings) {
 
 // checkNoContainer refuses what only a container has.
 func checkNoContainer(role string, c Container, f *findings) {
-	for _, key := range []struct {
-		name string
-		set  bool
-	}{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}} {
-		if !key.set {
-			continue
-		}
+	for _, key := range chosen([]choice{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}}) {
 		mend := "leave it out"
-		if key.name == "port" {
+		if key == "port" {
 			mend = "leave it out, and have the process listen on {{.Port}}"
 		}
-		f.add(join(role, key.name), "it is of a role in a container, and this one runs in none; %s, or say which container: %s", mend, containerForms)
+		f.add(join(role, key), "it is of a role in a container, and this one runs in none; %s, or say which container: %s", mend, containerForms)
 	}
 }
 
 // dockerfiles looks for what images are built from, where no build command may make it.
-func dockerfiles(t Target, dir folder, f *findings) {
+func dockerfiles(t Target, dir fs.FS, f *findings) {
 	if len(t.Build) > 0 {
 		return
 	}
@@ -103,15 +93,10 @@ func dockerfiles(t Target, dir folder, f *findings) {
 			f.add(key, "%s is not in the folder %s, which is all that the build sees; write a context that holds both", c.Dockerfile, c.Context)
 			return
 		}
-		if info, err := dir.stat(c.Dockerfile); err != nil || info.IsDir() {
+		if info, err := fs.Stat(dir, c.Dockerfile); err != nil || info.IsDir() {
 			f.add(key, "there is no file %s; paths start at the manifest's folder", c.Dockerfile)
 			return
 		}
-		if c.Context == "" {
-			return
-		}
-		if info, err := dir.stat(c.Context); err != nil || !info.IsDir() {
-			f.add(role+".context", "there is no folder %s; paths start at the manifest's folder", c.Context)
-		}
+		demandFolder(role+".context", c.Context, dir, f)
 	})
 }

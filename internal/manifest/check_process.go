@@ -38,7 +38,9 @@ func checkProcess(t Target, role string, p Process, f *findings) {
 	checkEnv(role, p.Env, &known, f)
 	checkFiles(role+".files", p.Files, known, f)
 	checkReady(role, p, f)
-	checkReplicas(role, p.Replicas, f)
+	if p.Replicas < 0 || p.Replicas > MostReplicas {
+		f.add(role+".replicas", "%d is out of range; write 1 to %d", p.Replicas, MostReplicas)
+	}
 }
 
 // checkEnv takes the values as they are where nothing can be named.
@@ -74,12 +76,7 @@ func checkFiles(at string, files map[string]string, known names, f *findings) {
 
 func checkReady(role string, p Process, f *findings) {
 	key := role + ".ready"
-	forms := 0
-	for _, set := range []bool{p.Ready.Get != "", p.Ready.Port, p.Ready.Log != ""} {
-		if set {
-			forms++
-		}
-	}
+	forms := len(chosen([]choice{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
 		f.add(key, "it says more than one thing; %s", readyMend)
@@ -93,12 +90,6 @@ func checkReady(role string, p Process, f *findings) {
 	within := role + ".ready-within"
 	if s := p.ReadyWithin; s < 0 || s > mostReadySeconds || math.IsNaN(s) {
 		f.add(within, "%v is out of range; write more than 0 and at most %d seconds", s, mostReadySeconds)
-	}
-}
-
-func checkReplicas(role string, n int, f *findings) {
-	if n < 0 || n > MostReplicas {
-		f.add(role+".replicas", "%d is out of range; write 1 to %d", n, MostReplicas)
 	}
 }
 

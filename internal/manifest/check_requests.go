@@ -122,21 +122,15 @@ func checkLine(key, line string, known names, f *findings) {
 	switch {
 	case !two && strings.HasPrefix(line, "/"):
 		f.add(key, "%s has no method; %s", bounded(line), form)
-		return
 	case !two:
 		f.add(key, "%s is no request; %s", bounded(line), form)
-		return
 	case !slices.Contains(httpMethods(), method):
 		f.add(key, "there is no method %q; %s", method, meant(method, httpMethods()))
-		return
 	case strings.Contains(path, "://"):
 		f.add(key, "the harness knows where the app listens; leave out the host: %s /orders", method)
-		return
-	}
-	if !checkTemplate(f, key, path, known) {
-		return
-	}
-	if out, err := expand(path, known.sample); err == nil && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || blankWithin(out)) {
-		f.add(key, `%s is no path; begin it with "/", and write %%20 for a blank`, bounded(path))
+	default:
+		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || blankWithin(out)) {
+			f.add(key, `%s is no path; begin it with "/", and write %%20 for a blank`, bounded(path))
+		}
 	}
 }

@@ -10,15 +10,7 @@ const driverForms = "stdio if the app's own process takes orders on its standard
 
 func checkApp(t Target, f *findings) {
 	a := t.App
-	var drivers []string
-	for _, d := range []struct {
-		name string
-		set  bool
-	}{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}} {
-		if d.set {
-			drivers = append(drivers, d.name)
-		}
-	}
+	drivers := chosen([]choice{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
 	switch {
 	case len(drivers) == 0 && f.spoiled("app"):
 	case len(drivers) == 0:

@@ -52,29 +52,24 @@ func (f *OrderFinder) Find(value string) (string, error) {
 		return value, nil
 	}
 	var found []string
-	note := func(token string) {
-		if !slices.Contains(found, token) {
-			found = append(found, token)
-		}
-	}
 	// A foreign UUID is taken out: a token may look like one of its groups.
 	rest := replaceWords(value, aUUID, func(uuid string) {
 		if token, ours := f.uuids[uuidDigits(uuid)]; ours {
-			note(token)
+			found = append(found, token)
 		}
 	})
 	for _, token := range f.tokens {
 		if containsWord(rest, token) {
-			note(token)
+			found = append(found, token)
 		}
 	}
-	switch len(found) {
+	slices.Sort(found)
+	switch found = slices.Compact(found); len(found) {
 	case 0:
 		return "", nil
 	case 1:
 		return found[0], nil
 	}
-	slices.Sort(found)
 	const most = 80
 	return "", &AmbiguousError{Value: value[:min(len(value), most)], Tokens: found}
 }

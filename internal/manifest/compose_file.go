@@ -19,10 +19,10 @@ import (
 // loader for all of it; that costs every process of ours more to have in it than the
 // process takes to start.
 type composeFile struct {
-	dir      string
-	lookup   template.Mapping
-	services map[string]any
-	objects  map[string]any // of secrets and configs: "secrets/NAME"
+	dir    string
+	lookup template.Mapping
+	// sections are services, secrets and configs, each with its entries by their names.
+	sections map[string]map[string]any
 }
 
 // readCompose reads a compose file with the environment that docker compose gives it:
@@ -40,7 +40,7 @@ func readCompose(path string) (c *composeFile, err error) {
 	if line, column, deep := TooDeep(text); deep || len(text) > longestManifest {
 		return nil, fmt.Errorf("it is longer or deeper than a compose file can be (line %d, column %d)", line, column)
 	}
-	c = &composeFile{dir: filepath.Dir(path), objects: map[string]any{}}
+	c = &composeFile{dir: filepath.Dir(path), sections: map[string]map[string]any{}}
 	more := map[string]string{}
 	if dot := filepath.Join(c.dir, ".env"); isFile(dot) {
 		if more, err = dotenv.ReadWithLookup(os.LookupEnv, dot); err != nil {
@@ -64,16 +64,9 @@ func readCompose(path string) (c *composeFile, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
-		entries, _ := all.(map[string]any)
-		if key == "services" {
-			c.services = entries
-			continue
-		}
-		for name, object := range entries {
-			c.objects[key+"/"+name] = object
-		}
+		c.sections[key], _ = all.(map[string]any)
 	}
-	if len(c.services) == 0 {
+	if len(c.names()) == 0 {
 		return nil, errors.New("it has no services")
 	}
 	return c, nil
@@ -106,11 +99,11 @@ func (c *composeFile) substitute(v any) (any, error) {
 	return v, nil
 }
 
-func (c *composeFile) names() []string { return slices.Sorted(maps.Keys(c.services)) }
+func (c *composeFile) names() []string { return slices.Sorted(maps.Keys(c.sections["services"])) }
 
 // service is one of the file's; ok is false when there is none of that name.
 func (c *composeFile) service(name string) (s *service, ok bool) {
-	v, ok := c.services[name]
+	v, ok := c.sections["services"][name]
 	keys, _ := v.(map[string]any)
 	return &service{file: c, keys: keys}, ok
 }

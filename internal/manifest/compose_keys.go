@@ -94,7 +94,7 @@ func (s *service) mounts() map[string]string {
 				name = fmt.Sprint(m["source"])
 				target, _ = m["target"].(string)
 			}
-			object, _ := s.file.objects[key+"/"+name].(map[string]any)
+			object, _ := s.file.sections[key][name].(map[string]any)
 			file, isFile := object["file"].(string)
 			if !isFile {
 				s.refuse(key)
@@ -118,6 +118,3 @@ func literal(words []string) []string {
 	}
 	return list
 }
-
-// Escape is a text that means itself in a template.
-func Escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }

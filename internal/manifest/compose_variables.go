@@ -72,13 +72,7 @@ func about(name string, servers []standIn) []standIn {
 		func(s standIn) bool { return s.isNamedIn(name) },
 		func(standIn) bool { return isPart && group == "" },
 	} {
-		var list []standIn
-		for _, s := range servers {
-			if is(s) {
-				list = append(list, s)
-			}
-		}
-		if len(list) > 0 {
+		if list := slices.DeleteFunc(slices.Clone(servers), func(s standIn) bool { return !is(s) }); len(list) > 0 {
 			return list
 		}
 	}

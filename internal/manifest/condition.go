@@ -3,6 +3,7 @@ package manifest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -121,11 +122,5 @@ func (c condition) holds(m *message) (bool, error) {
 
 // aboutMessage are the conditions on what all events of a message share.
 func (list conditions) aboutMessage() conditions {
-	var shared conditions
-	for _, c := range list {
-		if c.left.source != fromBody && c.left.source != fromPath {
-			shared = append(shared, c)
-		}
-	}
-	return shared
+	return slices.DeleteFunc(slices.Clone(list), func(c condition) bool { return c.left.source == fromBody || c.left.source == fromPath })
 }

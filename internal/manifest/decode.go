@@ -29,12 +29,11 @@ func decode(text []byte, m *Manifest, f *findings) bool {
 		return false
 	}
 	file, err := parse(text)
+	if syntax, ok := errors.AsType[yaml.Error](err); ok {
+		f.addAt(place(syntax.GetToken()), "", "this is not YAML: %s", syntax.GetMessage())
+		return false
+	}
 	if err != nil {
-		var syntax yaml.Error
-		if errors.As(err, &syntax) {
-			f.addAt(place(syntax.GetToken()), "", "this is not YAML: %s", syntax.GetMessage())
-			return false
-		}
 		f.addAt(position{1, 1}, "", "this is not YAML: %v", err)
 		return false
 	}
@@ -275,35 +274,33 @@ func (d *decoder) list(key string, node ast.Node, into reflect.Value) {
 }
 
 func (d *decoder) scalar(key string, node ast.Node, into reflect.Value) {
-	word, ok := scalarText(node)
-	if !ok {
-		d.wrong(key, node, "write "+kindName(into.Kind()))
-		return
-	}
-	_, isBool := node.(*ast.BoolNode)
+	word, isScalar := scalarText(node)
 	switch into.Kind() {
-	case reflect.String:
-		into.SetString(word)
 	case reflect.Bool:
-		if !isBool {
+		if node.Type() != ast.BoolType {
 			d.wrong(key, node, "write true or false")
 			return
 		}
 		into.SetBool(word == "true" || word == "True" || word == "TRUE")
 	case reflect.Int:
 		n, err := strconv.ParseInt(word, 10, 32)
-		if _, isInt := node.(*ast.IntegerNode); !isInt || err != nil {
+		if node.Type() != ast.IntegerType || err != nil {
 			d.wrong(key, node, "write a whole number")
 			return
 		}
 		into.SetInt(n)
 	case reflect.Float64:
 		x, err := strconv.ParseFloat(word, 64)
-		if quoted(node) || err != nil || math.IsInf(x, 0) || math.IsNaN(x) {
+		if err != nil || quoted(node) || math.IsInf(x, 0) || math.IsNaN(x) {
 			d.wrong(key, node, "write a number")
 			return
 		}
 		into.SetFloat(x)
+	default:
+		if !isScalar {
+			d.wrong(key, node, "write a text")
+		}
+		into.SetString(word)
 	}
 }
 

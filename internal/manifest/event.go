@@ -104,7 +104,7 @@ func (r *EventReader) Read(subject string, header map[string][]string, data []by
 func (r *EventReader) Events(m Message) []EventReading {
 	whole := &message{Message: m}
 	if r.each == nil {
-		return r.event(nil, whole)
+		return r.event(whole)
 	}
 	// Only what shares the message's type can be asked for the array.
 	is, err := r.when.aboutMessage().hold(whole)
@@ -120,12 +120,13 @@ func (r *EventReader) Events(m Message) []EventReading {
 	}
 	var readings []EventReading
 	for i, element := range elements {
-		before := len(readings)
 		part := &message{Message: m, parsed: true, document: element}
 		part.Body = textOf(element)
-		readings = r.event(readings, part)
-		if len(readings) > before && readings[before].Err != nil {
-			readings[before].Err = fmt.Errorf("event %d of %d: %w", i+1, len(elements), readings[before].Err)
+		for _, e := range r.event(part) {
+			if e.Err != nil {
+				e.Err = fmt.Errorf("event %d of %d: %w", i+1, len(elements), e.Err)
+			}
+			readings = append(readings, e)
 		}
 	}
 	return readings
@@ -159,14 +160,14 @@ func textOf(element any) []byte {
 	return text
 }
 
-// event appends the reading of one event, unless it is none.
-func (r *EventReader) event(readings []EventReading, m *message) []EventReading {
+// event is the reading of one event; empty where it is none.
+func (r *EventReader) event(m *message) []EventReading {
 	is, err := r.when.hold(m)
 	if err != nil {
-		return append(readings, EventReading{Err: fmt.Errorf("is it an event: %w", err)})
+		return []EventReading{{Err: fmt.Errorf("is it an event: %w", err)}}
 	}
 	if !is {
-		return readings
+		return nil
 	}
 	e := EventReading{EventFields: EventFields{Event: true}}
 	var wrong []error
@@ -186,5 +187,5 @@ func (r *EventReader) event(readings []EventReading, m *message) []EventReading 
 	find("key", r.key, &e.Key)
 	find("sequence", r.sequence, &e.Sequence)
 	e.Err = errors.Join(wrong...)
-	return append(readings, e)
+	return []EventReading{e}
 }

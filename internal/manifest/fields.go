@@ -6,18 +6,6 @@ import (
 	"strings"
 )
 
-func kindName(k reflect.Kind) string {
-	switch k {
-	case reflect.Bool:
-		return "true or false"
-	case reflect.Int:
-		return "a whole number"
-	case reflect.Float64:
-		return "a number"
-	}
-	return "a text"
-}
-
 func join(key, name string) string {
 	if key == "" {
 		return name

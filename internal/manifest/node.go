@@ -1,8 +1,6 @@
 package manifest
 
 import (
-	"fmt"
-
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 )
@@ -33,19 +31,12 @@ func scalarText(node ast.Node) (string, bool) {
 }
 
 func isMapping(node ast.Node) bool {
-	switch node.(type) {
-	case *ast.MappingNode, *ast.MappingValueNode:
-		return true
-	}
-	return false
+	return node.Type() == ast.MappingType || node.Type() == ast.MappingValueType
 }
 
 func describe(node ast.Node) string {
 	if word, ok := scalarText(node); ok {
-		if len(word) > 40 {
-			word = word[:40] + "..."
-		}
-		return fmt.Sprintf("%q", word)
+		return quotedWord(word)
 	}
 	switch node.(type) {
 	case *ast.SequenceNode:

@@ -21,10 +21,7 @@ func Load(path string) (Target, error) {
 	if err != nil {
 		return Target{}, fmt.Errorf("find the manifest's folder: %w", err)
 	}
-	return read(path, text, folder{
-		read: func(name string) ([]byte, error) { return os.ReadFile(within(dir, name)) },
-		stat: func(name string) (fs.FileInfo, error) { return os.Stat(within(dir, name)) },
-	}, Target{Dir: dir, Ref: path})
+	return read(path, text, Folder(dir), Target{Dir: dir, Ref: path})
 }
 
 // Parse checks a manifest that is not a file of its own, such as one that is
@@ -32,17 +29,21 @@ func Load(path string) (Target, error) {
 // schema files. A role that is in roles is a Go function, and the manifest does
 // not say how to start it. Errors are those of [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
-	return read(name, text, folder{
-		read: func(name string) ([]byte, error) { return fs.ReadFile(files, name) },
-		stat: func(name string) (fs.FileInfo, error) { return fs.Stat(files, name) },
-	}, Target{Go: roles})
+	return read(name, text, files, Target{Go: roles})
 }
 
-// folder is where a manifest's relative paths start.
-type folder struct {
-	read func(name string) ([]byte, error)
-	stat func(name string) (fs.FileInfo, error)
-}
+// Folder is where a manifest's relative paths start. Unlike [os.DirFS] it reads files that lie
+// elsewhere, too: by an absolute path, or by one that leads out of it.
+type Folder string
+
+// Open opens what lies in the folder.
+func (d Folder) Open(name string) (fs.File, error) { return os.DirFS(string(d)).Open(name) }
+
+// ReadFile reads a file, wherever it lies.
+func (d Folder) ReadFile(name string) ([]byte, error) { return os.ReadFile(within(string(d), name)) }
+
+// Stat tells of a file, wherever it lies.
+func (d Folder) Stat(name string) (fs.FileInfo, error) { return os.Stat(within(string(d), name)) }
 
 func within(dir, name string) string {
 	if filepath.IsAbs(name) {
@@ -51,7 +52,7 @@ func within(dir, name string) string {
 	return filepath.Join(dir, name)
 }
 
-func read(source string, text []byte, dir folder, t Target) (Target, error) {
+func read(source string, text []byte, dir fs.FS, t Target) (Target, error) {
 	f := &findings{source: source, at: map[string]position{}}
 	text = UTF8(text)
 	if line, column, deep := TooDeep(text); deep {
@@ -69,14 +70,14 @@ func read(source string, text []byte, dir folder, t Target) (Target, error) {
 	return t.WithDefaults(), nil
 }
 
-func schema(names []string, dir folder, f *findings) []string {
+func schema(names []string, dir fs.FS, f *findings) []string {
 	var texts []string
 	for i, name := range names {
 		key := f.itemKey("schema", "files", i)
 		if f.spoiled(key) {
 			continue
 		}
-		text, err := dir.read(name)
+		text, err := fs.ReadFile(dir, name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			f.add(key, "there is no file %s; paths start at the manifest's folder", name)
@@ -91,27 +92,29 @@ func schema(names []string, dir folder, f *findings) []string {
 
 // folders looks for the working directories. Those of the roles may be what the
 // build makes.
-func folders(t Target, dir folder, f *findings) {
-	demand := func(key, name string) {
-		if name == "" || f.spoiled(key) {
-			return
-		}
-		if info, err := dir.stat(name); err != nil || !info.IsDir() {
-			f.add(key, "there is no folder %s; paths start at the manifest's folder", name)
-		}
-	}
+func folders(t Target, dir fs.FS, f *findings) {
 	for i, c := range t.Build {
-		demand(f.elementKey("build", i)+".dir", c.Dir)
+		demandFolder(f.elementKey("build", i)+".dir", c.Dir, dir, f)
 	}
 	if len(t.Build) > 0 {
 		return
 	}
-	demand("schema.dir", t.Schema.Dir)
+	demandFolder("schema.dir", t.Schema.Dir, dir, f)
 	eachRole(t, func(role string, p Process) {
 		if !p.InContainer() {
-			demand(role+".dir", p.Dir)
+			demandFolder(role+".dir", p.Dir, dir, f)
 		}
 	})
+}
+
+// demandFolder looks for the folder that a key names, if it names one.
+func demandFolder(key, name string, dir fs.FS, f *findings) {
+	if name == "" || f.spoiled(key) {
+		return
+	}
+	if info, err := fs.Stat(dir, name); err != nil || !info.IsDir() {
+		f.add(key, "there is no folder %s; paths start at the manifest's folder", name)
+	}
 }
 
 // Validate checks a target that was made in Go. Its error is a [Problems].

@@ -91,22 +91,18 @@ func NewCall(r Request, a Addresses) (Call, error) {
 
 // AnswerReader reads what a request saves of its answer. It may be used by
 // several goroutines at once.
-type AnswerReader struct {
-	names []string
-	rules []rule
-}
+type AnswerReader struct{ rules map[string]rule }
 
 // CompileSave checks the rules of Save and makes a reader of them.
 func CompileSave(r Request) (*AnswerReader, error) {
-	var reader AnswerReader
+	reader := AnswerReader{rules: map[string]rule{}}
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(r.Save)) {
 		compiled, err := compileAnswerRule(r.Save[name])
 		if err != nil {
 			wrong = append(wrong, fmt.Errorf("save.%s: %w", name, err))
-			continue
 		}
-		reader.names, reader.rules = append(reader.names, name), append(reader.rules, compiled)
+		reader.rules[name] = compiled
 	}
 	if err := errors.Join(wrong...); err != nil {
 		return nil, err
@@ -130,8 +126,8 @@ func (r *AnswerReader) Read(header map[string][]string, body []byte) (map[string
 	m := &message{Message: Message{Header: header, Body: body}}
 	found := map[string]string{}
 	var wrong []error
-	for i, name := range r.names {
-		value, err := r.rules[i].find(m)
+	for _, name := range slices.Sorted(maps.Keys(r.rules)) {
+		value, err := r.rules[name].find(m)
 		if err != nil {
 			wrong = append(wrong, fmt.Errorf("no %s: %w", name, err))
 			continue

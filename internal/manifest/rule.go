@@ -58,8 +58,7 @@ func compileRule(text string) (rule, error) {
 // badPattern says what is wrong with a regular expression.
 func badPattern(err error) string {
 	const language = "the language is that of https://pkg.go.dev/regexp/syntax"
-	var wrong *syntax.Error
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*syntax.Error](err); ok {
 		return fmt.Sprintf("%s in the expression at %s; %s", wrong.Code, bounded(wrong.Expr), language)
 	}
 	return fmt.Sprintf("%v; %s", err, language)
@@ -198,19 +197,21 @@ func (r rule) findHeader(header map[string][]string) ([]string, error) {
 // listed is a list of names, cut where it gets long.
 func listed(names []string) string {
 	const most = 8
-	var b strings.Builder
-	for i, name := range names {
-		if i == most {
-			fmt.Fprintf(&b, " and %d more", len(names)-most)
-			break
-		}
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		if len(name) > 40 {
-			name = name[:40] + "..."
-		}
-		b.WriteString(strconv.Quote(name))
+	var shown []string
+	for _, name := range names[:min(len(names), most)] {
+		shown = append(shown, quotedWord(name))
 	}
-	return b.String()
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", known(shown), len(names)-most)
+	}
+	return known(shown)
+}
+
+// quotedWord quotes a word, or its beginning.
+func quotedWord(word string) string {
+	const most = 40
+	if len(word) > most {
+		word = word[:most] + "..."
+	}
+	return strconv.Quote(word)
 }

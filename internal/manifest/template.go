@@ -100,19 +100,23 @@ func requestNames(saved []string) names {
 		orderWords
 		Saved map[string]string
 	}
-	sample := request{Saved: map[string]string{}}
+	return namesOf(request{Saved: sampleOf(saved)}, saved)
+}
+
+// sampleOf has a value for each name that was saved.
+func sampleOf(saved []string) map[string]string {
+	sample := map[string]string{}
 	for _, name := range saved {
-		sample.Saved[name] = "x"
+		sample[name] = "x"
 	}
-	return namesOf(sample, saved)
+	return sample
 }
 
 func namesOf(sample any, saved []string) names {
 	n := names{sample: sample}
 	var walk func(prefix string, t reflect.Type)
 	walk = func(prefix string, t reflect.Type) {
-		for i := range t.NumField() {
-			field := t.Field(i)
+		for field := range t.Fields() {
 			switch {
 			case field.Anonymous:
 				walk(prefix, field.Type)
@@ -134,27 +138,21 @@ func namesOf(sample any, saved []string) names {
 // depends tells whether a template's text changes with what vary changes.
 func depends(text string, saved []string, vary func(a *Addresses, word string)) bool {
 	expanded := func(word string) string {
-		a := Addresses{Saved: map[string]string{}}
-		for _, name := range saved {
-			a.Saved[name] = "x"
-		}
+		a := Addresses{Saved: sampleOf(saved)}
 		vary(&a, word)
-		out, err := Expand(text, a)
-		if err != nil {
-			return ""
-		}
+		out, _ := Expand(text, a) // one that cannot be expanded is empty for either word
 		return out
 	}
 	return expanded("one") != expanded("two")
 }
 
-// checkTemplate tells whether a text can be expanded where n is known.
-func checkTemplate(f *findings, key, text string, n names) bool {
-	_, err := expand(text, n.sample)
+// checkTemplate tells whether a text can be expanded where n is known, and to what with its sample.
+func checkTemplate(f *findings, key, text string, n names) (string, bool) {
+	out, err := expand(text, n.sample)
 	if err != nil {
 		f.add(key, "%v; known: %s", err, known(n.list))
 	}
-	return err == nil
+	return out, err == nil
 }
 
 // bounded quotes a text, or its beginning.
@@ -165,3 +163,6 @@ func bounded(text string) string {
 	}
 	return fmt.Sprintf("%q", text)
 }
+
+// Escape is a text that means itself in a template.
+func Escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }
