@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,11 +16,11 @@ func (x *sight) app() Step {
 	if len(x.m.App.SQL) > 0 {
 		return x.running(targets.RoleApp, "the harness's own app, for app.sql")
 	}
-	return x.running(targets.RoleApp, "")
+	return x.running(targets.RoleApp)
 }
 
 // running tells of the instances of a role that they run and are ready.
-func (x *sight) running(role, also string) Step {
+func (x *sight) running(role string, also ...string) Step {
 	names := x.instances(role)
 	if len(names) == 0 {
 		return Step{State: NotTried}
@@ -37,10 +38,7 @@ func (x *sight) running(role, also string) Step {
 			texts = append(texts, name+" runs")
 		}
 	}
-	if also != "" {
-		texts = append(texts, also)
-	}
-	return fine(strings.Join(texts, ", "))
+	return fine(strings.Join(append(texts, also...), ", "))
 }
 
 // answered reports whether the app took the order. A refusal does not show that it runs:
@@ -166,16 +164,14 @@ func (x *sight) carriedShown(role, server string) []string {
 	}
 	const most = 12
 	var texts []string
-	for i, label := range l.labels {
-		if i == most {
-			texts = append(texts, "...")
-			break
-		}
-		text := label
+	for _, label := range l.labels {
 		if n := l.counts[label]; n > 1 {
-			text += fmt.Sprintf(" (%d times)", n)
+			label += fmt.Sprintf(" (%d times)", n)
 		}
-		texts = append(texts, text)
+		texts = append(texts, label)
+	}
+	if len(texts) > most {
+		texts = append(texts[:most], "...")
 	}
 	lines := []string{fmt.Sprintf("the %s's link to %s carried: %s", role, serverName(server), strings.Join(texts, ", "))}
 	for _, e := range l.errors[:min(len(l.errors), 3)] {
@@ -200,10 +196,7 @@ func tables(labels []string) []string {
 }
 
 func orNothing(list []string) string {
-	if len(list) == 0 {
-		return "tables that its statements do not name"
-	}
-	return strings.Join(list, ", ")
+	return cmp.Or(strings.Join(list, ", "), "tables that its statements do not name")
 }
 
 func counted(n int, noun string) string {

@@ -66,12 +66,12 @@ func (x *sight) whyNotApplied(missing, done []string) Step {
 	}
 	if len(done) > 0 {
 		step := wrong(fmt.Sprintf("the applied query finds that of %s, and a message was delivered", strings.Join(done, ", ")),
-			fmt.Sprintf("see why %s applies nothing where %s does, or how the applied query spells it: %s", strings.Join(missing, ", "), strings.Join(done, ", "), bounded(x.appliedQuery())))
+			fmt.Sprintf("see why %s applies nothing where %s does, or how the applied query spells it: %s", strings.Join(missing, ", "), strings.Join(done, ", "), bounded(x.m.Consumer.Applied)))
 		step.Outbox = step.State == Wrong
 		return step
 	}
 	return wrong(fmt.Sprintf("a message was delivered, the consumer wrote into %s, and the applied query does not find that", orNothing(tables(db.writes))),
-		"have the applied query return event id, consumer and the number of effects from where the consumer writes them: "+bounded(x.appliedQuery()))
+		"have the applied query return event id, consumer and the number of effects from where the consumer writes them: "+bounded(x.m.Consumer.Applied))
 }
 
 // The manifest's broker.kind.
@@ -89,13 +89,6 @@ func (x *sight) subscribe() string {
 		return fmt.Sprintf("have it join a consumer group that subscribes to {{.Topic}} (the variable %s) and begins at the earliest offset", targets.EnvTopic)
 	}
 	return fmt.Sprintf("have it make a JetStream consumer on the stream {{.Stream}} (the variable %s), for all subjects or for {{.Topic}}", targets.EnvStream)
-}
-
-func (x *sight) appliedQuery() string {
-	if x.m.Consumer == nil {
-		return ""
-	}
-	return x.m.Consumer.Applied
 }
 
 // strangers are consumers that applied and that the manifest does not name.

@@ -66,7 +66,7 @@ func (x *sight) refusals() (refused int) {
 		switch {
 		case w.Label == "basic.consume" && history.RoleOf(w.Link) == targets.RoleConsumer:
 			subscribed++
-		case w.Label != "publish" || history.RoleOf(w.Link) != x.relayRole():
+		case w.Label != "publish" || history.RoleOf(w.Link) != relayRole(x.m):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
 			return 0
 		case subscribed >= len(x.trial.Consumers):
@@ -81,7 +81,7 @@ func (x *sight) refusals() (refused int) {
 func (x *sight) committedMeanwhile() bool {
 	return x.call != nil && x.reply != nil && x.reply.Answer.Outcome == properties.OK && slices.ContainsFunc(x.history, func(e properties.Event) bool {
 		return e.Seq > x.call.Seq && e.Seq < x.reply.Seq && e.Wire != nil && e.Wire.Ended == "commit" &&
-			history.RoleOf(e.Wire.Link) == targets.RoleApp && history.ServerOf(e.Wire.Link) == postgres
+			joins(e.Wire.Link, targets.RoleApp, postgres)
 	})
 }
 
@@ -96,7 +96,7 @@ func (x *sight) foundInVain() bool {
 	wrote := tables(x.to(targets.RoleApp, postgres).writes)
 	for _, e := range x.history {
 		w := e.Wire
-		if w == nil || w.What != properties.WireReply || w.Rows == 0 || history.RoleOf(w.Link) != x.relayRole() || history.ServerOf(w.Link) != postgres {
+		if w == nil || w.What != properties.WireReply || w.Rows == 0 || !joins(w.Link, relayRole(x.m), postgres) {
 			continue
 		}
 		if _, table, _ := strings.Cut(strings.TrimSuffix(w.Label, " idle"), " "); slices.Contains(wrote, table) {

@@ -15,12 +15,12 @@ func (x *sight) links() Step {
 	if !x.facts.Whole {
 		return Step{State: NotTried}
 	}
-	if opaque := x.opaque(); len(opaque) > 0 {
+	if opaque := slices.DeleteFunc(x.linkNames(), func(name string) bool { return !x.on(name).opaque }); len(opaque) > 0 {
 		return x.wrong(strings.Join(opaque, ", ")+" could not be read: no fault can be placed there", mendOpaque).certainly(true)
 	}
 	for _, name := range x.linkNames() {
 		role, server := history.RoleOf(name), history.ServerOf(name)
-		if !x.expected(role, server) || x.wires[name].carried > 0 {
+		if !x.expected(role, server) || x.on(name).carried > 0 {
 			continue
 		}
 		return x.wrong(fmt.Sprintf("nothing passed on %s: %s uses another address%s", name, history.InstanceOf(name), x.past()),
@@ -44,7 +44,7 @@ func (x *sight) links() Step {
 	}
 	var texts []string
 	for _, name := range x.linkNames() {
-		if x.wires[name].carried > 0 && slices.Contains(x.trial.Roles, history.RoleOf(name)) {
+		if x.on(name).carried > 0 && slices.Contains(x.trial.Roles, history.RoleOf(name)) {
 			texts = append(texts, name)
 		}
 	}
@@ -54,7 +54,7 @@ func (x *sight) links() Step {
 // comesNoMore reports whether a role that was not seen at a server will not be: the trial is over,
 // or it is a relay that rests.
 func (x *sight) comesNoMore(role, server string) bool {
-	return !x.facts.goesOn || x.facts.Resting && role == x.relayRole() && server == postgres
+	return !x.facts.goesOn || x.facts.Resting && role == relayRole(x.m) && server == postgres
 }
 
 // expected reports whether the role has to be seen at the server.
@@ -69,14 +69,4 @@ func (x *sight) expected(role, server string) bool {
 		return server == broker
 	}
 	return true
-}
-
-func (x *sight) opaque() []string {
-	var names []string
-	for _, name := range x.linkNames() {
-		if x.wires[name].opaque {
-			names = append(names, name)
-		}
-	}
-	return names
 }

@@ -49,7 +49,7 @@ func PaceOf(histories [][]properties.Event, m targets.Manifest) Pace {
 		for role, list := range startsOf(h) {
 			starts[role] = append(starts[role], list...)
 		}
-		polls = append(polls, pollsOf(h, m.Relay.InApp)...)
+		polls = append(polls, pollsOf(h, relayRole(m))...)
 		events = append(events, eventsOf(h)...)
 		if step, n := ordersOf(h); n > 1 {
 			orders = append(orders, step)
@@ -79,15 +79,13 @@ func median(list []time.Duration) time.Duration {
 
 // startsOf are the times that the starts of the target's own instances took.
 func startsOf(h []properties.Event) map[string][]time.Duration {
-	own := map[string]bool{}
+	var own []string
 	started, first := map[string]time.Duration{}, map[string]time.Duration{}
 	up := map[string]bool{} // by ready, which outranks a connection
 	for _, e := range h {
 		switch {
 		case e.Trial != nil:
-			for _, role := range e.Trial.Roles {
-				own[role] = true
-			}
+			own = append(own, e.Trial.Roles...)
 		case e.Process != nil && e.Process.What == "started":
 			if _, known := started[e.Process.Instance]; !known {
 				started[e.Process.Instance] = e.At
@@ -104,7 +102,7 @@ func startsOf(h []properties.Event) map[string][]time.Duration {
 	times := map[string][]time.Duration{}
 	for name, at := range first {
 		role := history.RoleOf(name)
-		if begun, known := started[name]; known && own[role] && at > begun {
+		if begun, known := started[name]; known && slices.Contains(own, role) && at > begun {
 			times[role] = append(times[role], at-begun)
 		}
 	}
@@ -113,11 +111,7 @@ func startsOf(h []properties.Event) map[string][]time.Duration {
 
 // pollsOf are the times between a poll of a relay that found nothing and the next
 // poll of that relay, of the statement that it polls with most often.
-func pollsOf(h []properties.Event, inApp bool) []time.Duration {
-	role := targets.RoleRelay
-	if inApp {
-		role = targets.RoleApp
-	}
+func pollsOf(h []properties.Event, role string) []time.Duration {
 	idle := map[string]int{}
 	for _, e := range h {
 		if label, is := idlePoll(e.Wire, role); is {
@@ -138,7 +132,7 @@ func pollsOf(h []properties.Event, inApp bool) []time.Duration {
 	woken := map[string]bool{}          // by link: a notification came after its last poll was asked
 	for _, e := range h {
 		w := e.Wire
-		if w == nil || history.RoleOf(w.Link) != role || history.ServerOf(w.Link) != postgres {
+		if w == nil || !joins(w.Link, role, postgres) {
 			continue
 		}
 		switch label, isIdle := idlePoll(w, role); {
@@ -161,7 +155,7 @@ func pollsOf(h []properties.Event, inApp bool) []time.Duration {
 // idlePoll is the label of a statement that found nothing. The ends of its
 // transaction are no polls of their own.
 func idlePoll(w *properties.Wire, role string) (label string, is bool) {
-	if w == nil || w.What != properties.WireReply || history.RoleOf(w.Link) != role || history.ServerOf(w.Link) != postgres {
+	if w == nil || w.What != properties.WireReply || !joins(w.Link, role, postgres) {
 		return "", false
 	}
 	label, is = strings.CutSuffix(w.Label, " idle")

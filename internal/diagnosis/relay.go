@@ -15,7 +15,7 @@ func (x *sight) relay() Step {
 	if x.m.Relay.InApp {
 		return fine("it is a part of the app (relay: app)")
 	}
-	return x.running(targets.RoleRelay, "")
+	return x.running(targets.RoleRelay)
 }
 
 // event: one is in the broker's log.
@@ -51,7 +51,7 @@ func subjects(list []Message) []string {
 // whyNoEvent looks for what is wrong where an order is committed and the log is
 // empty.
 func (x *sight) whyNoEvent() Step {
-	role := x.relayRole()
+	role := relayRole(x.m)
 	db, out := x.to(role, postgres), x.to(role, broker)
 	wrong := func(what, mend string) Step {
 		evidence := slices.Concat(x.carriedShown(role, postgres), x.carriedShown(role, broker), x.logOf(role))
@@ -102,7 +102,7 @@ func (x *sight) whyNoEvent() Step {
 // waits is the mend for a relay that waits for something before it connects: without a ready
 // rule nobody knows.
 func (x *sight) waits() string {
-	if role := x.relayRole(); x.m.Process(role).Ready == (targets.Ready{}) {
+	if role := relayRole(x.m); x.m.Process(role).Ready == (targets.Ready{}) {
 		return fmt.Sprintf("; if it waits for something else first, have %s.ready say how it shows that it is up", role)
 	}
 	return ""

@@ -24,8 +24,8 @@ type sight struct {
 	m       targets.Manifest
 	trial   *properties.Trial
 
-	wires map[string]*link // by relay.0/postgres
-	lives map[string]*life // by relay.0
+	wires map[string][]*properties.Wire // by relay.0/postgres
+	lives map[string]*life              // by relay.0
 	call  *properties.Event
 	reply *properties.Event // the answer
 	order string            // the token of the order that was placed
@@ -44,7 +44,6 @@ type sight struct {
 type life struct {
 	started, ready time.Duration
 	isUp           bool
-	exited         string
 }
 
 // link is what a link carried.
@@ -62,7 +61,7 @@ type link struct {
 }
 
 func look(history []properties.Event, f Facts) *sight {
-	x := &sight{history: history, facts: f, m: f.Manifest, trial: &properties.Trial{}, wires: map[string]*link{}, lives: map[string]*life{}}
+	x := &sight{history: history, facts: f, m: f.Manifest, trial: &properties.Trial{}, wires: map[string][]*properties.Wire{}, lives: map[string]*life{}}
 	for i := range history {
 		e := &history[i]
 		switch {
@@ -78,7 +77,7 @@ func look(history []properties.Event, f Facts) *sight {
 		case e.Process != nil:
 			x.addProcess(e)
 		case e.Wire != nil:
-			x.linkOf(e.Wire.Link).add(e.Wire)
+			x.wires[e.Wire.Link] = append(x.wires[e.Wire.Link], e.Wire)
 		case e.Ledger != nil:
 			x.addLedger(e.Ledger)
 		}
@@ -97,8 +96,6 @@ func (x *sight) addProcess(e *properties.Event) {
 		l.started = e.At
 	case "ready":
 		l.ready, l.isUp = e.At, true
-	case "exited":
-		l.exited = e.Process.Status
 	}
 }
 
@@ -124,49 +121,28 @@ func (x *sight) addLedger(l *properties.Ledger) {
 	}
 }
 
-func (x *sight) linkOf(name string) *link {
-	l := x.wires[name]
-	if l == nil {
-		l = &link{counts: map[string]int{}}
-		x.wires[name] = l
-	}
-	return l
-}
-
-// to is what all instances of a role carried to a server, joined.
-func (x *sight) to(role, server string) *link {
+// on is what links carried, joined.
+func (x *sight) on(names ...string) *link {
 	all := &link{counts: map[string]int{}}
-	for _, name := range x.linkNames() {
-		l := x.wires[name]
-		if history.RoleOf(name) != role || history.ServerOf(name) != server {
-			continue
-		}
-		all.opened += l.opened
-		all.carried += l.carried
-		all.ended += l.ended
-		all.opaque = all.opaque || l.opaque
-		for _, label := range l.labels {
-			all.see(label, l.counts[label])
-		}
-		for _, w := range l.writes {
-			all.writes = once(all.writes, w)
-		}
-		for _, e := range l.errors {
-			all.errors = once(all.errors, e)
+	for _, name := range names {
+		for _, w := range x.wires[name] {
+			all.add(w)
 		}
 	}
 	return all
 }
 
-func (x *sight) linkNames() []string { return slices.Sorted(maps.Keys(x.wires)) }
-
-func (l *link) see(label string, times int) {
-	if label == "" {
-		return
-	}
-	l.labels = once(l.labels, label)
-	l.counts[label] += times
+// to is what all instances of a role carried to a server, joined.
+func (x *sight) to(role, server string) *link {
+	return x.on(slices.DeleteFunc(x.linkNames(), func(name string) bool { return !joins(name, role, server) })...)
 }
+
+// joins reports whether a link is one from an instance of a role to a server.
+func joins(link, role, server string) bool {
+	return history.RoleOf(link) == role && history.ServerOf(link) == server
+}
+
+func (x *sight) linkNames() []string { return slices.Sorted(maps.Keys(x.wires)) }
 
 func (l *link) add(w *properties.Wire) {
 	switch w.What {
@@ -194,7 +170,10 @@ func (l *link) add(w *properties.Wire) {
 	default:
 		return
 	}
-	l.see(w.Label, 1)
+	if w.Label != "" {
+		l.labels = once(l.labels, w.Label)
+		l.counts[w.Label]++
+	}
 }
 
 // once appends what is not there yet.
@@ -207,19 +186,12 @@ func once(list []string, text string) []string {
 
 // instances are those of a role, in their order.
 func (x *sight) instances(role string) []string {
-	var names []string
-	for name := range x.lives {
-		if history.RoleOf(name) == role {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(x.lives)), func(name string) bool { return history.RoleOf(name) != role })
 }
 
 // relayRole is the role that publishes.
-func (x *sight) relayRole() string {
-	if x.m.Relay.InApp {
+func relayRole(m targets.Manifest) string {
+	if m.Relay.InApp {
 		return targets.RoleApp
 	}
 	return targets.RoleRelay
@@ -236,9 +208,8 @@ func (x *sight) logOf(role string) []string {
 	var ends []string
 	seen := map[string]bool{} // but for its numbers: a relay says the same again and again
 	for _, line := range slices.Backward(lines) {
-		if key := numbers.ReplaceAllString(line, "0"); seen[key] {
-			continue
-		} else if seen[key] = true; len(ends) < most {
+		if key := numbers.ReplaceAllString(line, "0"); !seen[key] && len(ends) < most {
+			seen[key] = true
 			ends = append(ends, "log of "+role+".0: "+bounded(line))
 		}
 	}

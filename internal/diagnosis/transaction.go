@@ -33,7 +33,7 @@ const (
 func TransactionOf(h []properties.Event, m targets.Manifest) Transaction {
 	x := look(h, Facts{Manifest: m})
 	commits := x.commitsUntilPublished()
-	tables, by := history.TablesOf(h, x.relayRole(), m.Committed, m.Pending), history.CommittedBy(h, commits)
+	tables, by := history.TablesOf(h, relayRole(m), m.Committed, m.Pending), history.CommittedBy(h, commits)
 	orders := slices.IndexFunc(commits, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.OfOrders) })
 	if orders < 0 {
 		return Transaction{State: NotTold, What: fmt.Sprintf("not known: the server's log was not read, or shows no row of %s ahead of its event", x.order)}

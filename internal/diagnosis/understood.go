@@ -29,7 +29,7 @@ func (x *sight) understood() Step {
 	}
 	evidence := x.storedShown()
 	if unread != "" {
-		return x.wrong("an event cannot be read: "+unread, x.mendRules(unread), evidence...).certainly(x.out())
+		return x.wrong("an event cannot be read: "+unread, x.mendRules(), evidence...).certainly(x.out())
 	}
 	return x.wrong(fmt.Sprintf("an event names the order %q by %s, and committed has %s", bounded(x.log[0].Order), x.m.Event.Order, x.committedOrder()),
 		x.mendOrderRule(), evidence...).certainly(x.out())
@@ -51,7 +51,7 @@ func (x *sight) committedOrder() string {
 }
 
 // mendRules says how to correct the rules that found nothing.
-func (x *sight) mendRules(unread string) string {
+func (x *sight) mendRules() string {
 	var mends []string
 	for _, m := range x.facts.Stored {
 		reader, err := manifest.CompileEvent(x.m.Event)
