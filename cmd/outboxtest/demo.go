@@ -51,7 +51,7 @@ func (a *app) demonstrate(cmd *cobra.Command, f flags, only []string) (propertie
 	if err != nil {
 		return "", err
 	}
-	list, err := choose(only, f.broker)
+	list, err := choose(only, f.given.Broker)
 	if err != nil {
 		return "", err
 	}

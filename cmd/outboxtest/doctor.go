@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -50,13 +51,13 @@ with their guard.`,
 		if len(args) == 1 {
 			name = args[0]
 		}
-		return a.examine(cmd, name, f)
+		return concluded(a.examination(cmd, name, f))
 	})
 	return cmd
 }
 
-func (a *app) examine(cmd *cobra.Command, name string, f flags) (properties.Verdict, error) {
-	found, err := a.examination(cmd, name, f)
+// concluded is the verdict of an examination; one that ended with an error has none.
+func concluded(found harness.Examination, err error) (properties.Verdict, error) {
 	if err != nil {
 		return "", err
 	}
@@ -82,9 +83,7 @@ func (a *app) examination(cmd *cobra.Command, name string, f flags) (found harne
 	}
 	o.Progress = a.meter.of(target.Ref)
 	one := o // a trial at a time: nothing is measured beside others
-	if one.Jobs == 0 {
-		one.Jobs = 1
-	}
+	one.Jobs = cmp.Or(o.Jobs, 1)
 	err = a.session(cmd.Context(), one, func(s *harness.Session) error {
 		found, err = s.Examine(cmd.Context(), target, o, func(step diagnosis.Step) {
 			a.meter.clear()
@@ -112,8 +111,8 @@ func (a *app) examination(cmd *cobra.Command, name string, f flags) (found harne
 // unsound tells of a manifest with mistakes, which are the error itself; of any other
 // error it tells nothing.
 func unsound(name string, err error, say notes, out output) error {
-	var problems targets.Problems
-	if !errors.As(err, &problems) {
+	problems, ok := errors.AsType[targets.Problems](err)
+	if !ok {
 		return nil
 	}
 	step := diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: "1 mistake"}

@@ -82,18 +82,14 @@ func (n notes) told(target string, e harness.Examination) {
 	}
 	n.judged(*e.Result)
 	n.pace(e)
-	switch e.Result.Verdict {
-	case properties.Pass:
-		if e.Pace != nil && e.Pace.Stranded {
-			n.note("ready", "for a verdict, which will be fail: the run shows how the event is lost, and where else: outboxtest run %s", e.Result.Target)
-			return
-		}
-		if e.Transaction != nil && e.Transaction.State == diagnosis.Two {
-			n.note("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
-			return
-		}
+	switch passed := e.Result.Verdict == properties.Pass; {
+	case passed && e.Pace != nil && e.Pace.Stranded:
+		n.note("ready", "for a verdict, which will be fail: the run shows how the event is lost, and where else: outboxtest run %s", e.Result.Target)
+	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.Two:
+		n.note("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
+	case passed:
 		n.note("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
-	case properties.Fail:
+	case e.Result.Verdict == properties.Fail:
 		n.note("not ready", "a property is violated without any fault: mend that first")
 	default:
 		n.note("not ready", "the fault-free runs do not show enough to judge by: a pass would not be earned")
@@ -106,9 +102,7 @@ func (n notes) wrong(target string, s diagnosis.Step) {
 		n.note("mend", "%s", s.Mend)
 	}
 	for _, e := range s.Evidence {
-		for _, line := range report.Fold("  ", e) {
-			fmt.Fprintln(n.w, line)
-		}
+		printLines(n.w, report.Fold("  ", e))
 	}
 	n.note("not ready", "%s comes as far as the step %s; what follows was not tried", target, s.Name)
 }
@@ -122,15 +116,11 @@ func (n notes) judged(r harness.Result) {
 		}
 		n.note("judged", "%s: %s", p.Name, text)
 		for _, v := range p.Violations {
-			for _, line := range append(report.Fold("  ", v.Summary), report.Details(v)...) {
-				fmt.Fprintln(n.w, line)
-			}
+			printLines(n.w, append(report.Fold("  ", v.Summary), report.Details(v)...))
 		}
 	}
 	for _, reason := range report.Reasons(r) {
-		for _, line := range report.Fold("  ", "not known: "+reason) {
-			fmt.Fprintln(n.w, line)
-		}
+		printLines(n.w, report.Fold("  ", "not known: "+reason))
 	}
 }
 

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +43,5 @@ func (e *evidence) of(r report.Result) report.Result {
 
 // tell writes what the properties say of one history.
 func (e *evidence) tell(b *bytes.Buffer, j properties.Judgement, h []properties.Event) {
-	for _, line := range report.Judgement(j, h, !e.full) {
-		fmt.Fprintln(b, line)
-	}
+	printLines(b, report.Judgement(j, h, !e.full))
 }

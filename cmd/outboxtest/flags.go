@@ -20,26 +20,24 @@ import (
 
 // flags are those that several commands share; they mean the same everywhere.
 type flags struct {
-	jobs                  int
-	postgres, broker, out string
-	postgresBin           string
-	containers            containerFlags
-	known                 knownFailures
-	json, junit, html     string
-	partialOK             bool
-	evidence              evidence
-	verbose               bool
+	// given are the options that a flag each sets, before they are checked.
+	given             harness.Options
+	known             knownFailures
+	json, junit, html string
+	partialOK         bool
+	evidence          evidence
+	verbose           bool
 }
 
 // servers adds the flags of the commands that run trials.
 func (f *flags) servers(cmd *cobra.Command) {
 	set := cmd.Flags()
-	set.IntVar(&f.jobs, "jobs", 0, "run `N` trials side by side, from 1, each on servers of its own (default: as many as the machine carries; 1 with servers by URL)")
-	set.StringVar(&f.postgres, "postgres", "auto", "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
-	set.StringVar(&f.postgresBin, "postgres-bin", "", "use the PostgreSQL binaries in `DIR` (default: those on the PATH, then the newest in the usual places)")
-	set.StringVar(&f.broker, "broker", "auto", "`WHERE` the broker comes from: auto, local or container, for one of the kind that the manifest names; a kind, to run on that one instead: "+strings.Join(manifest.BrokerKinds(), ", ")+" (container:rabbitmq); or a URL: nats://, amqp://, kafka://, sqs://")
-	f.containers.add(cmd)
-	set.StringVar(&f.out, "out", harness.DefaultOut, "put what the run leaves (scenarios, histories, logs) into `DIR`")
+	set.IntVar(&f.given.Jobs, "jobs", 0, "run `N` trials side by side, from 1, each on servers of its own (default: as many as the machine carries; 1 with servers by URL)")
+	set.StringVar(&f.given.Postgres, "postgres", "auto", "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
+	set.StringVar(&f.given.PostgresBin, "postgres-bin", "", "use the PostgreSQL binaries in `DIR` (default: those on the PATH, then the newest in the usual places)")
+	set.StringVar(&f.given.Broker, "broker", "auto", "`WHERE` the broker comes from: auto, local or container, for one of the kind that the manifest names; a kind, to run on that one instead: "+strings.Join(manifest.BrokerKinds(), ", ")+" (container:rabbitmq); or a URL: nats://, amqp://, kafka://, sqs://")
+	f.containers(cmd)
+	set.StringVar(&f.given.Out, "out", harness.DefaultOut, "put what the run leaves (scenarios, histories, logs) into `DIR`")
 	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does, on standard error")
 }
 
@@ -61,39 +59,38 @@ func (f *flags) viewers(cmd *cobra.Command) {
 }
 
 // options checks the flags and makes options of them.
-func (f *flags) options(a *app, cmd *cobra.Command) (harness.Options, error) {
-	if f.jobs < 0 || f.jobs == 0 && cmd.Flags().Changed("jobs") {
-		return harness.Options{}, badInput("--jobs %d: give a number from 1, or leave it out for as many as the machine carries", f.jobs)
+func (f *flags) options(a *app, cmd *cobra.Command) (o harness.Options, err error) {
+	o = f.given
+	if o.Jobs < 0 || o.Jobs == 0 && cmd.Flags().Changed("jobs") {
+		return o, badInput("--jobs %d: give a number from 1, or leave it out for as many as the machine carries", o.Jobs)
 	}
-	if err := where("--postgres", f.postgres, []string{"auto", "local", "container", "embedded"}, []string{"postgres", "postgresql"}); err != nil {
-		return harness.Options{}, err
+	if err := where("--postgres", o.Postgres, []string{"auto", "local", "container", "embedded"}, []string{"postgres", "postgresql"}); err != nil {
+		return o, err
 	}
-	if err := whereBroker(f.broker); err != nil {
-		return harness.Options{}, err
+	if err := whereBroker(o.Broker); err != nil {
+		return o, err
 	}
-	if strings.Contains(f.postgres, "://") {
-		if _, err := pgx.ParseConfig(f.postgres); err != nil {
-			return harness.Options{}, badInput("--postgres: the URL cannot be read: write postgres://USER:PASSWORD@HOST:PORT/DATABASE")
+	if strings.Contains(o.Postgres, "://") {
+		if _, err := pgx.ParseConfig(o.Postgres); err != nil {
+			return o, badInput("--postgres: the URL cannot be read: write postgres://USER:PASSWORD@HOST:PORT/DATABASE")
 		}
 	}
-	bin := ""
-	if f.postgresBin != "" {
-		if f.postgres != "auto" && f.postgres != "local" {
-			return harness.Options{}, badInput("--postgres-bin chooses a server to start, and --postgres has one already: leave one of them out")
+	if o.PostgresBin != "" {
+		if o.Postgres != "auto" && o.Postgres != "local" {
+			return o, badInput("--postgres-bin chooses a server to start, and --postgres has one already: leave one of them out")
 		}
-		var err error
-		if bin, err = filepath.Abs(f.postgresBin); err != nil {
-			return harness.Options{}, fmt.Errorf("--postgres-bin: %w", err)
+		if o.PostgresBin, err = filepath.Abs(o.PostgresBin); err != nil {
+			return o, fmt.Errorf("--postgres-bin: %w", err)
 		}
 	}
-	if f.out == "" {
-		return harness.Options{}, badInput("--out needs a folder, such as --out %s", harness.DefaultOut)
+	if o.Out == "" {
+		return o, badInput("--out needs a folder, such as --out %s", harness.DefaultOut)
 	}
-	if err := canTake(f.out); err != nil {
-		return harness.Options{}, badInput("--out %s: %w; name another folder", f.out, err)
+	if err := canTake(o.Out); err != nil {
+		return o, badInput("--out %s: %w; name another folder", o.Out, err)
 	}
-	o := harness.Options{Jobs: f.jobs, Postgres: f.postgres, PostgresBin: bin, Broker: f.broker, Out: f.out, Log: a.logger(f.verbose)}
-	return o, f.containers.apply(&o)
+	o.Log = a.logger(f.verbose)
+	return inContainers(o)
 }
 
 // The bounds of counts. What is beyond them is a slip of the hand.

@@ -59,9 +59,7 @@ step, as by outboxtest doctor. docs/init.md says what is looked for.`,
 	set.BoolVar(&f.noTrial, "no-trial", false, "do not try the manifest")
 	set.StringArrayVar(&f.env, "env", nil, "set a variable for the processes: `NAME=VALUE`, templates allowed; may be repeated")
 	for _, part := range propose.Parts() {
-		text := new(string)
-		f.parts[part] = text
-		set.StringVar(text, string(part), "", usageOf(part))
+		f.parts[part] = set.String(string(part), "", flagOf(part).usage)
 	}
 	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
 		folder := "."
@@ -73,31 +71,35 @@ step, as by outboxtest doctor. docs/init.md says what is looked for.`,
 	return cmd
 }
 
-// usageOf says what the flag of a part takes.
-func usageOf(part propose.Part) string {
-	switch part {
-	case propose.Order:
-		return "how an order gets in, a `TEXT`: a request and its body, or sql and statements, or stdio"
-	case propose.Start:
-		return "the `COMMAND` that starts the service"
-	case propose.Ready:
-		return "`WHEN` the service is up: GET /path, port, or log and a regular expression"
-	case propose.Schema:
-		return "`HOW` the tables are made: SQL files, a migration command, by app, or none"
-	case propose.Relay:
-		return "the `COMMAND` that starts what publishes, or app if the service does"
-	case propose.Broker:
-		return "the `KIND` of broker that the events go to, if nothing in the folder shows it: " + strings.Join(manifest.BrokerKinds(), ", ")
-	case propose.Topic:
-		return "the `SUBJECTS` that are published to, of RabbitMQ the exchanges, of Kafka the topics, of SQS the queues, if they stand in the service's text"
-	case propose.Committed:
-		return "the `QUERY` for committed orders: the column with the harness's token, and the row's own id"
-	case propose.Pending:
-		return "the `QUERY` for how many events are still to be published"
-	case propose.EventOrder:
-		return "the `RULE` by which an event names its order, such as body:$.order"
-	}
-	return "the `RULE` by which an event carries its id, such as header:Event-Id"
+// partFlag is what the flag of a part takes, and what it may look like on a command line.
+type partFlag struct{ usage, example string }
+
+func flagOf(part propose.Part) partFlag {
+	kinds := manifest.BrokerKinds()
+	return map[propose.Part]partFlag{
+		propose.Order: {"how an order gets in, a `TEXT`: a request and its body, or sql and statements, or stdio",
+			`'POST /orders {"ref":"{{.Order}}"}'   or 'sql INSERT ...; INSERT ...', or stdio`},
+		propose.Start: {"the `COMMAND` that starts the service",
+			`'python3 service.py'`},
+		propose.Ready: {"`WHEN` the service is up: GET /path, port, or log and a regular expression",
+			`'GET /healthz'`},
+		propose.Schema: {"`HOW` the tables are made: SQL files, a migration command, by app, or none",
+			`schema.sql   or 'npm run migrate', or 'by app', or none`},
+		propose.Relay: {"the `COMMAND` that starts what publishes, or app if the service does",
+			`'./relay'   or app, if the service itself publishes`},
+		propose.Broker: {"the `KIND` of broker that the events go to, if nothing in the folder shows it: " + strings.Join(kinds, ", "),
+			strings.Join(kinds, "   or ")},
+		propose.Topic: {"the `SUBJECTS` that are published to, of RabbitMQ the exchanges, of Kafka the topics, of SQS the queues, if they stand in the service's text",
+			`orders.placed`},
+		propose.Committed: {"the `QUERY` for committed orders: the column with the harness's token, and the row's own id",
+			`'SELECT ref, id FROM orders'`},
+		propose.Pending: {"the `QUERY` for how many events are still to be published",
+			`'SELECT count(*) FROM outbox WHERE published_at IS NULL'`},
+		propose.EventOrder: {"the `RULE` by which an event names its order, such as body:$.order",
+			`'body:$.order'`},
+		propose.EventID: {"the `RULE` by which an event carries its id, such as header:Event-Id",
+			`header:Event-Id`},
+	}[part]
 }
 
 func (a *app) writeManifest(cmd *cobra.Command, folder string, f initFlags) (properties.Verdict, error) {
@@ -109,7 +111,7 @@ func (a *app) writeManifest(cmd *cobra.Command, folder string, f initFlags) (pro
 		return "", err
 	}
 	say := notes{a.out, color(a.outIsTerminal)}
-	p, err := propose.Look(cmd.Context(), serviceFolder{os.DirFS(folder), folder}, f.named(folder))
+	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), f.named(folder))
 	if err != nil {
 		return "", badInput("%w", err)
 	}
@@ -117,7 +119,7 @@ func (a *app) writeManifest(cmd *cobra.Command, folder string, f initFlags) (pro
 		return "", err
 	}
 	say.note("looked at", "%s", p.Looked())
-	if err := a.answers(cmd, p, f, say); err != nil {
+	if err := a.answers(cmd, folder, p, f, say); err != nil {
 		return "", err
 	}
 	text, err := p.Write(f.file)
@@ -162,26 +164,6 @@ func (f *initFlags) place(folder string) (string, error) {
 	return path, nil
 }
 
-// serviceFolder is a folder whose manifest may name files that lie elsewhere, as one that
-// is loaded may.
-type serviceFolder struct {
-	fs.FS
-	dir string
-}
-
-func (d serviceFolder) at(name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(d.dir, name)
-}
-
-// ReadFile reads a file by a path from the folder, or by an absolute one.
-func (d serviceFolder) ReadFile(name string) ([]byte, error) { return os.ReadFile(d.at(name)) }
-
-// Stat is like ReadFile.
-func (d serviceFolder) Stat(name string) (fs.FileInfo, error) { return os.Stat(d.at(name)) }
-
 // named is the target's name: the folder's, if none was given.
 func (f *initFlags) named(folder string) string {
 	if f.name != "" {
@@ -217,8 +199,8 @@ func (f *initFlags) give(cmd *cobra.Command, p *propose.Proposal) error {
 
 // flagged tells mistakes of the manifest by the flags that made them.
 func flagged(err error) error {
-	var problems targets.Problems
-	if !errors.As(err, &problems) {
+	problems, ok := errors.AsType[targets.Problems](err)
+	if !ok {
 		return err
 	}
 	var lines []string
@@ -259,34 +241,7 @@ func (a *app) leaveManifest(path string, text []byte, force bool, say notes) err
 func missing(folder string, lacks []propose.Lack) error {
 	var lines []string
 	for _, lack := range lacks {
-		lines = append(lines, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, exampleOf(lack.Part)))
+		lines = append(lines, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, flagOf(lack.Part).example))
 	}
 	return badInput("this was neither found in %s nor given, and nothing was written:\n%s", folder, strings.Join(lines, "\n"))
-}
-
-// exampleOf is what the flag of a part may look like on a command line.
-func exampleOf(part propose.Part) string {
-	switch part {
-	case propose.Order:
-		return `'POST /orders {"ref":"{{.Order}}"}'   or 'sql INSERT ...; INSERT ...', or stdio`
-	case propose.Start:
-		return `'python3 service.py'`
-	case propose.Ready:
-		return `'GET /healthz'`
-	case propose.Schema:
-		return `schema.sql   or 'npm run migrate', or 'by app', or none`
-	case propose.Relay:
-		return `'./relay'   or app, if the service itself publishes`
-	case propose.Broker:
-		return strings.Join(manifest.BrokerKinds(), "   or ")
-	case propose.Topic:
-		return `orders.placed`
-	case propose.Committed:
-		return `'SELECT ref, id FROM orders'`
-	case propose.Pending:
-		return `'SELECT count(*) FROM outbox WHERE published_at IS NULL'`
-	case propose.EventOrder:
-		return `'body:$.order'`
-	}
-	return `header:Event-Id`
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -59,7 +60,7 @@ func questions() []question {
 }
 
 // answers completes a proposal: by asking, where somebody is there to answer.
-func (a *app) answers(cmd *cobra.Command, p *propose.Proposal, f initFlags, say notes) error {
+func (a *app) answers(cmd *cobra.Command, folder string, p *propose.Proposal, f initFlags, say notes) error {
 	others, supported := p.OtherBrokers(), propose.Brokers("and")
 	if len(others) > 0 {
 		say.note("broker", "%s: init knows no clients of it, only of %s", strings.Join(others, ", "), supported)
@@ -70,13 +71,9 @@ func (a *app) answers(cmd *cobra.Command, p *propose.Proposal, f initFlags, say 
 	}
 	if len(others) > 0 && !cmd.Flags().Changed(string(propose.Relay)) {
 		return badInput("nothing was written: the service publishes to %s, and init knows the clients of %s only; if it publishes there too, say by what: --relay %s",
-			strings.Join(others, ", "), supported, exampleOf(propose.Relay))
+			strings.Join(others, ", "), supported, flagOf(propose.Relay).example)
 	}
 	if lacks := p.Missing(); len(lacks) > 0 {
-		folder := "."
-		if args := cmd.Flags().Args(); len(args) > 0 {
-			folder = args[0]
-		}
 		return missing(folder, lacks)
 	}
 	for _, part := range propose.Parts() {
@@ -84,9 +81,7 @@ func (a *app) answers(cmd *cobra.Command, p *propose.Proposal, f initFlags, say 
 		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
 			say.note(string(part), "%s", cmp.Or(value, "-"))
 			for _, line := range p.Why(part) {
-				for _, folded := range report.Fold("              ", line) {
-					fmt.Fprintln(say.w, folded)
-				}
+				printLines(say.w, report.Fold("              ", line))
 			}
 		}
 	}
@@ -95,11 +90,7 @@ func (a *app) answers(cmd *cobra.Command, p *propose.Proposal, f initFlags, say 
 
 // ask asks the questions for what no flag has said.
 func ask(w io.Writer, line func() (string, error), p *propose.Proposal, cmd *cobra.Command) error {
-	tell := func(text string) {
-		for _, folded := range report.Fold("     ", text) {
-			fmt.Fprintln(w, folded)
-		}
-	}
+	tell := func(text string) { printLines(w, report.Fold("     ", text)) }
 	list := questions()
 	for i, q := range list {
 		fmt.Fprintf(w, "\n%d/%d  %s\n", i+1, len(list), q.text)
@@ -138,10 +129,7 @@ func askPart(w io.Writer, line func() (string, error), tell func(string), p *pro
 	tell("Type " + part.forms)
 	for {
 		proposal := p.Value(part.part)
-		lacking := false
-		for _, lack := range p.Missing() {
-			lacking = lacking || lack.Part == part.part
-		}
+		lacking := slices.ContainsFunc(p.Missing(), func(lack propose.Lack) bool { return lack.Part == part.part })
 		if proposal != "" && !lacking {
 			fmt.Fprintf(w, "     Enter takes: %s\n", proposal)
 		}
@@ -162,14 +150,12 @@ func askPart(w io.Writer, line func() (string, error), tell func(string), p *pro
 		case text == "-" && part.spare:
 			text = ""
 		}
-		if err := p.Set(part.part, text); err != nil {
-			tell(err.Error())
-			continue
+		if err = p.Set(part.part, text); err == nil {
+			err = p.Check(part.part)
 		}
-		if err := p.Check(part.part); err != nil {
-			tell(err.Error())
-			continue
+		if err == nil {
+			return nil
 		}
-		return nil
+		tell(err.Error())
 	}
 }

@@ -23,10 +23,7 @@ func (a *app) tryManifest(cmd *cobra.Command, path string, text []byte, f initFl
 	case err == nil && found.Verdict() != properties.Pass:
 		say.note("next", "the manifest holds; mend the outbox, and try it again: outboxtest doctor %s", path)
 	}
-	if err != nil {
-		return "", err
-	}
-	return found.Verdict(), nil
+	return concluded(found, err)
 }
 
 // afterWrong says which key to edit after a step was wrong.
@@ -45,31 +42,19 @@ func afterWrong(path string, text []byte, step string) string {
 
 // keysOf are the keys of the manifest that a step stands on.
 func keysOf(step string) []string {
-	switch step {
-	case diagnosis.Build:
-		return []string{"build"}
-	case diagnosis.Schema:
-		return []string{"schema"}
-	case diagnosis.App:
-		return []string{"app.start", "app.env", "app.ready"}
-	case diagnosis.Order:
-		return []string{"app.place", "app.sql", "app.env"}
-	case diagnosis.Committed:
-		return []string{"committed", "app.place", "app.sql"}
-	case diagnosis.Pending:
-		return []string{"pending"}
-	case diagnosis.Relay:
-		return []string{"relay", "relay.env"}
-	case diagnosis.Event:
-		return []string{"relay", "relay.env", "app.env", "broker"}
-	case diagnosis.Understood:
-		return []string{"event.order", "event.id"}
-	case diagnosis.Applied:
-		return []string{"consumer", "event.id"}
-	case diagnosis.Links:
-		return []string{"app.env", "relay.env"}
-	}
-	return nil
+	return map[string][]string{
+		diagnosis.Build:      {"build"},
+		diagnosis.Schema:     {"schema"},
+		diagnosis.App:        {"app.start", "app.env", "app.ready"},
+		diagnosis.Order:      {"app.place", "app.sql", "app.env"},
+		diagnosis.Committed:  {"committed", "app.place", "app.sql"},
+		diagnosis.Pending:    {"pending"},
+		diagnosis.Relay:      {"relay", "relay.env"},
+		diagnosis.Event:      {"relay", "relay.env", "app.env", "broker"},
+		diagnosis.Understood: {"event.order", "event.id"},
+		diagnosis.Applied:    {"consumer", "event.id"},
+		diagnosis.Links:      {"app.env", "relay.env"},
+	}[step]
 }
 
 // lineOf is the line of a key in what init wrote; 0 where it is not there.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -24,10 +25,7 @@ func (w *waiting) set(what string) {
 func (w *waiting) get() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.what == "" {
-		return "the command to end"
-	}
-	return w.what
+	return cmp.Or(w.what, "the command to end")
 }
 
 // interruptible returns a context that the first Ctrl-C ends, or the end of the terminal.

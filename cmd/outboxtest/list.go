@@ -117,7 +117,5 @@ func (l listing) write(w io.Writer) error {
 
 func item(b *bytes.Buffer, name, about string) {
 	b.WriteString("  " + name + "\n")
-	for _, line := range report.Fold("      ", about) {
-		b.WriteString(line + "\n")
-	}
+	printLines(b, report.Fold("      ", about))
 }

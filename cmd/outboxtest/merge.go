@@ -29,7 +29,7 @@ PATH is the folder of a shard (its --out), or the file of its --json.`,
 	}
 	f.machine(cmd)
 	f.pipeline(cmd)
-	cmd.Flags().StringVar(&f.out, "out", "", "put the joined "+report.ResultFile+" and "+report.CoverageFile+" into `DIR` (default: nowhere)")
+	cmd.Flags().StringVar(&f.given.Out, "out", "", "put the joined "+report.ResultFile+" and "+report.CoverageFile+" into `DIR` (default: nowhere)")
 	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
 		// Reading a pipe that nobody writes to cannot be ended from here.
 		type merged struct {
@@ -52,9 +52,9 @@ PATH is the folder of a shard (its --out), or the file of its --json.`,
 }
 
 func (a *app) mergeAll(paths []string, f flags) (properties.Verdict, error) {
-	if f.out != "" {
-		if err := canTake(f.out); err != nil {
-			return "", badInput("--out %s: %w; name another folder", f.out, err)
+	if f.given.Out != "" {
+		if err := canTake(f.given.Out); err != nil {
+			return "", badInput("--out %s: %w; name another folder", f.given.Out, err)
 		}
 	}
 	out, err := a.results(f)
@@ -73,5 +73,5 @@ func (a *app) mergeAll(paths []string, f flags) (properties.Verdict, error) {
 	if err != nil {
 		return "", &inputError{err}
 	}
-	return tell(f.out, out, result)
+	return tell(f.given.Out, out, result)
 }

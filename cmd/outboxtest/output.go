@@ -48,6 +48,12 @@ func (a *app) output(file string) (output, error) {
 	return output{text: a.out, color: color(a.outIsTerminal), file: file}, canHold("--json", file)
 }
 
+func printLines(w io.Writer, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(w, line)
+	}
+}
+
 // canHold checks that there can be a file of this name.
 func canHold(flag, file string) error {
 	dir := filepath.Dir(file)

@@ -84,7 +84,7 @@ func (a *app) replayOne(cmd *cobra.Command, what string, f replayFlags) (propert
 	}
 	o.Jobs = fewer(o, f.times)
 	o.Progress = a.meter.of(name)
-	o.KeepLogs = replayPath(f.out, replayName(what), ".logs")
+	o.KeepLogs = replayPath(o.Out, replayName(what), ".logs")
 	var replayed harness.Replayed
 	begin := time.Now()
 	err = a.session(cmd.Context(), o, func(s *harness.Session) error {
@@ -95,7 +95,7 @@ func (a *app) replayOne(cmd *cobra.Command, what string, f replayFlags) (propert
 		return "", err
 	}
 	a.meter.clear()
-	kept, unkept := keepReplayed(f.out, what, replayed)
+	kept, unkept := keepReplayed(o.Out, what, replayed)
 	title := what
 	if isLine(what) {
 		title = faults.FormatFaults(sc.Faults)
@@ -158,11 +158,8 @@ func isLine(text string) bool {
 
 // fewer spares the servers of jobs that would have nothing to do.
 func fewer(o harness.Options, times int) int {
-	if o.Jobs == 0 && times == 1 {
+	if times == 1 {
 		return 1
 	}
-	if o.Jobs > times {
-		return times
-	}
-	return o.Jobs
+	return min(o.Jobs, times)
 }

@@ -54,9 +54,7 @@ func tally(r harness.Replayed) string {
 func tellReplayed(b *bytes.Buffer, r keptReplay, e evidence) {
 	e.tell(b, r.Judgement, r.History)
 	if r.Replayed.Unknown > 1 || r.Unknown != "" {
-		for _, line := range report.Unknown(r.Replayed.Unknown, r.Runs, r.Why) {
-			fmt.Fprintln(b, line)
-		}
+		printLines(b, report.Unknown(r.Replayed.Unknown, r.Runs, r.Why))
 	}
 	if r.Judged != "" {
 		fmt.Fprintf(b, "judge this history again: outboxtest check %s\n", r.Judged)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,22 +12,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// runFlags are the flags of run alone.
+// runFlags are those flags of run alone that are no option as they are written.
 type runFlags struct {
 	flags
-	orders        int
-	faults        []string
-	points        string
-	depth         int
-	chain         int
-	budget        time.Duration
-	shard         string
-	explore       time.Duration
-	exploreTrials int
-	seed          uint64
-	replays       int
-	stop          bool
-	sweep         bool
+	faults []string
+	shard  string
+	sweep  bool
 }
 
 func (a *app) runTarget() *cobra.Command {
@@ -61,18 +50,18 @@ target (outboxtest list).`,
 	f.machine(cmd)
 	f.pipeline(cmd)
 	set := cmd.Flags()
-	set.IntVar(&f.orders, "orders", 3, "place `N` orders in a recorded run, at most 1000")
+	set.IntVar(&f.given.Orders, "orders", 3, "place `N` orders in a recorded run, at most 1000")
 	set.StringSliceVar(&f.faults, "faults", []string{"kill", "cut", "hold", "silence", "pause", "stop"}, "sweep these `KINDS` of fault: kill, cut, hang, hold, silence, pause, stop")
-	set.StringVar(&f.points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults come to them with --depth 2 alone")
-	set.IntVar(&f.depth, "depth", harness.DepthLikely, "strike at depth `N`: 1 is once in a trial, 2 once more while the target recovers from every kind of fault, 0 the latter only where it is likeliest to show something")
-	set.IntVar(&f.chain, "chain", 0, "let at most `N` cells share a trial, one after another on the same processes (default 32); 1 starts everything anew for each cell")
-	set.DurationVar(&f.budget, "budget", 0, "end the sweep after this long (`DURATION`, such as 10m); the likeliest cells come first, and what had no turn makes the verdict unknown")
+	set.StringVar(&f.given.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults come to them with --depth 2 alone")
+	set.IntVar(&f.given.Depth, "depth", harness.DepthLikely, "strike at depth `N`: 1 is once in a trial, 2 once more while the target recovers from every kind of fault, 0 the latter only where it is likeliest to show something")
+	set.IntVar(&f.given.Chain, "chain", 0, "let at most `N` cells share a trial, one after another on the same processes (default 32); 1 starts everything anew for each cell")
+	set.DurationVar(&f.given.Budget, "budget", 0, "end the sweep after this long (`DURATION`, such as 10m); the likeliest cells come first, and what had no turn makes the verdict unknown")
 	set.StringVar(&f.shard, "shard", "", "take the `I/N`-th part of the cells, such as 1/4; outboxtest merge joins the parts")
-	set.DurationVar(&f.explore, "explore", 0, "then try random scenarios for this long (`DURATION`, such as 5m)")
-	set.IntVar(&f.exploreTrials, "explore-trials", 0, "try `N` random scenarios at most; alone, exactly so many")
-	set.Uint64Var(&f.seed, "seed", 0, "draw the random scenarios from seed `N` (default: a new one, which the report tells)")
-	set.BoolVar(&f.stop, "stop-at-first", false, "end the run at the first violation that comes back in a replay; others that were found by then are not shrunk")
-	set.IntVar(&f.replays, "replays", 0, "replay a violation `N` times, at most 1000, before it is reported; 0: three times, and once when one of its property came back every time")
+	set.DurationVar(&f.given.Explore, "explore", 0, "then try random scenarios for this long (`DURATION`, such as 5m)")
+	set.IntVar(&f.given.ExploreTrials, "explore-trials", 0, "try `N` random scenarios at most; alone, exactly so many")
+	set.Uint64Var(&f.given.Seed, "seed", 0, "draw the random scenarios from seed `N` (default: a new one, which the report tells)")
+	set.BoolVar(&f.given.StopAtFirst, "stop-at-first", false, "end the run at the first violation that comes back in a replay; others that were found by then are not shrunk")
+	set.IntVar(&f.given.Replays, "replays", 0, "replay a violation `N` times, at most 1000, before it is reported; 0: three times, and once when one of its property came back every time")
 	set.BoolVar(&f.sweep, "sweep", true, "sweep the points; --sweep=false leaves the fault-free runs and what explores: give --explore or --explore-trials")
 	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) { return a.runOne(cmd, args[0], f) })
 	return cmd
@@ -125,31 +114,31 @@ func (f *runFlags) runOptions(a *app, cmd *cobra.Command) (harness.Options, erro
 		return o, err
 	}
 	if err := errors.Join(
-		within("--orders", f.orders, 1, mostOrders, whyOrders),
-		within("--replays", f.replays, 0, mostReplays, whyTimes),
-		within("--explore-trials", f.exploreTrials, 0, math.MaxInt, ""),
+		within("--orders", o.Orders, 1, mostOrders, whyOrders),
+		within("--replays", o.Replays, 0, mostReplays, whyTimes),
+		within("--explore-trials", o.ExploreTrials, 0, math.MaxInt, ""),
 	); err != nil {
 		return o, err
 	}
-	if f.chain < 0 || cmd.Flags().Changed("chain") && f.chain == 0 {
-		return o, badInput("--chain %d: give a number from 1", f.chain)
+	if o.Chain < 0 || cmd.Flags().Changed("chain") && o.Chain == 0 {
+		return o, badInput("--chain %d: give a number from 1", o.Chain)
 	}
-	if f.depth < harness.DepthLikely || f.depth > harness.DepthPairs {
-		return o, badInput("--depth %d: give 0, 1 or 2", f.depth)
+	if o.Depth < harness.DepthLikely || o.Depth > harness.DepthPairs {
+		return o, badInput("--depth %d: give 0, 1 or 2", o.Depth)
 	}
-	if f.budget < 0 || f.budget == 0 && cmd.Flags().Changed("budget") {
-		return o, badInput("--budget %v: give a time, such as 10m, or leave it out for no bound", f.budget)
+	if o.Budget < 0 || o.Budget == 0 && cmd.Flags().Changed("budget") {
+		return o, badInput("--budget %v: give a time, such as 10m, or leave it out for no bound", o.Budget)
 	}
 	if f.shard != "" || cmd.Flags().Changed("shard") {
 		if o.Shard, err = harness.ParseShard(f.shard); err != nil {
 			return o, badInput("--shard: %w", err)
 		}
 	}
-	if f.stop && f.known.file != "" {
+	if o.StopAtFirst && f.known.file != "" {
 		return o, badInput("--stop-at-first would end the run at a violation that is --known: leave one of them out")
 	}
-	if f.explore < 0 {
-		return o, badInput("--explore %v: give a time that is not negative, such as 5m", f.explore)
+	if o.Explore < 0 {
+		return o, badInput("--explore %v: give a time that is not negative, such as 5m", o.Explore)
 	}
 	if len(f.faults) == 0 {
 		return o, badInput("--faults names no fault: use those of outboxtest list, with commas between them")
@@ -172,11 +161,9 @@ func (f *runFlags) runOptions(a *app, cmd *cobra.Command) (harness.Options, erro
 			}
 		}
 	}
-	if !f.sweep && f.explore == 0 && f.exploreTrials == 0 {
+	if !f.sweep && o.Explore == 0 && o.ExploreTrials == 0 {
 		return o, badInput("--sweep=false leaves nothing to do: add --explore 5m or --explore-trials 1000, or leave it out")
 	}
-	o.Depth, o.Budget, o.Chain = f.depth, f.budget, f.chain
-	o.Orders, o.Points, o.Explore, o.ExploreTrials = f.orders, f.points, f.explore, f.exploreTrials
-	o.Seed, o.Replays, o.SkipSweep, o.StopAtFirst = f.seed, f.replays, !f.sweep, f.stop
+	o.SkipSweep = !f.sweep
 	return o, nil
 }

@@ -85,8 +85,7 @@ func (a *app) complain(status int, err error) {
 		}
 		return
 	}
-	var cleanup *cleanupError
-	if errors.As(err, &cleanup) {
+	if cleanup, ok := errors.AsType[*cleanupError](err); ok {
 		fmt.Fprintf(a.errOut, "outboxtest: %v\n", cleanup)
 	}
 	fmt.Fprintln(a.errOut, "outboxtest: interrupted")

@@ -32,19 +32,18 @@ func findTarget(name string) (targets.Target, error) {
 
 func load(path string) (targets.Target, error) {
 	t, err := targets.Load(path)
-	if err == nil {
-		// A scenario file tells a path from a built-in's name by its dots and
-		// slashes.
-		if !strings.ContainsAny(t.Ref, `./\`) {
-			t.Ref = "./" + t.Ref
-		}
-		return t, nil
-	}
-	var problems targets.Problems
-	if errors.As(err, &problems) {
+	if _, unsound := errors.AsType[targets.Problems](err); unsound {
 		return t, fmt.Errorf("the manifest is not sound:\n%w", err)
 	}
-	return t, &inputError{err}
+	if err != nil {
+		return t, &inputError{err}
+	}
+	// A scenario file tells a path from a built-in's name by its dots and
+	// slashes.
+	if !strings.ContainsAny(t.Ref, `./\`) {
+		t.Ref = "./" + t.Ref
+	}
+	return t, nil
 }
 
 func builtinNames() []string {
