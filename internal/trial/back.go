@@ -50,6 +50,13 @@ func (r *recorder) back(id faults.Instance) bool {
 	return !was || r.turned[id].After(disturbed)
 }
 
+// polled reports whether the last turn of a relay was a poll that found nothing.
+func (r *recorder) polled(id faults.Instance) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.idling[id]
+}
+
 // turnedSince reports whether the instance has polled or worked after the given time.
 func (r *recorder) turnedSince(id faults.Instance, since time.Time) bool {
 	r.mu.Lock()

@@ -62,6 +62,26 @@ func TestARelayIsBackWhenItHasTurnedToItsWork(t *testing.T) {
 	}
 }
 
+// A second replica that connects to the broker only for an event would hold every wait up for five seconds.
+func TestARelayHasBegunWithoutTheBrokerWhenItFindsNothing(t *testing.T) {
+	used, connecting, unused := wire.LinkState{Completed: map[string]int{"connect": 1}}, wire.LinkState{Readable: 1}, wire.LinkState{}
+	for _, c := range []struct {
+		name             string
+		postgres, broker wire.LinkState
+		polled, want     bool
+	}{
+		{"both links", used, used, false, true},
+		{"it found nothing", used, unused, true, true},
+		{"it has not looked, or has found something", used, unused, false, false},
+		{"it is connecting to the broker", used, connecting, true, false},
+		{"it is connecting to Postgres", connecting, used, false, false},
+	} {
+		if got := begun(c.postgres, c.broker, c.polled); got != c.want {
+			t.Errorf("%s: %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
 // A relay that shows no polls and leaves its row pending may still be about to do
 // something: the promise of a fast one is no measure of that.
 func TestSilenceTakesItsTimeToTell(t *testing.T) {

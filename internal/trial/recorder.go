@@ -35,6 +35,8 @@ type recorder struct {
 	// turned is when each relay's last poll or work was done, and when a consumer last
 	// acknowledged; disturbed is when a fault last struck an instance or let go of it, or it was started again.
 	turned, disturbed map[faults.Instance]time.Time
+	// idling are the relays whose last turn was a poll that found nothing.
+	idling map[faults.Instance]bool
 	// answered is how long after the start a server first answered a relay; 0 before.
 	answered   time.Duration
 	debts      debts
@@ -68,7 +70,7 @@ func newRecorder(read *manifest.EventReader, relayInApp bool, clock func() time.
 	return &recorder{
 		read: read, start: now, clock: clock, changed: make(chan struct{}), relayApp: relayInApp,
 		relay:  relayTally{lastAny: now, lastWork: now, never: true},
-		turned: map[faults.Instance]time.Time{}, disturbed: map[faults.Instance]time.Time{},
+		turned: map[faults.Instance]time.Time{}, disturbed: map[faults.Instance]time.Time{}, idling: map[faults.Instance]bool{},
 		debts: newDebts(), rereads: rereads{}, deliveries: newDeliveries(), repeats: newRepeats(),
 	}
 }
@@ -218,10 +220,12 @@ func (r *recorder) count(o wire.Observation, w *properties.Wire) {
 	switch {
 	case poll:
 		r.relay.idle++
+		r.idling[o.Link.Instance] = true
 		r.relay.idleSinceWork++
 		r.turned[o.Link.Instance] = now
 	case o.Event.Write || o.Event.Rows > 0 || o.Label == "publish":
 		r.relay.idleSinceWork = 0
+		r.idling[o.Link.Instance] = false
 		r.relay.lastWork = now
 		r.turned[o.Link.Instance] = now
 	}

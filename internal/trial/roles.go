@@ -121,13 +121,21 @@ func (t *trial) relaysUp() bool {
 	return !t.rec.tally().never && !t.anyOf(t.relayRole(), func(in *instance) bool { return !in.running() || !in.settled() || in.lateness() != "" })
 }
 
-// relaysSeen reports whether every relay has carried something on both of its
-// links: what comes twice comes from a relay that has begun. A client of SQS connects when it has something to send.
+// relaysSeen reports whether every relay has begun: what comes twice comes from one that has.
 func (t *trial) relaysSeen() bool {
 	return !t.anyOf(t.relayRole(), func(in *instance) bool {
-		return len(t.state(in.id, faults.Postgres).Completed) == 0 ||
-			len(t.state(in.id, faults.Broker).Completed) == 0 && t.job.stack.Broker.Kind() != broker.SQS
+		postgres, to := t.state(in.id, faults.Postgres), t.state(in.id, faults.Broker)
+		if t.job.stack.Broker.Kind() == broker.SQS { // its clients connect when they have something to send
+			return len(postgres.Completed) == 0
+		}
+		return !begun(postgres, to, t.rec.polled(in.id))
 	})
+}
+
+// begun reports whether both links of a relay have carried something. A relay may connect to the broker only
+// when it has something to send, and then a poll that found nothing shows that it has begun.
+func begun(postgres, broker wire.LinkState, polled bool) bool {
+	return len(postgres.Completed) > 0 && (len(broker.Completed) > 0 || polled && !came(broker))
 }
 
 // consumersConnected reports whether every consumer has a connection to the broker.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -80,7 +81,7 @@ func (t *trial) resting() time.Duration {
 	}
 	var rests []time.Duration
 	for _, in := range t.order {
-		if in.id.Role != t.relayRole() || t.came(in.id, faults.Postgres) {
+		if in.id.Role != t.relayRole() || came(t.state(in.id, faults.Postgres)) {
 			continue
 		}
 		r := t.rests[in.id]
@@ -97,11 +98,8 @@ func (t *trial) resting() time.Duration {
 	return slices.Min(rests)
 }
 
-// came reports whether an instance has ever had a connection to a server through its proxy.
-func (t *trial) came(id faults.Instance, server faults.Server) bool {
-	s := t.state(id, server)
-	return s.Readable+s.Opaque+s.EverOpaque+len(s.Completed) > 0
-}
+// came reports whether a link has ever had a connection.
+func came(s wire.LinkState) bool { return s.Readable+s.Opaque+s.EverOpaque+len(s.Completed) > 0 }
 
 // look takes a look at the process, unless the last one was a moment ago.
 func (r *rest) look(in *instance, now time.Time) {
