@@ -4,7 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -45,6 +47,41 @@ func TestABusyMomentDoesNotCostTheFaultFreeRun(t *testing.T) {
 		}
 		if want := len(r.recordings) + min(times, 1); j.n != want {
 			t.Errorf("%d undecided trials at first: %d trials, want %d", times, j.n, want)
+		}
+	}
+}
+
+// impatient is a job in whose first trials a relay gives its first publish up.
+type impatient struct {
+	executor
+	times, n int
+}
+
+func (j *impatient) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+	if j.n++; j.n > j.times {
+		return j.executor.Run(ctx, s, b, m)
+	}
+	var err error
+	if s.Faults, err = faults.ParseFaults(`cut at relay.0/broker "publish" #1 before`); err != nil {
+		return trial.Outcome{}, err
+	}
+	return j.executor.Run(ctx, s, b, m)
+}
+
+// A recording whose first publish has no answer would have cells for the second alone, which no other trial has.
+func TestARunThatHasStumbledIsRecordedAgain(t *testing.T) {
+	session := borrow(t)
+	for times, want := range []int{1, 2, tries, tries} {
+		r := prepared(t, session, reference(t))
+		r.options.Orders = 1
+		j := &impatient{executor: r.jobs[0], times: times}
+		r.jobs = []executor{j}
+		if err := r.recordFirst(t.Context(), 1); err != nil {
+			t.Fatal(err)
+		}
+		cells, _ := search.Cells(r.recordings[0], search.Options{Points: `"publish" #1`})
+		if j.n != want || !r.earned || (len(cells) > 0) != (times < tries) {
+			t.Errorf("%d trials that stumble: %d trials, want %d; earned %t, %d cells at the first publish", times, j.n, want, r.earned, len(cells))
 		}
 	}
 }

@@ -190,16 +190,20 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 	})
 }
 
-// tryCalm executes a fault-free run, and once more when it comes to no verdict: a
+// tryCalm executes a fault-free run, and once more when it comes to no verdict or a client has stumbled: a
 // target's own deadlines may have run out on a machine that was busy for a moment,
-// and one such moment shall not cost the whole run.
+// and one such moment shall cost neither the whole run nor the cells of an exchange.
 func (r *run) tryCalm(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
 	v, err := r.try(ctx, worker, s)
-	if step := r.wrongStep(v); err != nil || v.Judgement.Verdict != properties.UnknownResult || step != nil && step.Certain {
-		return v, err
+	if step := r.wrongStep(v); err == nil && v.Judgement.Verdict == properties.UnknownResult && (step == nil || !step.Certain) {
+		r.options.Log.Debug("fault-free run repeated", "why", v.Reasons())
+		v, err = r.try(ctx, worker, s)
 	}
-	r.options.Log.Debug("fault-free run repeated", "why", v.Reasons())
-	return r.try(ctx, worker, s)
+	for i := 1; i < tries && err == nil && v.Judgement.Verdict == properties.Pass && search.Stumbled(v.History); i++ {
+		r.options.Log.Debug("fault-free run repeated", "why", "a client gave a request up")
+		v, err = r.try(ctx, worker, s)
+	}
+	return v, err
 }
 
 func (r *run) shape() search.Shape { return shapeOf(r.target, r.options) }

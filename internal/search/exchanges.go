@@ -161,6 +161,20 @@ func exchanges(h []properties.Event) (list []exchange) {
 	return list
 }
 
+// Stumbled reports whether a client of a fault-free run gave a request up and asked again, as it does when a server
+// is slow for a moment. The run then names only the repeat, which other trials do not have: the exchange would have no cell.
+func Stumbled(h []properties.Event) bool {
+	all := read(h)
+	for i, e := range all {
+		if e.had != faults.After && e.acts() && slices.ContainsFunc(all[i+1:], func(again exchange) bool {
+			return again.link == e.link && again.label == e.label && again.had == faults.After
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
 // ownRoles are the target's own roles.
 func ownRoles(h []properties.Event) []string {
 	for _, e := range h {
