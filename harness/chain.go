@@ -3,8 +3,8 @@ package harness
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -157,12 +157,9 @@ func chainName(cells []search.Cell) string { return cells[0].Run + ", in a chain
 // keepLogs copies logs that the next trial would take away to a folder of the
 // session, which goes with it.
 func (s *Session) keepLogs(from string) (string, error) {
-	to, err := os.MkdirTemp(s.dir, "kept-")
-	if err == nil {
-		err = whole.Folder(filepath.Join(to, "logs"), from)
-	}
-	if err != nil {
+	to := filepath.Join(s.dir, "kept-"+rand.Text())
+	if err := whole.Folder(to, from); err != nil {
 		return "", fmt.Errorf("keep the logs of a chain: %w", err)
 	}
-	return filepath.Join(to, "logs"), nil
+	return to, nil
 }

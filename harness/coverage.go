@@ -22,10 +22,7 @@ type coverage struct {
 	row   map[place]*row
 	cells map[string]*report.Cell // by the text of search.Cell
 	// firsts are the planned cells that strike once.
-	firsts []struct {
-		fault faults.Fault
-		cell  *report.Cell
-	}
+	firsts []search.Cell
 }
 
 // place names a row: the exchange of a run, and for a recovery the fault before.
@@ -76,10 +73,7 @@ func (c *coverage) plan(cell search.Cell) {
 	}
 	c.add(cell.String(), p, cell.Fault, report.NotTried, "")
 	if p.after == "" {
-		c.firsts = append(c.firsts, struct {
-			fault faults.Fault
-			cell  *report.Cell
-		}{cell.Fault, c.cells[cell.String()]})
+		c.firsts = append(c.firsts, cell)
 	}
 }
 
@@ -88,9 +82,9 @@ func (c *coverage) plan(cell search.Cell) {
 // another matter in every run.
 func (c *coverage) visited() (list []faults.Fault) {
 	for _, first := range c.firsts {
-		s := first.cell.Status
-		if s != report.NotReached && (s != report.NotTried || first.cell.Reason == report.ReasonShard) {
-			list = append(list, first.fault)
+		told := c.cells[first.String()]
+		if told.Status != report.NotReached && (told.Status != report.NotTried || told.Reason == report.ReasonShard) {
+			list = append(list, first.Fault)
 		}
 	}
 	return list

@@ -40,8 +40,8 @@ type Options struct {
 	// only until the run has a violation, which is wrong for a caller that accepts some violations.
 	ProveOverdue bool
 	// Chain is how many cells share a trial at most, one after another on the same
-	// processes; 0 means 32. With 1 every cell has a trial of its own. Cells of a
-	// run's first order always have.
+	// processes; 0 means 32. With 1 every cell has a trial of its own. Those that
+	// need empty tables always have.
 	Chain int
 	// Shard is the part of the cells, and of the random scenarios, that this run
 	// takes; the zero value takes all.

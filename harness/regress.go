@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,9 +80,4 @@ func isFor(sc scenario.Scenario, target targets.Target) bool {
 }
 
 // named is what a scenario file calls the target.
-func named(target targets.Target) string {
-	if target.Ref != "" {
-		return target.Ref
-	}
-	return target.Name
-}
+func named(target targets.Target) string { return cmp.Or(target.Ref, target.Name) }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -76,31 +75,16 @@ func (r *Replayed) count(j properties.Judgement, history []properties.Event) boo
 // Replay executes a scenario the given number of times, on all jobs of the
 // session, after one execution without its faults to compare with. Progress is reported under the phase replay.
 func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario.Scenario, times int, o Options) (Replayed, error) {
-	o, err := o.withDefaults()
-	if err != nil {
-		return Replayed{}, err
-	}
 	if times < 1 {
 		return Replayed{}, &InputError{fmt.Sprintf("a scenario is replayed at least once, not %d times", times)}
 	}
 	if err := sc.Validate(); err != nil {
 		return Replayed{}, &InputError{err.Error()}
 	}
-	target = target.WithDefaults()
-	if err := target.Validate(); err != nil {
-		return Replayed{}, &InputError{err.Error()}
-	}
-	if err := fits(sc, target); err != nil {
-		return Replayed{}, err
-	}
-	if err := s.build(ctx, target, o.Progress); err != nil {
-		return Replayed{}, err
-	}
-	jobs, err := s.jobs(ctx, target)
+	r, err := s.prepare(ctx, target, o, sc)
 	if err != nil {
 		return Replayed{}, err
 	}
-	r := s.newRun(target, o, jobs, time.Now())
 	var calm inquiry.Visit
 	if len(sc.AllFaults()) > 0 {
 		if calm, err = r.try(ctx, 0, sc.Calm()); err != nil {
@@ -188,35 +172,20 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 // fits refuses a scenario that names a role which the target does not have as
 // a process of its own: its faults could never strike.
 func fits(sc scenario.Scenario, target targets.Target) error {
-	has := map[string]bool{"app": true, "relay": !target.Relay.InApp, "consumer": true}
 	if _, aborted := sc.Orders(); len(aborted) > 0 && !aborts(target) {
 		return &InputError{fmt.Sprintf("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)}
 	}
-	relays, apps := target.Relays(sc.Replicas), 1
+	instances := trial.Instances(target, sc)
+	relays := instances[targets.RoleRelay]
 	if target.Limits.Partitioned && sc.Replicas != 0 && sc.Replicas != relays {
 		return &InputError{fmt.Sprintf("the scenario asks for %d of the %d relays, but each relay of %s has a part of the events of its own (limits.partitioned): leave replicas out", sc.Replicas, relays, target.Name)}
 	}
-	if sc.Overlaps() {
-		apps = 2
-	}
 	for i, f := range sc.AllFaults() {
-		in := f.Instance()
-		if !has[in.Role] {
+		switch in := f.Instance(); {
+		case instances[in.Role] == 0:
 			return &InputError{fmt.Sprintf("fault %d names %s, but the target %s has no process for the role %s (it says relay: app)", i+1, in, target.Name, in.Role)}
-		}
-		most := 1
-		switch in.Role {
-		case "relay":
-			most = relays
-		case "app":
-			most = apps
-		case "consumer":
-			if target.Consumer != nil {
-				most = max(1, target.Consumer.Replicas)
-			}
-		}
-		if in.Index >= most {
-			return &InputError{fmt.Sprintf("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, most, in.Role)}
+		case in.Index >= instances[in.Role]:
+			return &InputError{fmt.Sprintf("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, instances[in.Role], in.Role)}
 		}
 	}
 	return nil

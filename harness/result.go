@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"maps"
 	"runtime"
 	"runtime/debug"
@@ -14,15 +13,14 @@ import (
 // result sums up.
 func (r *run) result(took time.Duration) Result {
 	out := r.findings.Result(r.ended())
-	out.Target, out.Seed, out.Seconds, out.Trials = cmp.Or(r.target.Ref, r.target.Name), r.options.Seed, took.Seconds(), r.trials
+	out.Target, out.Seed, out.Seconds, out.Trials = named(r.target), r.options.Seed, took.Seconds(), r.trials
 	out.Environment, out.Explored, out.PlanDigest, out.Only = r.environment(), r.explored, r.digest, r.options.Points
 	out.Time = maps.Clone(r.spent)
 	if r.events.most > 1 && r.events.each() == 0 {
 		out.Events = r.events.most
 	}
 	if r.options.Shard.Of > 0 {
-		shard := r.options.Shard
-		out.Shard = &shard
+		out.Shard = new(r.options.Shard)
 	}
 	if r.coverage != nil {
 		out.Matrix = r.coverage.matrix(r.ended())

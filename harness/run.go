@@ -35,26 +35,33 @@ func Run(ctx context.Context, target targets.Target, o Options) (Result, error) 
 // leaves is under Options.Out. The options that choose servers are those of the
 // session.
 func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Result, error) {
-	o, err := o.withDefaults()
+	r, err := s.prepare(ctx, target, o.withSeed(), scenario.Scenario{})
 	if err != nil {
 		return Result{}, err
+	}
+	r.budget = newBudget(o.Budget, r.begin)
+	return r.whole(ctx)
+}
+
+// prepare builds a target and gives it jobs, when the options, the target and the scenario that is to be executed make sense.
+func (s *Session) prepare(ctx context.Context, target targets.Target, o Options, sc scenario.Scenario) (*run, error) {
+	o, err := o.withDefaults()
+	if err != nil {
+		return nil, err
 	}
 	target = target.WithDefaults()
 	if err := target.Validate(); err != nil {
-		return Result{}, &InputError{err.Error()}
+		return nil, &InputError{err.Error()}
 	}
-	o = o.withSeed()
+	if err := fits(sc, target); err != nil {
+		return nil, err
+	}
 	begin := time.Now()
 	if err := s.build(ctx, target, o.Progress); err != nil {
-		return Result{}, err
+		return nil, err
 	}
 	jobs, err := s.jobs(ctx, target)
-	if err != nil {
-		return Result{}, err
-	}
-	r := s.newRun(target, o, jobs, begin)
-	r.budget = newBudget(o.Budget, begin)
-	return r.whole(ctx)
+	return s.newRun(target, o, jobs, begin), err
 }
 
 // whole does everything and sums up, also what was found before an error.

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/inquiry"
@@ -25,12 +26,7 @@ type calms struct {
 // choice: one fault-free run has it and another has not, as when two relays share
 // what one of them took alone before.
 func (r *run) byChance(ctx context.Context, worker int, c search.Cell) (bool, error) {
-	at := -1
-	for i, rec := range r.recordings {
-		if rec.Run.Name == c.Run {
-			at = i
-		}
-	}
+	at := slices.IndexFunc(r.recordings, func(rec search.Recording) bool { return rec.Run.Name == c.Run })
 	if at < 0 {
 		return false, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
@@ -17,24 +18,24 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
+// Instances is how many of each role a scenario runs.
+func Instances(target targets.Target, s scenario.Scenario) map[string]int {
+	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: target.Relays(s.Replicas), targets.RoleConsumer: 1}
+	if s.Overlaps() {
+		n[targets.RoleApp] = 2
+	}
+	if target.Consumer != nil {
+		n[targets.RoleConsumer] = max(1, target.Consumer.Replicas)
+	}
+	return n
+}
+
 // prepare makes the instances and the proxies of their links. Nothing is
 // started yet.
 func (t *trial) prepare() error {
-	apps := 1
-	if t.scenario.Overlaps() {
-		apps = 2
-	}
-	relays := t.job.target.Relays(t.scenario.Replicas)
-	consumers := 1
-	if t.job.target.Consumer != nil {
-		consumers = max(1, t.job.target.Consumer.Replicas)
-	}
-	for _, role := range []struct {
-		name  string
-		count int
-	}{{"app", apps}, {"consumer", consumers}, {"relay", relays}} {
-		for i := range role.count {
-			if err := t.prepareInstance(faults.Instance{Role: role.name, Index: i}); err != nil {
+	for _, role := range []string{targets.RoleApp, targets.RoleConsumer, targets.RoleRelay} {
+		for i := range Instances(t.job.target, t.scenario)[role] {
+			if err := t.prepareInstance(faults.Instance{Role: role, Index: i}); err != nil {
 				return err
 			}
 		}
@@ -54,7 +55,7 @@ func (t *trial) prepareInstance(id faults.Instance) error {
 	if err != nil {
 		return err
 	}
-	in, err := t.makeInstance(id, t.addresses(id, postgres, broker), box)
+	in, err := t.makeInstance(id, t.job.addresses(id, t.db.Name, postgres, broker, t.stream), box)
 	if err != nil {
 		return err
 	}
@@ -81,10 +82,6 @@ func (t *trial) makeInstance(id faults.Instance, a manifest.Addresses, in *box) 
 	made.addresses, made.port, made.files, made.box = a, port, files, in
 	made.ready, made.within = p.Ready, p.StartBudget()
 	return made, nil
-}
-
-func (t *trial) addresses(id faults.Instance, postgres, broker string) manifest.Addresses {
-	return t.job.addresses(id, t.db.Name, postgres, broker, t.stream)
 }
 
 // start starts the instances of the roles that match.
