@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -20,35 +19,30 @@ import (
 
 // product is a broker that a stack can start or connect to.
 type product struct {
-	kind    string
-	schemes []string // of its URLs
-	image   string   // the official one; empty where it runs in no container
-	start   func(ctx context.Context, o server.Options) (broker.Broker, error)
+	kind   string
+	scheme string // of its URLs
+	image  string // the official one; empty where it runs in no container
+	start  func(ctx context.Context, o server.Options) (broker.Broker, error)
 }
 
 func products() []product {
 	return []product{
-		{broker.NATS, []string{"nats"}, "nats:2", func(ctx context.Context, o server.Options) (broker.Broker, error) {
-			return some(natsbroker.Start(ctx, o))
-		}},
-		{broker.RabbitMQ, []string{"amqp"}, "rabbitmq:3.13", func(ctx context.Context, o server.Options) (broker.Broker, error) {
-			return some(rabbitbroker.Start(ctx, o))
-		}},
-		{broker.SQS, []string{"sqs"}, "", func(ctx context.Context, o server.Options) (broker.Broker, error) {
-			return some(sqsbroker.Start(ctx, o))
-		}},
-		{broker.Kafka, []string{"kafka"}, "apache/kafka:4.1.1", func(ctx context.Context, o server.Options) (broker.Broker, error) {
-			return some(kafkabroker.Start(ctx, o))
-		}},
+		{broker.NATS, "nats", "nats:2", starter(natsbroker.Start)},
+		{broker.RabbitMQ, "amqp", "rabbitmq:3.13", starter(rabbitbroker.Start)},
+		{broker.SQS, "sqs", "", starter(sqsbroker.Start)},
+		{broker.Kafka, "kafka", "apache/kafka:4.1.1", starter(kafkabroker.Start)},
 	}
 }
 
-// some keeps a nil pointer from becoming a broker that is not nil.
-func some[B broker.Broker](b B, err error) (broker.Broker, error) {
-	if err != nil {
-		return nil, err
+// starter keeps the nil pointer of a start that failed from becoming a broker that is not nil.
+func starter[B broker.Broker](start func(context.Context, server.Options) (B, error)) func(context.Context, server.Options) (broker.Broker, error) {
+	return func(ctx context.Context, o server.Options) (broker.Broker, error) {
+		b, err := start(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		return b, nil
 	}
-	return b, nil
 }
 
 // BrokerMain plays the broker that [Options.Role] names, if it is one; else it
@@ -70,23 +64,14 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	}
 	s.image = ""
 	if isURL(o.Broker) {
-		options, err := s.brokerOptions()
-		if err != nil {
-			return nil, err
-		}
-		options.URL = o.Broker
-		return p.start(ctx, options)
+		return s.launch(ctx, p, server.Options{URL: o.Broker})
 	}
 	missing := &server.MissingError{
 		What: p.kind + " in a container",
 		Mend: "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
 	if o.Broker != Container {
-		options, err := s.brokerOptions()
-		if err != nil {
-			return nil, err
-		}
-		b, err := p.start(ctx, options)
+		b, err := s.launch(ctx, p, server.Options{})
 		if err == nil || o.Broker == Local || p.image == "" || !errors.As(err, &missing) {
 			return b, err
 		}
@@ -104,30 +89,27 @@ func (s *Stack) containBroker(ctx context.Context, p product) (broker.Broker, er
 	if p.image == "" {
 		return nil, fmt.Errorf("there is no image of %s that the harness knows how to run", p.kind)
 	}
-	options, err := s.brokerOptions()
+	e, err := s.engine(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if options.Engine, err = s.engine(ctx); err != nil {
-		return nil, err
-	}
-	options.Image = cmp.Or(s.options.BrokerImage, p.image)
-	b, err := p.start(ctx, options)
-	if err == nil {
-		s.image = options.Image
-	}
-	return b, err
+	return s.launch(ctx, p, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, p.image)})
 }
 
-// brokerOptions are those of the next broker, which gets a folder of its own.
-func (s *Stack) brokerOptions() (server.Options, error) {
-	o := s.options
+// launch starts the next broker, which gets a folder of its own, where the options say.
+func (s *Stack) launch(ctx context.Context, p product, o server.Options) (broker.Broker, error) {
 	s.brokers++
-	dir := filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokers))
-	if err := os.Mkdir(dir, 0o711); err != nil {
-		return server.Options{}, fmt.Errorf("make the broker's folder: %w", err)
+	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokers))
+	if err := os.Mkdir(o.Dir, 0o711); err != nil {
+		return nil, fmt.Errorf("make the broker's folder: %w", err)
 	}
-	return server.Options{Dir: dir, MaxLog: o.MaxLog, Guard: o.Guard, Role: o.Role, Log: o.Log, RunID: o.RunID}, nil
+	all := s.options
+	o.MaxLog, o.Guard, o.Role, o.Log, o.RunID = all.MaxLog, all.Guard, all.Role, all.Log, all.RunID
+	b, err := p.start(ctx, o)
+	if err == nil {
+		s.image = o.Image
+	}
+	return b, err
 }
 
 // productOf is the broker that is meant by a kind and by where it comes from.
@@ -136,7 +118,7 @@ func productOf(kind, where string) (product, error) {
 	for _, p := range products() {
 		scheme, _, isURL := strings.Cut(where, "://")
 		switch {
-		case isURL && slices.Contains(p.schemes, scheme):
+		case isURL && p.scheme == scheme:
 			if kind != "" && kind != p.kind {
 				return product{}, fmt.Errorf("the broker at %s is %s, and %s is asked for", server.RedactURL(where), p.kind, kind)
 			}
@@ -147,7 +129,7 @@ func productOf(kind, where string) (product, error) {
 			}
 			return p, nil
 		}
-		kinds, schemes = append(kinds, p.kind), append(schemes, p.schemes[0]+"://")
+		kinds, schemes = append(kinds, p.kind), append(schemes, p.scheme+"://")
 	}
 	if isURL(where) {
 		return product{}, fmt.Errorf("the broker's URL %s begins with none of %s", server.RedactURL(where), strings.Join(schemes, ", "))
