@@ -58,7 +58,7 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 // one that then makes a cluster and starts it, under our user and by its own
 // rules; so it is given a data folder that cannot be one, and stops there.
 func fetch(cache, unpacked, scratch string) error {
-	port, err := server.FreePort()
+	ports, err := server.FreePorts(1)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func fetch(cache, unpacked, scratch string) error {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		return fmt.Errorf("write a file: %w", err)
 	}
-	config := embeddedpostgres.DefaultConfig().Version(embeddedVersion).Port(uint32(port)).
+	config := embeddedpostgres.DefaultConfig().Version(embeddedVersion).Port(uint32(ports[0])).
 		CachePath(cache).BinariesPath(unpacked).RuntimePath(filepath.Join(scratch, "embedded")).
 		DataPath(filepath.Join(file, "data")).Logger(io.Discard)
 	library := embeddedpostgres.NewDatabase(config)

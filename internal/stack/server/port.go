@@ -13,15 +13,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/engine"
 )
 
-// FreePort is a port as those of [FreePorts].
-func FreePort() (int, error) {
-	free, err := FreePorts(1)
-	if err != nil {
-		return 0, err
-	}
-	return free[0], nil
-}
-
 // FreePorts are so many ports of the loopback on which nobody listened a moment ago. They are
 // below those that systems give to outgoing connections, so that none of them takes one
 // while a server starts, or while it is dead.

@@ -1,10 +1,8 @@
 package server
 
 import (
-	"bufio"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -77,21 +75,17 @@ func clientsOf(to netip.AddrPort) ([]string, error) {
 func listed(to netip.AddrPort) ([]string, error) {
 	var all []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		f, err := os.Open(table)
+		text, err := os.ReadFile(table)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // a system without IPv6
 		}
 		if err != nil {
 			return nil, err
 		}
-		lines := bufio.NewScanner(f)
-		for lines.Scan() {
-			if inode, ok := clientOf(lines.Text(), to); ok {
+		for line := range strings.Lines(string(text)) {
+			if inode, ok := clientOf(line, to); ok {
 				all = append(all, inode)
 			}
-		}
-		if err := errors.Join(lines.Err(), f.Close()); err != nil {
-			return nil, fmt.Errorf("read %s: %w", table, err)
 		}
 	}
 	return all, nil
@@ -149,10 +143,7 @@ func socketsOf(process string) ([]string, error) {
 // holders are the names of the processes that have the sockets open.
 func holders(sockets []string) []string {
 	names := make([]string, len(sockets))
-	processes, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil {
-		return names
-	}
+	processes, _ := filepath.Glob("/proc/[0-9]*") // only a malformed pattern is an error
 	for _, p := range processes {
 		open, err := socketsOf(filepath.Base(p))
 		if err != nil {
