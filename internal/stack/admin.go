@@ -39,6 +39,18 @@ func (a *admin) do(ctx context.Context, use func(*pgx.Conn) error) error {
 	return use(a.conn)
 }
 
+func (a *admin) exec(ctx context.Context, sql string) error {
+	return a.do(ctx, func(conn *pgx.Conn) error {
+		_, err := conn.Exec(ctx, sql)
+		return err
+	})
+}
+
+// scan reads the one row of a query.
+func (a *admin) scan(ctx context.Context, sql string, args []any, into ...any) error {
+	return a.do(ctx, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, sql, args...).Scan(into...) })
+}
+
 func (a *admin) close() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

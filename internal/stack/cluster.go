@@ -66,6 +66,15 @@ func serverSettings() map[string]string {
 	}
 }
 
+// settingFlags are the arguments of postgres for settings, with others put over them.
+func settingFlags(settings, over map[string]string) (flags []string) {
+	maps.Copy(settings, over)
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		flags = append(flags, "-c", name+"="+settings[name])
+	}
+	return flags
+}
+
 // newCluster makes the data of a cluster. It is ready to be started.
 func newCluster(ctx context.Context, c *cluster, seed *Seed) (err error) {
 	c.release = func() {}
@@ -108,14 +117,9 @@ func (c *cluster) start(ctx context.Context) error {
 
 // Restart is that of [server.Own]: the server takes connections after its recovery.
 func (c *cluster) Restart(ctx context.Context) error {
-	argv := []string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(c.port)}
-	settings := serverSettings()
-	maps.Copy(settings, c.settings)
-	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		argv = append(argv, "-c", name+"="+settings[name])
-	}
+	argv := append([]string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: c.logFile(), MaxLog: c.maxLog,
+		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.dir, postgresLog), MaxLog: c.maxLog,
 		User: c.user, Guard: c.guard, Secrets: []string{c.password},
 		// Its backends are in sessions of their own, without their environment.
 		Tree: true,
@@ -135,8 +139,6 @@ func (c *cluster) ready(pid int) error {
 	return nil
 }
 
-func (c *cluster) logFile() string { return filepath.Join(c.dir, postgresLog) }
-
 // Close ends the server for good: an immediate stop, because its data goes too,
 // but by its own hand, because a killed one leaves its segment of shared memory.
 func (c *cluster) Close() error {
@@ -144,11 +146,9 @@ func (c *cluster) Close() error {
 	var errs []error
 	if p != nil {
 		if err := p.Signal(syscall.SIGQUIT); err == nil {
-			timer := time.NewTimer(stopPatience)
-			defer timer.Stop()
 			select {
 			case <-p.Done():
-			case <-timer.C:
+			case <-time.After(stopPatience):
 			}
 		}
 		errs = append(errs, p.Kill())

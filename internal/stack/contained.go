@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -41,11 +39,7 @@ func (p *Postgres) containPostgres(ctx context.Context, s *Stack, password strin
 	settings["listen_addresses"] = "*"
 	delete(settings, "unix_socket_directories")
 	delete(settings, "log_timezone")
-	maps.Copy(settings, s.options.PostgresSettings)
-	command := []string{"postgres"}
-	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		command = append(command, "-c", name+"="+settings[name])
-	}
+	command := append([]string{"postgres"}, settingFlags(settings, s.options.PostgresSettings)...)
 	image := cmp.Or(s.options.PostgresImage, postgresImage)
 	c, err := server.Contain(ctx, e, engine.Spec{
 		Name: "postgres", Image: image, Command: command, Ports: map[int]int{postgresPort: 0},

@@ -1,11 +1,12 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -20,11 +21,37 @@ type Database struct {
 
 	p       *Postgres
 	release func()
-
-	mu      sync.Mutex
-	conn    *Conn
-	dropped bool
+	conn    Conn
+	dropped atomic.Bool
 }
+
+// newDatabase names a database that is about to be made, and tells the guard about it on a
+// server that is not ours. On an own one everything goes with the data. An error comes with the
+// database too, for its name.
+func (p *Postgres) newDatabase() (d *Database, err error) {
+	d = &Database{Name: p.name(), p: p, release: func() {}}
+	d.conn.database = d
+	if !p.Own() {
+		d.release, err = server.UndoThing(p.guard, undoDropDatabase, server.Thing{URL: p.url, Name: d.Name})
+	}
+	return d, err
+}
+
+// createDatabase makes a database with the options of CREATE DATABASE.
+func (p *Postgres) createDatabase(ctx context.Context, options string) (*Database, error) {
+	d, err := p.newDatabase()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.make.exec(ctx, "CREATE DATABASE "+d.id()+" "+options); err != nil {
+		p.dropper.add(d) // it may be there all the same
+		return nil, fmt.Errorf("make the database %s: %w", d.Name, err)
+	}
+	return d, nil
+}
+
+// id is the database's name in a statement.
+func (d *Database) id() string { return pgx.Identifier{d.Name}.Sanitize() }
 
 // URL is how to connect through the given host:port, or through the server's own
 // when that is empty: without TLS, with user and password.
@@ -34,32 +61,45 @@ func (d *Database) URL(addr string) string {
 
 // URL is how to connect to a database of the server, as [Database.URL] says.
 func (p *Postgres) URL(database, addr string) string {
-	if addr == "" {
-		addr = p.Addr()
-	}
-	user, password := p.Credentials()
+	return urlOf(p.config.User, p.config.Password, cmp.Or(addr, p.Addr()), database)
+}
+
+func urlOf(user, password, addr, database string) string {
 	u := url.URL{Scheme: "postgres", User: url.UserPassword(user, password), Host: addr, Path: "/" + database, RawQuery: "sslmode=disable"}
 	return u.String()
 }
 
 // Connect makes a direct connection; the caller closes it.
 func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
-	conn, err := pgx.ConnectConfig(ctx, d.p.configFor(d.Name))
+	return connect(ctx, d.p.configFor(d.Name))
+}
+
+func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
+	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
-		return nil, fmt.Errorf("connect to the database %s: %w", d.Name, err)
+		return nil, fmt.Errorf("connect to the database %s: %w", config.Database, err)
 	}
 	return conn, nil
 }
 
 // Conn is the direct connection for reading the ledgers. It is made when first
 // used, and closed by Drop.
-func (d *Database) Conn() *Conn {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.conn == nil {
-		d.conn = &Conn{database: d}
+func (d *Database) Conn() *Conn { return &d.conn }
+
+// listOf reads the rows of a query about a database, whose name is $1, into the fields of T in their
+// order. What names the rows in an error.
+func listOf[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
+	err = d.p.watch.do(ctx, func(conn *pgx.Conn) error {
+		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
+		if err == nil {
+			list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the %s of the database %s: %w", what, d.Name, err)
 	}
-	return d.conn
+	return list, nil
 }
 
 // Backend is a session of the database that is not the harness's own.
@@ -80,88 +120,46 @@ type Backend struct {
 // Backends lists the sessions of clients in the database, walsenders included,
 // the harness's own left out.
 func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
-	var list []Backend
-	err := d.p.watch.do(ctx, func(conn *pgx.Conn) error {
-		rows, err := conn.Query(ctx, `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
-				coalesce(application_name, ''), backend_type
-			FROM pg_stat_activity
-			WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
-			ORDER BY pid`, d.Name, server.Application)
-		if err != nil {
-			return err
-		}
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Backend])
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("list the backends of the database %s: %w", d.Name, err)
-	}
-	return list, nil
+	return listOf[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
+			coalesce(application_name, ''), backend_type
+		FROM pg_stat_activity
+		WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
+		ORDER BY pid`, server.Application)
 }
 
 // Waits reports whether one of some sessions waits for a lock that ends with a transaction
 // of others, or that somebody in between waits for. They are named by their process ids.
 // A prepared transaction has none, and counts as one of the others.
 func (d *Database) Waits(ctx context.Context, some, others []uint64) (waits bool, err error) {
-	err = d.p.watch.do(ctx, func(conn *pgx.Conn) error {
-		return conn.QueryRow(ctx, `WITH RECURSIVE blocking (pid) AS (
-				SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
-				UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
-			) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, signed(some), signed(others)).Scan(&waits)
-	})
+	err = d.p.watch.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
+			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
+			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
+		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{some, others}, &waits)
 	if err != nil {
 		return false, fmt.Errorf("look who waits for whom in the database %s: %w", d.Name, err)
 	}
 	return waits, nil
 }
 
-// signed are process ids as Postgres takes them.
-func signed(pids []uint64) []int64 {
-	list := make([]int64, len(pids))
-	for i, pid := range pids {
-		list[i] = int64(pid)
-	}
-	return list
-}
-
 // PreparedTransaction is one that waits for its second phase.
 type PreparedTransaction struct {
 	GID      string
 	Prepared time.Time
-	Owner    string
 }
 
 // PreparedTransactions lists those of the database. Drop rolls them back.
 func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransaction, error) {
-	var list []PreparedTransaction
-	err := d.p.watch.do(ctx, func(conn *pgx.Conn) error {
-		rows, err := conn.Query(ctx, "SELECT gid, prepared, owner FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid", d.Name)
-		if err != nil {
-			return err
-		}
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[PreparedTransaction])
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("list the prepared transactions of the database %s: %w", d.Name, err)
-	}
-	return list, nil
+	return listOf[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
 }
 
 // Drop ends the database's sessions, drops its replication slots and rolls back
 // its prepared transactions, and then has the database itself dropped in the
 // background; Stack.Close waits for that. Calling it again does nothing.
 func (d *Database) Drop(ctx context.Context) error {
-	d.mu.Lock()
-	conn, again := d.conn, d.dropped
-	d.dropped = true
-	d.mu.Unlock()
-	if again {
+	if d.dropped.Swap(true) {
 		return nil
 	}
-	if conn != nil {
-		conn.close()
-	}
+	d.conn.close()
 	err := d.p.watch.do(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, d.p.config, d.Name) })
 	d.p.dropper.add(d)
 	return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -15,72 +16,48 @@ const dropPatience = time.Minute
 
 // dropper drops databases in the background, one after another.
 type dropper struct {
-	p    *Postgres
 	work sync.WaitGroup
+	// needless: the server's data goes anyway, so that no further drop begins.
+	needless atomic.Bool
 
-	mu      sync.Mutex
-	waiting []*Database
-	busy    bool
-	errs    []error
+	turn sync.Mutex
+	errs []error
 }
-
-func newDropper(p *Postgres) *dropper { return &dropper{p: p} }
 
 // add returns at once.
 func (d *dropper) add(db *Database) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.waiting = append(d.waiting, db)
-	if !d.busy {
-		d.busy = true
-		d.work.Go(d.run)
-	}
-}
-
-// run drops until nothing waits.
-func (d *dropper) run() {
-	for {
-		d.mu.Lock()
-		if len(d.waiting) == 0 {
-			d.busy = false
-			d.mu.Unlock()
+	d.work.Go(func() {
+		d.turn.Lock()
+		defer d.turn.Unlock()
+		if d.needless.Load() {
 			return
 		}
-		db := d.waiting[0]
-		d.waiting = d.waiting[1:]
-		d.mu.Unlock()
-		if err := d.one(db); err != nil {
-			d.mu.Lock()
+		ctx, cancel := context.WithTimeout(context.Background(), dropPatience)
+		defer cancel()
+		if err := db.remove(ctx, db.p.drop); err != nil {
 			d.errs = append(d.errs, err)
-			d.mu.Unlock()
 		}
-	}
-}
-
-func (d *dropper) one(db *Database) error {
-	ctx, cancel := context.WithTimeout(context.Background(), dropPatience)
-	defer cancel()
-	err := d.p.drop.do(ctx, func(conn *pgx.Conn) error { return dropFrom(ctx, conn, d.p.config, db.Name) })
-	if err != nil {
-		return err
-	}
-	db.release()
-	return nil
+	})
 }
 
 // close waits until everything is dropped, or, when the data goes anyway, only
 // for the drop that is under way.
 func (d *dropper) close(everything bool) error {
-	if !everything {
-		d.mu.Lock()
-		d.waiting = nil
-		d.mu.Unlock()
-	}
+	d.needless.Store(!everything)
 	d.work.Wait()
 	if !everything {
 		return nil
 	}
 	return errors.Join(d.errs...)
+}
+
+// remove drops the database, and then takes back the guard's order to do so.
+func (d *Database) remove(ctx context.Context, by *admin) error {
+	err := by.do(ctx, func(conn *pgx.Conn) error { return dropFrom(ctx, conn, d.p.config, d.Name) })
+	if err == nil {
+		d.release()
+	}
+	return err
 }
 
 // dropDatabase is the guard's way: on a connection of its own.
@@ -148,20 +125,11 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 		if left == 0 {
 			return nil
 		}
-		if err := pause(ctx); err != nil {
-			return err
+		select {
+		case <-time.After(2 * time.Millisecond):
+		case <-ctx.Done():
+			return ctx.Err()
 		}
-	}
-}
-
-func pause(ctx context.Context) error {
-	timer := time.NewTimer(2 * time.Millisecond)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 
@@ -174,12 +142,8 @@ func rollBackPrepared(ctx context.Context, config *pgx.ConnConfig, name string) 
 		return err
 	}
 	defer bye(conn)
-	rows, err := conn.Query(ctx, "SELECT gid FROM pg_prepared_xacts WHERE database = $1", name)
-	if err != nil {
-		return err
-	}
-	gids, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	if err != nil {
+	var gids []string
+	if err := conn.QueryRow(ctx, "SELECT array_agg(gid) FROM pg_prepared_xacts WHERE database = $1", name).Scan(&gids); err != nil {
 		return err
 	}
 	for _, gid := range gids {

@@ -6,15 +6,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -33,35 +30,32 @@ type Postgres struct {
 	image   string // of the container; empty where there is none
 	logFile string // of an own server
 	guard   *proc.Guard
-	log     *slog.Logger
 	runID   string
 	serial  atomic.Int64
 
 	watch   *admin // looks at activity
 	make    *admin // creates databases
 	drop    *admin // drops them
-	dropper *dropper
+	dropper dropper
 
 	elsewhere elsewhere
-
-	mu       sync.Mutex
-	template *template
+	template  atomic.Pointer[template]
 }
 
 func startPostgres(ctx context.Context, s *Stack) (*Postgres, error) {
 	o := s.options
-	p := &Postgres{guard: o.Guard, log: o.Log, runID: o.RunID, logFile: filepath.Join(s.dir, postgresLog)}
+	p := &Postgres{guard: o.Guard, runID: o.RunID}
 	var err error
 	if isURL(o.Postgres) {
 		err = p.connectTo(o.Postgres)
 	} else {
+		p.logFile = filepath.Join(s.dir, postgresLog)
 		err = p.startOwn(ctx, s)
 	}
 	if err != nil {
 		return nil, err
 	}
 	p.watch, p.make, p.drop = &admin{config: p.config}, &admin{config: p.maker()}, &admin{config: p.config}
-	p.dropper = newDropper(p)
 	if err := p.greet(ctx); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
@@ -161,10 +155,7 @@ func (p *Postgres) owns(o server.Own, addr, password string) error {
 }
 
 // ownURL is that of an own server.
-func ownURL(addr, password string) string {
-	u := url.URL{Scheme: "postgres", User: url.UserPassword(server.User, password), Host: addr, Path: "postgres", RawQuery: "sslmode=disable"}
-	return u.String()
-}
+func ownURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
 
 // own marks a connection as the harness's own.
 func own(config *pgx.ConnConfig) *pgx.ConnConfig {
@@ -182,15 +173,7 @@ func localBinaries(ctx context.Context, o Options) (binaries, error) {
 
 // greet makes the first connection.
 func (p *Postgres) greet(ctx context.Context) error {
-	err := p.watch.do(ctx, func(conn *pgx.Conn) error {
-		var number int
-		if err := conn.QueryRow(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int").
-			Scan(&p.version, &number); err != nil {
-			return err
-		}
-		p.major = number / 10000
-		return nil
-	})
+	err := p.watch.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
 	if err != nil {
 		return fmt.Errorf("connect to Postgres: %w", err)
 	}
@@ -216,12 +199,7 @@ func (p *Postgres) Credentials() (user, password string) { return p.config.User,
 func (p *Postgres) Image() string { return p.image }
 
 // Log is the path of an own server's log; empty for one given by URL.
-func (p *Postgres) Log() string {
-	if !p.Own() {
-		return ""
-	}
-	return p.logFile
-}
+func (p *Postgres) Log() string { return p.logFile }
 
 // name is a name that nobody else has on this server.
 func (p *Postgres) name() string {
@@ -231,18 +209,13 @@ func (p *Postgres) name() string {
 // close drops what is not dropped yet, where the data does not go anyway, and
 // ends an own server.
 func (p *Postgres) close() error {
-	var errs []error
-	p.mu.Lock()
-	old := p.template
-	p.template = nil
-	p.mu.Unlock()
-	if old != nil {
-		errs = append(errs, old.close(!p.Own()))
+	if t := p.template.Swap(nil); t != nil {
+		t.close(!p.Own())
 	}
 	p.closeElsewhere(!p.Own())
-	errs = append(errs, p.dropper.close(!p.Own()))
+	err := p.dropper.close(!p.Own())
 	for _, a := range []*admin{p.watch, p.make, p.drop} {
 		a.close()
 	}
-	return errors.Join(append(errs, p.End())...)
+	return errors.Join(err, p.End())
 }

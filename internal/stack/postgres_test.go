@@ -164,11 +164,11 @@ func testLeftovers(t *testing.T, p *Postgres) {
 }
 
 func testTemplateAnew(t *testing.T, p *Postgres) {
-	before := p.template.name
+	before := p.template.Load().Name
 	if err := p.Template(t.Context(), func(ctx context.Context, conn *pgx.Conn) error { return errors.New("no schema") }); err == nil || !strings.Contains(err.Error(), "no schema") {
 		t.Errorf("got %v", err)
 	}
-	if p.template.name != before {
+	if p.template.Load().Name != before {
 		t.Error("a schema that cannot be applied took the place of one that can")
 	}
 	other := func(ctx context.Context, conn *pgx.Conn) error {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-
-	"github.com/jackc/pgx/v5"
 )
 
 // Slot is a replication slot of a database. Positions are those of the server's
@@ -22,21 +20,9 @@ type Slot struct {
 
 // Slots lists the replication slots of the database that are not ours.
 func (d *Database) Slots(ctx context.Context) ([]Slot, error) {
-	var list []Slot
-	err := d.p.watch.do(ctx, func(conn *pgx.Conn) error {
-		rows, err := conn.Query(ctx, `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
-				coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
-			FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, d.Name, watcherSlot+d.Name)
-		if err != nil {
-			return err
-		}
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Slot])
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("list the replication slots of the database %s: %w", d.Name, err)
-	}
-	return list, nil
+	return listOf[Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
+			coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
+		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, watcherSlot+d.Name)
 }
 
 // elsewhere is a database of ours beside those of trials, made when it is first
@@ -57,33 +43,17 @@ func (p *Postgres) Elsewhere(ctx context.Context) (position int64, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {
-		if err := p.makeElsewhere(ctx); err != nil {
+		// Nobody is ever connected to template0, which would keep it from being copied.
+		if e.database, err = p.createDatabase(ctx, "TEMPLATE template0"); err != nil {
 			return 0, fmt.Errorf("make a database to write to: %w", err)
 		}
+		e.conn = &admin{config: p.configFor(e.database.Name)}
 	}
-	err = e.conn.do(ctx, func(conn *pgx.Conn) error {
-		return conn.QueryRow(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, strings.Repeat("x", most)).Scan(&position)
-	})
+	err = e.conn.scan(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, []any{strings.Repeat("x", most)}, &position)
 	if err != nil {
 		return 0, fmt.Errorf("write to the database %s: %w", e.database.Name, err)
 	}
 	return position, nil
-}
-
-// makeElsewhere makes the database. The lock is held.
-func (p *Postgres) makeElsewhere(ctx context.Context) error {
-	d := &Database{Name: p.name(), p: p}
-	var err error
-	if d.release, err = p.register(d.Name); err != nil {
-		return err
-	}
-	// Nobody is ever connected to template0, which would keep it from being copied.
-	if err := p.make.exec(ctx, "CREATE DATABASE "+pgx.Identifier{d.Name}.Sanitize()+" TEMPLATE template0"); err != nil {
-		p.dropper.add(d) // it may be there all the same
-		return err
-	}
-	p.elsewhere.database, p.elsewhere.conn = d, &admin{config: p.configFor(d.Name)}
-	return nil
 }
 
 // closeElsewhere has it dropped where the data does not go anyway.
