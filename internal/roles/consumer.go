@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -45,40 +43,42 @@ func RunConsumer(ctx context.Context) error {
 		return fmt.Errorf("event: %w", err)
 	}
 	url := os.Getenv(targets.EnvBrokerURL)
-	c := &consumer{url: os.Getenv(targets.EnvPostgresURL), reader: reader}
-	var subscribe func(ctx context.Context, apply func(context.Context, manifest.Message) error) error
+	c := &consumer{db: database{url: os.Getenv(targets.EnvPostgresURL)}, reader: reader}
+	var subscribe func() error
 	switch scheme, _, _ := strings.Cut(url, "://"); scheme {
 	case "nats":
-		s, err := openNATS(url, os.Getenv(targets.EnvStream))
+		js, err := openNATS(url)
 		if err != nil {
 			return err
 		}
-		defer s.close()
-		subscribe = s.consume
+		defer js.Conn().Close()
+		subscribe = func() error { return consumeNATS(ctx, js, os.Getenv(targets.EnvStream), c.apply) }
 	case "amqp":
-		subscribe = func(ctx context.Context, apply func(context.Context, manifest.Message) error) error {
-			return consumeRabbit(ctx, url, s.Queues, apply)
-		}
+		subscribe = func() error { return consumeRabbit(ctx, url, s.Queues, c.apply) }
 	case "kafka":
-		subscribe = func(ctx context.Context, apply func(context.Context, manifest.Message) error) error {
-			return consumeKafka(ctx, url, apply)
-		}
+		subscribe = func() error { return consumeKafka(ctx, url, c.apply) }
 	case "http": // that of an endpoint of SQS
-		subscribe = func(ctx context.Context, apply func(context.Context, manifest.Message) error) error {
-			return consumeSQS(ctx, url, apply)
-		}
+		subscribe = func() error { return consumeSQS(ctx, url, c.apply) }
 	default:
 		return fmt.Errorf("the harness has no consumer for a broker at %s://: name one in the manifest", scheme)
 	}
 	for {
-		if err := subscribe(ctx, c.apply); err != nil {
+		if err := subscribe(); err != nil {
 			slog.Warn("consuming failed, starting again", "err", err)
 		}
-		select {
-		case <-ctx.Done():
+		if sleep(ctx, resubscribeAfter) != nil {
 			return nil
-		case <-time.After(resubscribeAfter):
 		}
+	}
+}
+
+// sleep returns the context's error when the context ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }
 
@@ -89,9 +89,8 @@ const (
 )
 
 type consumer struct {
-	url    string
+	db     database
 	reader *manifest.EventReader
-	conn   *pgx.Conn
 }
 
 // apply applies the events of a message, all or none. After an error the message has
@@ -100,10 +99,7 @@ func (c *consumer) apply(ctx context.Context, m manifest.Message) error {
 	err := c.write(ctx, m)
 	if err != nil {
 		slog.Warn("not applied", "err", err)
-		if c.conn != nil {
-			_ = c.conn.Close(ctx)
-			c.conn = nil
-		}
+		c.db.disconnect(ctx)
 	}
 	return err
 }
@@ -116,16 +112,9 @@ func (c *consumer) write(ctx context.Context, m manifest.Message) error {
 	if len(events) == 0 {
 		return nil
 	}
-	if c.conn == nil {
-		conn, err := pgx.Connect(ctx, c.url)
-		if err != nil {
-			return fmt.Errorf("connect: %w", err)
-		}
-		c.conn = conn
-	}
-	tx, err := c.conn.Begin(ctx)
+	tx, err := c.db.begin(ctx)
 	if err != nil {
-		return fmt.Errorf("begin: %w", err)
+		return err
 	}
 	for _, event := range events {
 		tag, err := tx.Exec(ctx, `INSERT INTO outboxtest_consumer.deduplication VALUES ($1, $2) ON CONFLICT DO NOTHING`, event.ID, ConsumerName)

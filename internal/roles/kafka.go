@@ -42,10 +42,9 @@ func consumeKafka(ctx context.Context, url string, apply func(context.Context, m
 		}
 		for _, r := range fetches.Records() {
 			for apply(ctx, messageOf(r)) != nil {
-				select { // Kafka delivers in order, and nothing again
-				case <-ctx.Done():
-					return ctx.Err()
-				case <-time.After(deliverAgainAfter):
+				// Kafka delivers in order, and nothing again.
+				if err := sleep(ctx, deliverAgainAfter); err != nil {
+					return err
 				}
 			}
 			if err := commit(ctx, client, r); err != nil {

@@ -11,14 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
-// natsSource gives the harness's own consumer the messages of a JetStream stream.
-type natsSource struct {
-	conn   *nats.Conn
-	js     jetstream.JetStream
-	stream string
-}
-
-func openNATS(url, stream string) (*natsSource, error) {
+// openNATS makes a connection that mends itself; the caller closes it.
+func openNATS(url string) (jetstream.JetStream, error) {
 	nc, err := nats.Connect(url, nats.MaxReconnects(-1), nats.ReconnectWait(20*time.Millisecond), nats.RetryOnFailedConnect(true))
 	if err != nil {
 		return nil, fmt.Errorf("connect to the broker: %w", err)
@@ -28,14 +22,12 @@ func openNATS(url, stream string) (*natsSource, error) {
 		nc.Close()
 		return nil, fmt.Errorf("use JetStream: %w", err)
 	}
-	return &natsSource{nc, js, stream}, nil
+	return js, nil
 }
 
-func (s *natsSource) close() { s.conn.Close() }
-
-// consume gives each message to apply until something fails.
-func (s *natsSource) consume(ctx context.Context, apply func(context.Context, manifest.Message) error) error {
-	durable, err := s.js.CreateOrUpdateConsumer(ctx, s.stream, jetstream.ConsumerConfig{
+// consumeNATS gives each message of a stream to apply until something fails.
+func consumeNATS(ctx context.Context, js jetstream.JetStream, stream string, apply func(context.Context, manifest.Message) error) error {
+	durable, err := js.CreateOrUpdateConsumer(ctx, stream, jetstream.ConsumerConfig{
 		Durable: ConsumerName, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 300 * time.Millisecond,
 	})
 	if err != nil {

@@ -95,10 +95,8 @@ func takeRabbit(ctx context.Context, d amqp.Delivery, apply func(context.Context
 		}
 		return nil
 	}
-	select { // it comes again at once
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(deliverAgainAfter):
+	if err := sleep(ctx, deliverAgainAfter); err != nil { // it comes again at once
+		return err
 	}
 	if err := d.Nack(false, true); err != nil {
 		return fmt.Errorf("nack: %w", err)

@@ -5,10 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
@@ -30,15 +27,15 @@ func RunSQLApp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the addresses: %w", err)
 	}
-	app := &sqlApp{addresses: addresses, statements: s.Statements}
-	defer app.disconnect()
-	return app.serve(ctx, os.Stdin, os.Stdout)
+	app := &sqlApp{addresses: addresses, statements: s.Statements, db: database{url: addresses.Postgres.URL}}
+	defer app.db.disconnect(context.Background())
+	return app.serve(ctx)
 }
 
 type sqlApp struct {
 	addresses  manifest.Addresses
 	statements []string
-	conn       *pgx.Conn
+	db         database
 }
 
 type sqlRequest struct {
@@ -54,9 +51,9 @@ type sqlResponse struct {
 	Error string `json:"error,omitempty"`
 }
 
-func (a *sqlApp) serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	lines := bufio.NewScanner(in)
-	answers := json.NewEncoder(out)
+func (a *sqlApp) serve(ctx context.Context) error {
+	lines := bufio.NewScanner(os.Stdin)
+	answers := json.NewEncoder(os.Stdout)
 	for lines.Scan() {
 		var r sqlRequest
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
@@ -66,7 +63,7 @@ func (a *sqlApp) serve(ctx context.Context, in io.Reader, out io.Writer) error {
 		if err := a.run(ctx, r); err != nil {
 			answer = sqlResponse{ID: r.ID, Error: err.Error()}
 			// A connection in doubt is not used again.
-			a.disconnect()
+			a.db.disconnect(context.Background())
 		}
 		if err := answers.Encode(answer); err != nil {
 			return fmt.Errorf("answer: %w", err)
@@ -76,16 +73,9 @@ func (a *sqlApp) serve(ctx context.Context, in io.Reader, out io.Writer) error {
 }
 
 func (a *sqlApp) run(ctx context.Context, r sqlRequest) error {
-	if a.conn == nil {
-		conn, err := pgx.Connect(ctx, a.addresses.Postgres.URL)
-		if err != nil {
-			return fmt.Errorf("connect: %w", err)
-		}
-		a.conn = conn
-	}
-	tx, err := a.conn.Begin(ctx)
+	tx, err := a.db.begin(ctx)
 	if err != nil {
-		return fmt.Errorf("begin: %w", err)
+		return err
 	}
 	addresses := a.addresses
 	addresses.Order, addresses.Customer = r.Order, r.Customer
@@ -102,12 +92,4 @@ func (a *sqlApp) run(ctx context.Context, r sqlRequest) error {
 		return tx.Rollback(ctx)
 	}
 	return tx.Commit(ctx)
-}
-
-func (a *sqlApp) disconnect() {
-	if a.conn != nil {
-		// The error is about a connection that nobody wants any more.
-		_ = a.conn.Close(context.Background())
-		a.conn = nil
-	}
 }

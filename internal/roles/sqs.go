@@ -39,10 +39,8 @@ func consumeSQS(ctx context.Context, endpoint string, apply func(context.Context
 				return fmt.Errorf("receive from %s: %w", path.Base(queue), err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(resubscribeAfter):
+		if err := sleep(ctx, resubscribeAfter); err != nil {
+			return err
 		}
 	}
 }

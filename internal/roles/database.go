@@ -1,0 +1,34 @@
+package roles
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// database is a role's one connection to Postgres, made when a transaction needs it.
+type database struct {
+	url  string
+	conn *pgx.Conn
+}
+
+func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
+	if d.conn == nil {
+		if d.conn, err = pgx.Connect(ctx, d.url); err != nil {
+			return nil, fmt.Errorf("connect: %w", err)
+		}
+	}
+	if tx, err = d.conn.Begin(ctx); err != nil {
+		return nil, fmt.Errorf("begin: %w", err)
+	}
+	return tx, nil
+}
+
+func (d *database) disconnect(ctx context.Context) {
+	if d.conn != nil {
+		// The error is about a connection that nobody wants any more.
+		_ = d.conn.Close(ctx)
+		d.conn = nil
+	}
+}
