@@ -64,6 +64,7 @@ var arrows = []struct {
 	{"internal/testbinary", nil, "how the tests are built once more is no matter of what they test"},
 	{"harness", []string{"faults", "properties", "targets", "harness/...", "internal/..."}, "the two doors"},
 	{"docs/brokertable", []string{"internal/report", "properties"}, "the table of docs/brokers.md is written from the reports alone"},
+	{"targets/thirdparty/table", []string{"internal/report"}, "the table of third-party targets is written from the reports alone"},
 	{"docs/examples/...", []string{"harness", "targets/..."}, "an example is a user: it sees the doors and what a target is"},
 	{"cmd/outboxtest", []string{"harness/...", "properties", "targets", "faults", "docs", "internal/..."}, "the command line parses, calls the harness, and prints"},
 }
