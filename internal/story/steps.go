@@ -143,7 +143,7 @@ func (t *trace) commitDeed(c commit) deed {
 	if c.by.CommitsPrepared() {
 		done += " by COMMIT PREPARED" // somebody else may have written it
 	}
-	d := deed{Step{At: c.At, Who: c.who(), From: history.RoleOf(c.who()), To: "postgres", Text: done}, done, c.Names(t.Order)}
+	d := deed{Step{At: c.At, Who: c.by.Instance(), From: c.by.Role(), To: "postgres", Text: done}, done, c.Names(t.Order)}
 	if !c.by.Heard() {
 		d.Text += ", answer lost"
 	}

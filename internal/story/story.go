@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -49,7 +48,7 @@ func (t *trace) beginning() string {
 	case t.Order == "":
 		return ""
 	case t.property == properties.NoGhostEvent && t.rowWithoutOrder():
-		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.Order, t.named[0].who(), t.named[0].changes(), since(t.named[0].At))
+		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.Order, t.named[0].by.Instance(), t.named[0].changes(), since(t.named[0].At))
 	case !t.committed[t.Order] && t.refusal != "":
 		return fmt.Sprintf("%s was never committed (the app's answer: %s).", t.Order, t.refusal)
 	case !t.committed[t.Order]:
@@ -130,14 +129,14 @@ func (t *trace) end() string {
 	case t.property == properties.NoLostEvent && t.takenForRepeat():
 		return fmt.Sprintf("%s's event was published, and the broker dropped it as a repeat of another.", t.Order)
 	case t.property == properties.NoLostEvent && t.account(t.Order).Events == 0:
-		text := fmt.Sprintf("Its event never came, in %v with everything up", t.drain.Time.Round(100*time.Millisecond))
+		text := fmt.Sprintf("%s's event never came, in %v with everything up", t.Order, t.drain.Time.Round(100*time.Millisecond))
 		if t.drain.Polls > 1 {
 			text += fmt.Sprintf(" and %d polls that found nothing to do", t.drain.Polls)
 		}
 		if t.pending != nil && *t.pending > 0 {
 			text += fmt.Sprintf("; pending is still %d", *t.pending)
 		}
-		return strings.Replace(text, "Its", t.Order+"'s", 1) + "."
+		return text + "."
 	case t.property == properties.NoGhostEvent:
 		return t.Order + "'s event is in the broker's log all the same."
 	case t.property == properties.AppliedOnce && t.Consumer != "" && len(t.deliveries) > 0:

@@ -59,13 +59,6 @@ type commit struct {
 	by history.Exchange
 }
 
-func (c commit) who() string {
-	if c.by.Request == nil {
-		return "somebody"
-	}
-	return c.by.Instance()
-}
-
 func (c commit) rows() []history.Changed { return slices.Concat(c.Rows, c.Others) }
 
 func (c commit) changes() string { return history.ChangesOf(c.Commit) }
