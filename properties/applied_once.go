@@ -40,7 +40,7 @@ func judgeApplied(ix *index) finding {
 	hastened := ix.hastened()
 	total := 0
 	strange := false
-	for _, a := range ix.final.applied.Ledger.Applied {
+	for _, a := range ix.final[LedgerApplied].Ledger.Applied {
 		total += a.Count
 		if !slices.Contains(ix.trial.Consumers, a.Consumer) {
 			f.unknown(fmt.Sprintf("the applied ledger names the consumer %q, which the manifest does not", a.Consumer))
@@ -57,7 +57,7 @@ func judgeApplied(ix *index) finding {
 			what = "the event of " + event.order
 		}
 		for _, consumer := range ix.trial.Consumers {
-			n := history.Effects(ix.final.applied.Ledger.Applied, event.id, consumer)
+			n := history.Effects(ix.final[LedgerApplied].Ledger.Applied, event.id, consumer)
 			v := Violation{Order: event.order, EventID: event.id, Consumer: consumer}
 			switch {
 			case len(event.orders) > 1:
@@ -144,13 +144,7 @@ func (ix *index) differ(order string) bool {
 
 // rows counts the rows of an order that are committed at the end.
 func (ix *index) rows(order string) int {
-	n := 0
-	for _, row := range ix.final.committed.Ledger.Committed {
-		if row.Order == order {
-			n++
-		}
-	}
-	return n
+	return count(ix.final[LedgerCommitted].Ledger.Committed, func(row Row) bool { return row.Order == order })
 }
 
 // identified lists the event ids of the log, in the order of their positions.
@@ -251,7 +245,7 @@ func (ix *index) hastened() string {
 }
 
 func (ix *index) inFinalLog(id string) bool {
-	return slices.ContainsFunc(ix.final.log.Ledger.Log, func(m Message) bool { return m.EventID == id })
+	return slices.ContainsFunc(ix.final[LedgerLog].Ledger.Log, func(m Message) bool { return m.EventID == id })
 }
 
 // reached returns the seq by which the event is known to be at the broker.
@@ -278,7 +272,7 @@ func (ix *index) appliedFacts(event identified, consumer string, n int) []string
 	facts := []string{fmt.Sprintf("the final applied ledger holds %d effects of %s for this event", n, consumer)}
 	for _, other := range ix.trial.Consumers {
 		if other != consumer {
-			facts = append(facts, fmt.Sprintf("and %d of %s", history.Effects(ix.final.applied.Ledger.Applied, event.id, other), other))
+			facts = append(facts, fmt.Sprintf("and %d of %s", history.Effects(ix.final[LedgerApplied].Ledger.Applied, event.id, other), other))
 		}
 	}
 	for _, l := range ix.log {

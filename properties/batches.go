@@ -49,9 +49,6 @@ func (b *batches) add(x *exchange, e *Event) {
 	if told == nil {
 		return
 	}
-	if b.open == nil {
-		b.open, b.byKey = map[string][]*exchange{}, map[string]*exchange{}
-	}
 	switch {
 	case e == x.Request || e == x.OneWay:
 		if told.First == 1 {

@@ -23,13 +23,10 @@ func judgeRest(ix *index) (f finding) {
 		return f
 	}
 	id, whole := ix.drain.Drain.Restless, ix.disturbed()
-	var repeats []*exchange
 	first := slices.IndexFunc(ix.log, func(l logged) bool { return l.EventID == id })
-	for _, x := range ix.exchanges {
-		if first >= 0 && x.publishes() && x.has(id) && x.First.Seq > max(whole, ix.log[first].event.Seq) {
-			repeats = append(repeats, x)
-		}
-	}
+	repeats := ix.where(func(x *exchange) bool {
+		return first >= 0 && x.publishes() && x.has(id) && x.First.Seq > max(whole, ix.log[first].event.Seq)
+	})
 	why := ix.settled(ix.publisher())
 	if why == "" && len(repeats) < history.VainLeast {
 		why = "the links show few repeats of it since it was in the log and everything was healthy"
@@ -43,7 +40,7 @@ func judgeRest(ix *index) (f finding) {
 		fmt.Sprintf("the log holds the event of %s at position %d, first read at %s", event.order, event.Position, at(event.event)),
 		fmt.Sprintf("it was published %d more times in good health, last at %s", len(repeats), at(last.First)),
 	}
-	if p := ix.final.pending; p != nil {
+	if p := ix.final[LedgerPending]; p != nil {
 		facts = append(facts, fmt.Sprintf("pending is %d at the end", *p.Ledger.Pending))
 	}
 	f.violations = append(f.violations, Violation{
@@ -55,11 +52,7 @@ func judgeRest(ix *index) (f finding) {
 }
 
 // following is an exchange and the next few of its instance, which show what keeps it from getting on.
-func (ix *index) following(from *exchange) (list []*exchange) {
-	for _, x := range ix.exchanges[slices.Index(ix.exchanges, from):] {
-		if len(list) <= around && x.Instance() == from.Instance() {
-			list = append(list, x)
-		}
-	}
-	return list
+func (ix *index) following(from *exchange) []*exchange {
+	list := ix.where(func(x *exchange) bool { return x.Instance() == from.Instance() && x.First.Seq >= from.First.Seq })
+	return list[:min(1+around, len(list))]
 }

@@ -62,7 +62,7 @@ func (ix *index) drained(order string) string {
 			return "the promised drain was not spent " + sinceStall
 		case !ix.trial.Pending:
 			return "the wait for the outbox ended on pending, and the target has no pending query"
-		case ix.final.pending != nil && *ix.final.pending.Ledger.Pending != 0:
+		case ix.final[LedgerPending] != nil && *ix.final[LedgerPending].Ledger.Pending != 0:
 			return "the wait for the outbox ended on pending, and its final reading is not 0"
 		case outlook.Arrived() < p.Time:
 			return "the promised drain was not spent " + sinceArrived
@@ -112,8 +112,8 @@ func (ix *index) stoodStill() bool {
 // can commit seconds after its client died.
 func (ix *index) committedInTime(order string) string {
 	known := []*Event{ix.committed[order].event}
-	if a := ix.answers[order]; a != nil && a.Answer.Outcome == OK {
-		known = append(known, a)
+	if ix.answeredOK(order) {
+		known = append(known, ix.answers[order])
 	}
 	if s := ix.placing(order); len(s.done) > 0 && !s.others {
 		known = append(known, s.done[0].Answer)

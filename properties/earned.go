@@ -30,10 +30,7 @@ func (ix *index) unearned() []string {
 		}
 		return append(reasons, ix.skipped()...)
 	}
-	reasons = append(reasons, ix.emptyLedgers()...)
-	reasons = append(reasons, ix.unfound()...)
-	reasons = append(reasons, ix.unproxied()...)
-	return reasons
+	return slices.Concat(reasons, ix.emptyLedgers(), ix.unfound(), ix.unproxied())
 }
 
 // undone says which planned faults were not done as planned.
@@ -74,7 +71,7 @@ func (ix *index) skipped() []string {
 	}
 	for _, order := range ix.trial.Orders {
 		_, committed := ix.committed[order]
-		if a := ix.answers[order]; a != nil && a.Answer.Outcome == OK && !committed && len(ix.byOrder[order]) == 0 {
+		if ix.answeredOK(order) && !committed && len(ix.byOrder[order]) == 0 {
 			reasons = append(reasons, order+" was answered ok, and there is neither a row nor an event of it: the app answers before it commits")
 		}
 	}
@@ -91,11 +88,11 @@ func (ix *index) bypassing() string {
 
 func (ix *index) emptyLedgers() []string {
 	var reasons []string
-	if len(ix.final.committed.Ledger.Committed) == 0 && len(ix.committed) == 0 {
+	if len(ix.committed) == 0 {
 		reasons = append(reasons, "the committed ledger is empty: the manifest's committed query finds no order")
 	}
 	switch {
-	case len(ix.final.log.Ledger.Log) > 0:
+	case len(ix.final[LedgerLog].Ledger.Log) > 0:
 	case ix.others > 0:
 		reasons = append(reasons, fmt.Sprintf("the when rule of the manifest leaves all %d messages of the log out: no event was read", ix.others))
 	default:
@@ -105,7 +102,7 @@ func (ix *index) emptyLedgers() []string {
 		reasons = append(reasons, "the log holds messages whose order could not be read: "+ix.unread[0].Unread)
 	}
 	for _, consumer := range ix.trial.Consumers {
-		if !slices.ContainsFunc(ix.final.applied.Ledger.Applied, func(a Effect) bool {
+		if !slices.ContainsFunc(ix.final[LedgerApplied].Ledger.Applied, func(a Effect) bool {
 			return a.Consumer == consumer && a.Count > 0
 		}) {
 			why := "the links show that it committed no effect"
@@ -128,8 +125,7 @@ func (ix *index) unfound() []string {
 	var reasons []string
 	accepted := 0
 	for _, order := range ix.trial.Orders {
-		a := ix.answers[order]
-		if a == nil || a.Answer.Outcome != OK {
+		if !ix.answeredOK(order) {
 			continue
 		}
 		accepted++
@@ -168,8 +164,8 @@ func (ix *index) unproxied() []string {
 	if len(ix.bypassed) > 0 {
 		reasons = append(reasons, ix.bypassing())
 	}
-	if links := ix.opaqueLinks("", ""); len(links) > 0 {
-		reasons = append(reasons, ix.unreadLinks(links))
+	if why := ix.opaqueLinks("", ""); why != "" {
+		reasons = append(reasons, why)
 	}
 	expected := [][2]string{{"app", "postgres"}, {"relay", "postgres"}, {"relay", "broker"}}
 	if ix.relayInApp {
@@ -183,9 +179,10 @@ func (ix *index) unproxied() []string {
 			reasons = append(reasons, fmt.Sprintf("nothing passed between the %s and the %s proxy: it did not run, or it uses another address", e[0], e[1]))
 		}
 	}
-	commits := ix.appCommits()
+	// What committed, or may have, on the app's links.
+	commits := count(ix.exchanges, func(x *exchange) bool { return x.on("app", "postgres") && (x.committed() || x.Answer == nil) })
 	// A consumer may have its effects written by the app.
-	if slices.Contains(ix.trial.Roles, "consumer") && !ix.carried("consumer", "postgres") && commits <= len(ix.committed) && len(ix.final.applied.Ledger.Applied) > 0 {
+	if slices.Contains(ix.trial.Roles, "consumer") && !ix.carried("consumer", "postgres") && commits <= len(ix.committed) && len(ix.final[LedgerApplied].Ledger.Applied) > 0 {
 		reasons = append(reasons, "the applied query finds effects, and nothing passed between the consumer and the postgres proxy: it reads what others wrote, or the consumer uses another address")
 	}
 	if commits < len(ix.committed) && !ix.throughApp() {
@@ -198,15 +195,4 @@ func (ix *index) unproxied() []string {
 		}
 	}
 	return reasons
-}
-
-// appCommits counts what committed, or may have, on the app's links.
-func (ix *index) appCommits() int {
-	n := 0
-	for _, x := range ix.exchanges {
-		if x.on("app", "postgres") && (x.committed() || x.Answer == nil) {
-			n++
-		}
-	}
-	return n
 }

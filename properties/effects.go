@@ -6,7 +6,7 @@ import "github.com/outboxtest/outboxtest/internal/history"
 // The links show when they have not: nobody gave them anything, or nothing that they wrote since was
 // committed. Then the query is not to blame for finding nothing.
 func (ix *index) overlooked() bool {
-	if !ix.carried("consumer", "broker") || len(ix.opaqueLinks("consumer", "")) > 0 {
+	if !ix.carried("consumer", "broker") || ix.opaqueLinks("consumer", "") != "" {
 		return true // nobody saw what they did
 	}
 	given, wrote := false, map[*conn]bool{}

@@ -26,45 +26,17 @@ const most = 120
 func (ix *index) evidence(order, id string, facts []string, beside ...*exchange) []string {
 	lines := map[int]string{} // by seq
 	tell := func(e *Event, text string) {
-		if e == nil {
-			return
-		}
 		if _, told := lines[e.Seq]; !told {
 			lines[e.Seq] = at(e) + "  " + text
 		}
 	}
-	ix.tellOrder(order, tell)
-	positions := map[uint64]bool{}
-	for _, l := range ix.log {
-		if id != "" && l.EventID == id {
-			positions[l.Position] = true
-		}
+	if call := ix.calls[order]; call != nil {
+		tell(call, callText(call.Call))
 	}
-	type tagged struct {
-		conn *conn
-		tag  uint64
+	if a := ix.answers[order]; a != nil {
+		tell(a, because(fmt.Sprintf("the app's answer for %s: %s", order, a.Answer.Outcome), a.Answer.Error))
 	}
-	tags := map[tagged]bool{} // of the order's deliveries
-	for _, x := range ix.exchanges {
-		if x.Push != nil && x.tag != 0 && (x.isOf(order) || x.has(id)) {
-			tags[tagged{x.conn, x.tag}] = true
-		}
-		if x.Server() == "broker" && (x.isOf(order) || x.has(id) ||
-			x.Role() == "consumer" && (positions[x.position] || tags[tagged{x.conn, x.tag}])) {
-			tell(x.First, x.story())
-		}
-	}
-	for _, x := range ix.exchanges {
-		if id != "" && x.Push != nil && x.Role() == "consumer" && (x.has(id) || positions[x.position]) {
-			ix.tellApplication(x, tell)
-		}
-	}
-	for _, x := range ix.exchanges {
-		if strings.HasPrefix(x.Label, "rollback prepared") { // a recovery comes long after its fault
-			tell(x.First, x.story())
-		}
-	}
-	for _, x := range beside {
+	for _, x := range slices.Concat(ix.about(order, id), beside) {
 		tell(x.First, x.story())
 	}
 	own := slices.Collect(maps.Keys(lines))
@@ -80,7 +52,9 @@ func (ix *index) evidence(order, id string, facts []string, beside ...*exchange)
 	}
 	for _, x := range ix.exchanges {
 		if _, told := lines[x.First.Seq]; told && x.Role() == "app" {
-			ix.tellReason(x, tell)
+			if call := ix.reason(x); call != nil {
+				tell(call, callText(call.Call))
+			}
 		}
 	}
 	for _, e := range ix.processes {
@@ -98,7 +72,9 @@ func (ix *index) evidence(order, id string, facts []string, beside ...*exchange)
 			tell(e, fmt.Sprintf("the harness stood still for %v: nothing before this counts as waited", e.Stall.For))
 		}
 	}
-	tell(ix.drain, drainText(ix.drain))
+	if ix.drain != nil {
+		tell(ix.drain, drainText(ix.drain.Drain))
+	}
 
 	text := foremost(lines, own, most)
 	for _, fact := range facts {
@@ -107,47 +83,55 @@ func (ix *index) evidence(order, id string, facts []string, beside ...*exchange)
 	return text
 }
 
-func (ix *index) tellOrder(order string, tell func(*Event, string)) {
-	if call := ix.calls[order]; call != nil {
-		tell(call, callText(call.Call))
+// about are the exchanges that placed an order, and those that carried its events, or the event with
+// the id, on to their effects.
+func (ix *index) about(order, id string) (list []*exchange) {
+	positions := map[uint64]bool{}
+	for _, l := range ix.log {
+		if id != "" && l.EventID == id {
+			positions[l.Position] = true
+		}
 	}
-	if a := ix.answers[order]; a != nil {
-		tell(a, because(fmt.Sprintf("the app's answer for %s: %s", order, a.Answer.Outcome), a.Answer.Error))
+	type tagged struct {
+		conn *conn
+		tag  uint64
 	}
+	tags := map[tagged]bool{} // of the order's deliveries
 	w := ix.window(order)
-	if w.from == 0 {
-		return
-	}
 	for _, x := range ix.exchanges {
-		if !x.on("app", "postgres") {
-			continue
+		carries := x.isOf(order) || x.has(id)
+		if x.Push != nil && x.tag != 0 && carries {
+			tags[tagged{x.conn, x.tag}] = true
 		}
-		first := x.First.Seq
-		if first > w.from && first < w.until && (x.logged || !strings.HasSuffix(x.Label, " idle")) {
-			tell(x.First, x.story())
+		switch {
+		case x.on("app", "postgres") && w.spans(x) && (x.logged || !strings.HasSuffix(x.Label, " idle")),
+			x.Server() == "broker" && carries,
+			x.on("consumer", "broker") && (positions[x.position] || tags[tagged{x.conn, x.tag}]),
+			strings.HasPrefix(x.Label, "rollback prepared"): // a recovery comes long after its fault
+			list = append(list, x)
+		}
+		if x.Push != nil && x.Role() == "consumer" && (x.has(id) || positions[x.position]) {
+			list = append(list, ix.application(x)...)
 		}
 	}
+	return list
 }
 
-// tellReason tells what the app was asked for last, of which an exchange is told: another order,
-// too, whose statements would be hard to understand without.
-func (ix *index) tellReason(x *exchange, tell func(*Event, string)) {
-	var last *Event
+// reason is the call that the app had last when it made an exchange; nil without one. It may be that
+// of another order, too, whose statements would be hard to understand without.
+func (ix *index) reason(x *exchange) (last *Event) {
 	for order, call := range ix.calls {
-		w, seq := ix.window(order), x.First.Seq
-		if x.Instance() == call.Call.Instance && seq > w.from && seq < w.until && (last == nil || call.Seq > last.Seq) {
+		if x.Instance() == call.Call.Instance && ix.window(order).spans(x) && (last == nil || call.Seq > last.Seq) {
 			last = call
 		}
 	}
-	if last != nil {
-		tell(last, callText(last.Call))
-	}
+	return last
 }
 
-// tellApplication tells what the process of a consumer did in its database from a
+// application is what the process of a consumer did in its database from a
 // delivery up to its acknowledgement, its redelivery, or the end of the process. What changed
 // nothing is told too: it may be why the effect is missing.
-func (ix *index) tellApplication(delivery *exchange, tell func(*Event, string)) {
+func (ix *index) application(delivery *exchange) []*exchange {
 	instance := delivery.Instance()
 	from, until := delivery.Push.Seq, math.MaxInt
 	for _, x := range ix.exchanges {
@@ -161,12 +145,9 @@ func (ix *index) tellApplication(delivery *exchange, tell func(*Event, string)) 
 			until = min(until, e.Seq)
 		}
 	}
-	for _, x := range ix.exchanges {
-		first := x.First
-		if first.Seq > from && first.Seq < until && x.Instance() == instance && x.Server() == "postgres" {
-			tell(first, x.story())
-		}
-	}
+	return ix.where(func(x *exchange) bool {
+		return x.First.Seq > from && x.First.Seq < until && x.Instance() == instance && x.Server() == "postgres"
+	})
 }
 
 // around returns the exchanges of the struck instance just before and just
@@ -175,17 +156,9 @@ func (ix *index) around(f *fault) []*exchange {
 	if f.fired == nil {
 		return nil
 	}
-	var before, behind []*exchange
-	for _, x := range ix.exchanges {
-		switch {
-		case x.Instance() != history.InstanceOf(f.on):
-		case x.First.Seq < f.fired.Seq:
-			before = append(before, x)
-		default:
-			behind = append(behind, x)
-		}
-	}
-	return slices.Concat(before[max(0, len(before)-around):], behind[:min(around, len(behind))])
+	own := ix.where(func(x *exchange) bool { return x.Instance() == history.InstanceOf(f.on) })
+	before := count(own, func(x *exchange) bool { return x.First.Seq < f.fired.Seq })
+	return own[max(0, before-around):min(before+around, len(own))]
 }
 
 // name is how people and scenario files call an exchange.
@@ -195,29 +168,25 @@ func name(x *exchange) string {
 
 // story tells everything the wire showed of one exchange in one line.
 func (x *exchange) story() string {
-	var b strings.Builder
-	b.WriteString(name(x))
+	text := name(x)
 	if of := x.orders(); len(of) > 0 {
-		b.WriteString(" of " + strings.Join(of, ", "))
+		text += " of " + strings.Join(of, ", ")
 	}
-	b.WriteString(":")
-	for i, e := range x.Events {
-		if i > 0 {
-			b.WriteString(",")
-		}
+	var told []string
+	for _, e := range x.Events {
 		what, more := x.what(e)
-		b.WriteString(" " + what)
-		if i > 0 {
-			b.WriteString(" at " + at(e))
+		if e != x.First {
+			what += " at " + at(e)
 		}
 		if more != "" {
-			b.WriteString(" (" + more + ")")
+			what += " (" + more + ")"
 		}
+		told = append(told, what)
 	}
 	if x.Request != nil && x.Answer == nil {
-		b.WriteString(", and its end was never seen")
+		told = append(told, "and its end was never seen")
 	}
-	return b.String()
+	return text + ": " + strings.Join(told, ", ")
 }
 
 // what tells one event of the exchange, and what came with it.
@@ -234,24 +203,16 @@ func (x *exchange) what(e *Event) (what, more string) {
 	if len(w.Orders) > 0 {
 		told = append(told, "a row with "+strings.Join(w.Orders, ", "))
 	}
-	switch w.What {
-	case WireRequest:
-		what = "delivered"
-	case WireOneWay:
-		what = "delivered without a confirmation"
-	case WirePush:
-		what = "the server's message delivered"
-	case WireHeld:
-		what = "held at the proxy"
-	case WireReleased:
-		what = "released"
-	case WireDropped:
-		what = "dropped"
-	case WireReply:
-		what = "answered"
-	case WireAnswered:
-		what = "processed, its reply withheld"
-	}
+	what = map[string]string{
+		WireRequest:  "delivered",
+		WireOneWay:   "delivered without a confirmation",
+		WirePush:     "the server's message delivered",
+		WireHeld:     "held at the proxy",
+		WireReleased: "released",
+		WireDropped:  "dropped",
+		WireReply:    "answered",
+		WireAnswered: "processed, its reply withheld",
+	}[w.What]
 	if w.Error != "" {
 		told = append(told, "error "+w.Error)
 	}
@@ -288,11 +249,7 @@ func faultText(f *Fault) string {
 	return because(text, f.Why)
 }
 
-func drainText(e *Event) string {
-	if e == nil {
-		return ""
-	}
-	d := e.Drain
+func drainText(d *Drain) string {
 	health := "everything was healthy"
 	if !d.Healthy {
 		health = "not everything was healthy"
@@ -312,7 +269,7 @@ func (ix *index) committedFact(order string) string {
 
 // logFact tells what the final log holds.
 func (ix *index) logFact() string {
-	messages := ix.final.log.Ledger.Log
+	messages := ix.final[LedgerLog].Ledger.Log
 	if len(messages) == 0 {
 		return "the final log is empty"
 	}

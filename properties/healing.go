@@ -107,7 +107,7 @@ func (ix *index) inForce(f *fault, from, to int) bool {
 		return false
 	}
 	end := len(ix.h) + 1
-	if f.healed != nil && f.healed.Seq > f.fired.Seq {
+	if after(f.healed, f.fired) {
 		end = f.healed.Seq
 	}
 	if f.do == "cut" {

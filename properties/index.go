@@ -40,8 +40,8 @@ type index struct {
 	strangers []string
 	// adopted are what the events of uncommitted orders call them, by order.
 	adopted map[string]string
-	final   struct{ committed, log, applied, pending *Event }
-	broker  *Event // the last reading
+	final   map[string]*Event // the final reading of each ledger that has one, by its name
+	broker  *Event            // the last reading
 	// logLost: the log once held positions that it no longer holds; gone are
 	// those of them that a reading had caught.
 	logLost bool
@@ -85,7 +85,8 @@ func newIndex(h []Event) *index {
 		committed: map[string]sighting{}, rowIDs: map[string]string{},
 		byOrder: map[string][]logged{},
 		conns:   map[int]*conn{}, byKey: map[history.Key]*exchange{},
-		opaque: map[string]string{},
+		opaque: map[string]string{}, final: map[string]*Event{},
+		batches: batches{open: map[string][]*exchange{}, byKey: map[string]*exchange{}},
 	}
 	ix.relayInApp = !slices.Contains(ix.trial.Roles, "relay")
 	for _, one := range history.Exchanges(h) {
@@ -122,7 +123,11 @@ func newIndex(h []Event) *index {
 }
 
 func (ix *index) addLedger(e *Event) {
-	switch l := e.Ledger; l.Name {
+	l := e.Ledger
+	if l.Final {
+		ix.final[l.Name] = e
+	}
+	switch l.Name {
 	case LedgerCommitted:
 		seen := map[string]bool{}
 		for _, row := range l.Committed {
@@ -139,22 +144,8 @@ func (ix *index) addLedger(e *Event) {
 		for order := range ix.committed {
 			ix.deletes = ix.deletes || !seen[order]
 		}
-		if l.Final {
-			ix.final.committed = e
-		}
 	case LedgerLog:
 		ix.addLog(e)
-		if l.Final {
-			ix.final.log = e
-		}
-	case LedgerApplied:
-		if l.Final {
-			ix.final.applied = e
-		}
-	case LedgerPending:
-		if l.Final {
-			ix.final.pending = e
-		}
 	case LedgerBroker:
 		ix.broker = e
 	case LedgerSlots:
@@ -255,6 +246,16 @@ func once[T comparable](list []T, v T) []T {
 		return list
 	}
 	return append(list, v)
+}
+
+// count is the number of those in a list that are such.
+func count[T any](list []T, such func(T) bool) (n int) {
+	for _, v := range list {
+		if such(v) {
+			n++
+		}
+	}
+	return n
 }
 
 func sortedKeys[K ~string, V any](m map[K]V) []K {

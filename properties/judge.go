@@ -64,17 +64,15 @@ type Judgement struct {
 // Judge says what every property says of the history. It is pure, accepts any
 // events, and never panics: what it cannot judge is unknown, with the reason.
 func Judge(h []Event) Judgement {
-	rules := All()
-	broken := checkItself(h)
-	if len(broken) > 0 {
-		return unjudged(h, rules, broken)
+	if broken := checkItself(h); len(broken) > 0 {
+		return unjudged(h, broken)
 	}
 	var ix *index
 	if why := guard("arranging the history", func() { ix = newIndex(h) }); why != "" {
-		return unjudged(h, rules, []string{why})
+		return unjudged(h, []string{why})
 	}
 	j := Judgement{Verdict: Pass, Caveat: caveat(h)}
-	for _, rule := range rules {
+	for _, rule := range All() {
 		if r, told := judgeRule(ix, rule); told {
 			j.Results = append(j.Results, r)
 		}
@@ -116,9 +114,9 @@ func judgeRule(ix *index, rule Rule) (r Result, told bool) {
 
 // unjudged is the judgement of a history that breaks its own assumptions:
 // every property is unknown.
-func unjudged(h []Event, rules []Rule, broken []string) Judgement {
+func unjudged(h []Event, broken []string) Judgement {
 	j := Judgement{Verdict: UnknownResult, Why: broken, Caveat: caveat(h)}
-	for _, rule := range rules {
+	for _, rule := range All() {
 		if rule.optional && !claimed(h, rule) {
 			continue
 		}

@@ -65,8 +65,8 @@ func (ix *index) notGhost(order string) (excuse string, deleted bool) {
 	switch {
 	case ix.commits != nil && ix.wrote(order):
 		return "the server's log has a row of it in " + ix.trial.OrderTable + ", which the committed query leaves out", ix.removed(order)
-	case len(ix.opaqueLinks("app", "postgres")) > 0:
-		return ix.unreadLinks(ix.opaqueLinks("app", "postgres")) + ", so its commit may have passed unseen", false
+	case ix.opaqueLinks("app", "postgres") != "":
+		return ix.opaqueLinks("app", "postgres") + ", so its commit may have passed unseen", false
 	case len(ix.bypassed) > 0:
 		return "connections came past the proxies, so its commit may have passed unseen", false
 	case !ix.carried("app", "postgres"):

@@ -98,8 +98,8 @@ func (ix *index) notLost(order string) string {
 	case ix.brokerLost(order):
 		return "the broker acknowledged it and does not hold it: the broker's loss"
 	}
-	if links := ix.opaqueLinks("", "broker"); len(links) > 0 {
-		return ix.unreadLinks(links) + ", so the broker may have acknowledged it"
+	if why := ix.opaqueLinks("", "broker"); why != "" {
+		return why + ", so the broker may have acknowledged it"
 	}
 	return ix.drained(order)
 }
@@ -114,7 +114,7 @@ func (ix *index) notFound(order string) string {
 		return "the log holds messages whose order could not be read: " + ix.unread[0].Unread
 	case len(ix.byOrder) == 0 && ix.others > 0 && (ix.trial.Baseline == nil || ix.trial.Baseline.Events[order] == 0):
 		return fmt.Sprintf("the when rule of the manifest leaves all %d messages of the log out", ix.others)
-	case ix.final.log != nil && ix.final.log.Ledger.Open:
+	case ix.final[LedgerLog] != nil && ix.final[LedgerLog].Ledger.Open:
 		return "a transaction was still open at the broker, which shows nothing of what follows it"
 	case len(ix.strangers) > 0:
 		return "the log holds events whose orders are neither placed by the trial nor the ids of committed rows"
@@ -128,12 +128,9 @@ func (ix *index) notFound(order string) string {
 // because the publisher named it so. Nor did it lose what it had no queue for: that it
 // confirms too, and gives it back to publishers that ask for that.
 func (ix *index) brokerLost(order string) bool {
-	confirmed := 0
-	for _, x := range ix.publishesOf(order) {
-		if (x.acknowledged() || x.member.stored() != nil) && !ix.holds(x, order) && ix.takenForRepeat(x, order) == "" {
-			confirmed++
-		}
-	}
+	confirmed := count(ix.publishesOf(order), func(x *exchange) bool {
+		return (x.acknowledged() || x.member.stored() != nil) && !ix.holds(x, order) && ix.takenForRepeat(x, order) == ""
+	})
 	return confirmed > ix.unroutable[order]
 }
 

@@ -37,6 +37,9 @@ func (w window) holds(x *exchange) bool {
 	return x.Request.Seq <= w.until
 }
 
+// spans reports whether the exchange was first seen in the window, on whichever connection.
+func (w window) spans(x *exchange) bool { return x.First.Seq > w.from && x.First.Seq < w.until }
+
 // window returns the order's window: from its call to its answer, or, when the
 // answer is unknown, to the death of the instance that was asked, or else to
 // the end of the history. An order that was accepted to be committed later may

@@ -23,7 +23,11 @@ func positionNeverPassesDelivery() Rule {
 func judgePosition(ix *index) finding {
 	r := ix.replication()
 	f := ix.unreadPositions(r)
-	if f.absent || ix.blindForDelivery(&f) {
+	if f.absent {
+		return f
+	}
+	if why := ix.blindForDelivery(); why != "" {
+		f.unknown(why)
 		return f
 	}
 	d := ix.deliveriesSeen()
@@ -72,22 +76,18 @@ func (ix *index) unreadPositions(r *replication) (f finding) {
 	return f
 }
 
-// blindForDelivery reports, and says why, whether events may have come to the broker
-// unseen, or positions have gone another way than forward.
-func (ix *index) blindForDelivery(f *finding) bool {
-	if links := ix.opaqueLinks("", ""); len(links) > 0 {
-		f.unknown(ix.unreadLinks(links))
-		return true
+// blindForDelivery says why events may have come to the broker unseen, or positions have
+// gone another way than forward; empty when neither may.
+func (ix *index) blindForDelivery() string {
+	switch {
+	case len(ix.opaque) > 0:
+		return ix.opaqueLinks("", "")
+	case len(ix.bypassed) > 0:
+		return ix.bypassing()
+	case ix.serverStruck():
+		return "a server was struck, and may have gone back to an earlier position"
 	}
-	if len(ix.bypassed) > 0 {
-		f.unknown(ix.bypassing())
-		return true
-	}
-	if ix.serverStruck() {
-		f.unknown("a server was struck, and may have gone back to an earlier position")
-		return true
-	}
-	return false
+	return ""
 }
 
 // PositionShown reports whether a history shows a position that was confirmed after an
@@ -105,7 +105,7 @@ func (r *replication) confirmedAfter(d deliveries) bool {
 	for _, seq := range d.when {
 		first = min(first, seq)
 	}
-	return slices.ContainsFunc(r.statuses, func(s walStatus) bool { return s.seq > first })
+	return slices.ContainsFunc(r.statuses, func(s walMark) bool { return s.seq > first })
 }
 
 // unearned says why a run without faults does not show that positions wait for
@@ -114,7 +114,7 @@ func (f *finding) unearned(r *replication, d deliveries) {
 	switch {
 	case !r.confirmedAfter(d):
 		f.unknown("no position was confirmed after an event was with the broker, within ten times the promised drain: does the relay confirm any while nothing is published?")
-	case len(r.rows) > 0 && !slices.ContainsFunc(r.rows, func(row walRow) bool { return len(row.orders) > 0 }):
+	case len(r.rows) > 0 && !slices.ContainsFunc(r.rows, func(row walMark) bool { return len(row.orders) > 0 }):
 		f.unknown("no row of the stream names an order, so that no event is known to be from it: have a column with the order's token or its UUID")
 	}
 }
@@ -164,10 +164,7 @@ type published struct {
 func (ix *index) publishedEvents() []published {
 	var list []published
 	seen := map[event]bool{}
-	for _, x := range ix.exchanges {
-		if !x.publishes() {
-			continue
-		}
+	for _, x := range ix.where((*exchange).publishes) {
 		for _, c := range x.carries {
 			e := event{c.Order, c.EventID}
 			if c.Order == "" || seen[e] || ix.calls[c.Order] == nil {
@@ -190,10 +187,7 @@ type deliveries struct{ when map[event]int }
 // event in the end.
 func (ix *index) deliveriesSeen() deliveries {
 	d := deliveries{map[event]int{}}
-	for _, x := range ix.exchanges {
-		if !x.publishes() {
-			continue
-		}
+	for _, x := range ix.where((*exchange).publishes) {
 		for _, c := range x.carries {
 			e := event{c.Order, c.EventID}
 			seq := math.MaxInt
@@ -246,10 +240,10 @@ func (ix *index) logged(e event) bool {
 	return slices.ContainsFunc(ix.byOrder[e.order], func(l logged) bool { return l.EventID == e.id })
 }
 
-func positionFacts(p published, row walRow, s walStatus, d deliveries) []string {
+func positionFacts(p published, row walMark, s walMark, d deliveries) []string {
 	facts := []string{
 		fmt.Sprintf("when %s was sent, %s had no later transaction from its slot %s than the one that committed at %s, of which it had a row with %s",
-			name(p.exchange), p.instance, row.slot, lsn(row.commit), name(row.exchange)),
+			name(p.exchange), p.instance, row.slot, lsn(row.position), name(row.exchange)),
 		fmt.Sprintf("%s confirms %s: a transaction below that is never sent again", name(s.exchange), lsn(s.position)),
 	}
 	if d.when[p.event] == math.MaxInt {

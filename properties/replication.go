@@ -1,7 +1,6 @@
 package properties
 
 import (
-	"math"
 	"slices"
 	"strings"
 
@@ -12,8 +11,8 @@ import (
 type replication struct {
 	streams  int               // that began
 	unread   map[string]string // by instance: why a stream of it cannot be read
-	rows     []walRow          // in the order in which clients had them
-	statuses []walStatus       // in the order in which the server had them
+	rows     []walMark         // in the order in which clients had them
+	statuses []walMark         // in the order in which the server had them
 	// remade are the times, as numbers of events, at which a slot may have been made
 	// or dropped: what was read before is then of another one, by the same name.
 	remade []int
@@ -21,24 +20,15 @@ type replication struct {
 	moved *exchange
 }
 
-// walRow is a row that a client had from a slot.
-type walRow struct {
-	exchange *exchange
-	instance string
-	slot     string
-	commit   uint64 // where its transaction committed
-	orders   []string
-	seq      int
-	era      int // how often slots had been remade
-}
-
-// walStatus is a position that the server had from a client.
-type walStatus struct {
+// walMark is a position on a slot's stream: that of a row which a client had, where its
+// transaction committed, or that of a status which the server had from a client.
+type walMark struct {
 	exchange *exchange
 	slot     string
 	position uint64
+	orders   []string // that a row names
 	seq      int
-	era      int
+	era      int // how often slots had been remade
 }
 
 // replication gathers it.
@@ -71,14 +61,15 @@ func (ix *index) replication() *replication {
 			continue
 		}
 		if e := x.Push; e != nil && e.Wire.Position != 0 {
-			r.rows = append(r.rows, walRow{x, x.Instance(), slot, e.Wire.Position, e.Wire.Orders, e.Seq, r.era(e.Seq)})
+			r.rows = append(r.rows, r.mark(x, slot, e))
 		}
 		if e := x.OneWay; e != nil && e.Wire.Position != 0 {
-			r.statuses = append(r.statuses, walStatus{x, slot, e.Wire.Position, e.Seq, r.era(e.Seq)})
+			r.statuses = append(r.statuses, r.mark(x, slot, e))
 		}
 	}
-	slices.SortStableFunc(r.rows, func(a, b walRow) int { return a.seq - b.seq })
-	slices.SortStableFunc(r.statuses, func(a, b walStatus) int { return a.seq - b.seq })
+	bySeq := func(a, b walMark) int { return a.seq - b.seq }
+	slices.SortStableFunc(r.rows, bySeq)
+	slices.SortStableFunc(r.statuses, bySeq)
 	return r
 }
 
@@ -89,64 +80,49 @@ func slotCommand(label string) (remakes, moves bool) {
 	return history.MakesSlot(label) || has("drop_replication_slot"), has("pg_replication_slot_advance") || has("pg_logical_slot_get_")
 }
 
-// era is how often slots had been remade at an event.
-func (r *replication) era(seq int) int {
-	n := 0
-	for _, at := range r.remade {
-		if at < seq {
-			n++
-		}
-	}
-	return n
+func (r *replication) mark(x *exchange, slot string, e *Event) walMark {
+	era := count(r.remade, func(at int) bool { return at < e.Seq })
+	return walMark{x, slot, e.Wire.Position, e.Wire.Orders, e.Seq, era}
 }
 
 // known are the rows that the instance had before the event with the number: of each
 // slot the one of the transaction that committed last. What the instance publishes
 // then is of that transaction, or of an earlier one. Named is the first of all its
 // rows that names the order; nil when none does.
-func (r *replication) known(instance string, before int, order string) (last []walRow, named *walRow) {
+func (r *replication) known(instance string, before int, order string) (last []walMark, named *walMark) {
 	for i, row := range r.rows {
 		if row.seq > before {
 			break
 		}
-		if row.instance != instance {
+		if row.exchange.Instance() != instance {
 			continue
 		}
 		if named == nil && slices.Contains(row.orders, order) {
 			named = &r.rows[i]
 		}
-		at := slices.IndexFunc(last, func(l walRow) bool { return l.slot == row.slot })
+		at := slices.IndexFunc(last, func(l walMark) bool { return l.slot == row.slot })
 		switch {
 		case at < 0:
 			last = append(last, row)
-		case row.commit >= last[at].commit:
+		case row.position >= last[at].position:
 			last[at] = row
 		}
 	}
 	return last, named
 }
 
-// passed returns the first status by which the server may forget the row; ok is
-// false when there is none.
-func (r *replication) passed(row walRow) (first walStatus, ok bool) {
-	for _, s := range r.statuses {
-		if s.slot == row.slot && s.era == row.era && s.position > row.commit {
-			return s, true
+// passedAll returns the status by which the server may forget the last of the rows, and that
+// row; ok is false when a row has no such status.
+func (r *replication) passedAll(rows []walMark) (last, row walMark, ok bool) {
+	for _, candidate := range rows {
+		i := slices.IndexFunc(r.statuses, func(s walMark) bool {
+			return s.slot == candidate.slot && s.era == candidate.era && s.position > candidate.position
+		})
+		if i < 0 {
+			return last, row, false
 		}
-	}
-	return walStatus{seq: math.MaxInt}, false
-}
-
-// passedAll returns the status with which the last of the rows was passed, and its
-// row; ok is false when one is not.
-func (r *replication) passedAll(rows []walRow) (last walStatus, row walRow, ok bool) {
-	for i, candidate := range rows {
-		s, passed := r.passed(candidate)
-		if !passed {
-			return s, candidate, false
-		}
-		if i == 0 || s.seq > last.seq {
-			last, row = s, candidate
+		if r.statuses[i].seq > last.seq {
+			last, row = r.statuses[i], candidate
 		}
 	}
 	return last, row, len(rows) > 0

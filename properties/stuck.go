@@ -10,20 +10,19 @@ import (
 
 // inVain counts how often the consumer was given the event since everything was healthy, where
 // that is as long ago as a missing effect has to be.
-func (ix *index) inVain(event identified, consumer string) (times int) {
+func (ix *index) inVain(event identified, consumer string) int {
 	if ix.drain == nil || ix.waited()/10 < ix.trial.Promise.Time {
 		return 0
 	}
 	whole := ix.disturbed()
-	for _, x := range ix.exchanges {
-		if x.Push == nil || x.Push.Seq < whole || x.Push.Seq > ix.drain.Seq || x.Role() != "consumer" || !x.has(event.id) {
-			continue
-		}
-		if ix.mayBe(x.Push.Wire.Consumer, consumer) {
-			times++
-		}
-	}
-	return times
+	return count(ix.exchanges, func(x *exchange) bool {
+		return ix.givenTo(x, consumer) && x.has(event.id) && x.Push.Seq >= whole && x.Push.Seq <= ix.drain.Seq
+	})
+}
+
+// givenTo reports whether the exchange is a delivery that may have gone to the consumer.
+func (ix *index) givenTo(x *exchange, consumer string) bool {
+	return x.Push != nil && x.Role() == "consumer" && ix.mayBe(x.Push.Wire.Consumer, consumer)
 }
 
 // mayBe reports whether the broker may call a consumer so: its names need not be the manifest's.
@@ -67,7 +66,7 @@ func (ix *index) stuckFacts(consumer string) []string {
 	facts := []string{fmt.Sprintf("%s has applied nothing for %v in good health, and no timer of the broker is still to run out",
 		consumer, ix.drain.Drain.Stuck.Round(time.Second))}
 	for _, x := range slices.Backward(ix.exchanges) {
-		if x.Push == nil || len(x.carries) == 0 || x.Role() != "consumer" || !ix.mayBe(x.Push.Wire.Consumer, consumer) {
+		if len(x.carries) == 0 || !ix.givenTo(x, consumer) {
 			continue
 		}
 		fact := fmt.Sprintf("the last that %s was given is the event of %s, at %s", x.Instance(), x.carries[0].Order, at(x.Push))

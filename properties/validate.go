@@ -7,71 +7,67 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
+// breaches are the assumptions of a history that do not hold.
+type breaches []string
+
+func (b *breaches) addf(format string, args ...any) { *b = append(*b, fmt.Sprintf(format, args...)) }
+
 // validate checks the history's own assumptions and returns each that does not
 // hold. The rules may rely on what it checks, and on nothing else.
 func validate(h []Event) []string {
 	if len(h) == 0 {
 		return []string{"the history is empty"}
 	}
-	var broken []string
-	add := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
 	for i, e := range h {
 		if e.Seq != i+1 {
-			add("event %d has the number %d: the order of the history is lost", i+1, e.Seq)
-			return broken
+			return []string{fmt.Sprintf("event %d has the number %d: the order of the history is lost", i+1, e.Seq)}
 		}
 		if err := history.Shape(e); err != nil {
-			add("event %d: %v", i+1, err)
-			return broken
+			return []string{fmt.Sprintf("event %d: %v", i+1, err)}
 		}
 	}
 	if h[0].Kind != KindTrial {
-		add("the history does not begin with its trial")
-		return broken
+		return []string{"the history does not begin with its trial"}
 	}
 	if v := h[0].Trial.Version; v != Version {
-		add("the history has version %d, and this checker reads version %d", v, Version)
-		return broken
+		return []string{fmt.Sprintf("the history has version %d, and this checker reads version %d", v, Version)}
 	}
+	var broken breaches
 	if h[len(h)-1].Kind != KindEnd {
-		add("the history does not run to its end: the trial was interrupted")
+		broken.addf("the history does not run to its end: the trial was interrupted")
 	}
 	for _, e := range h[1:] {
 		if e.Kind == KindTrial {
-			add("event %d is a second trial in one history", e.Seq)
+			broken.addf("event %d is a second trial in one history", e.Seq)
 		}
 	}
 	for _, e := range h[:len(h)-1] {
 		if e.Kind == KindEnd {
-			add("something follows the end of the history")
+			broken.addf("something follows the end of the history")
 		}
 	}
 	if p := h[0].Trial.Promise; p.Polls < 0 || p.Time < 0 {
-		add("the promised drain is negative")
+		broken.addf("the promised drain is negative")
 	}
 	for _, e := range h {
 		if e.Kind == KindProblem {
-			add("the harness met a problem: %s", e.Problem)
+			broken.addf("the harness met a problem: %s", e.Problem)
 		}
 		if e.Kind == KindStall {
 			switch s := *e.Stall; {
 			case s.From < 0:
-				add("event %d: a stall from before the trial began", e.Seq)
+				broken.addf("event %d: a stall from before the trial began", e.Seq)
 			case s.For <= 0:
-				add("event %d: a stall of no length", e.Seq)
+				broken.addf("event %d: a stall of no length", e.Seq)
 			case s.End() > e.At:
-				add("event %d: a stall that had not ended when it was noted", e.Seq)
+				broken.addf("event %d: a stall that had not ended when it was noted", e.Seq)
 			}
 		}
 	}
-	broken = append(broken, validateCalls(h)...)
-	broken = append(broken, validateWire(h)...)
-	broken = append(broken, validateLedgers(h)...)
-	return append(broken, validateReadings(h)...)
+	return slices.Concat(broken, validateCalls(h), validateWire(h), validateLedgers(h), validateReadings(h))
 }
 
-func validateCalls(h []Event) []string {
-	var broken []string
+func validateCalls(h []Event) (broken breaches) {
 	trial := h[0].Trial
 	calls, answers := map[string]string{}, map[string]bool{}
 	for _, e := range h {
@@ -79,39 +75,38 @@ func validateCalls(h []Event) []string {
 		case KindCall:
 			c := e.Call
 			if _, twice := calls[c.Order]; twice {
-				broken = append(broken, fmt.Sprintf("%s was called twice: a token belongs to one call", c.Order))
+				broken.addf("%s was called twice: a token belongs to one call", c.Order)
 			}
 			calls[c.Order] = c.Op
 			planned := trial.Orders
 			if c.Op == "abort" {
 				planned = trial.Aborts
 			} else if c.Op != "place" {
-				broken = append(broken, fmt.Sprintf("%s was called to %q, which is neither place nor abort", c.Order, c.Op))
+				broken.addf("%s was called to %q, which is neither place nor abort", c.Order, c.Op)
 			}
 			if !slices.Contains(planned, c.Order) {
-				broken = append(broken, fmt.Sprintf("%s was called and is not in the trial's plan", c.Order))
+				broken.addf("%s was called and is not in the trial's plan", c.Order)
 			}
 		case KindAnswer:
 			a := e.Answer
 			switch op, called := calls[a.Order]; {
 			case !called:
-				broken = append(broken, fmt.Sprintf("%s was answered before it was called", a.Order))
+				broken.addf("%s was answered before it was called", a.Order)
 			case op != a.Op:
-				broken = append(broken, fmt.Sprintf("%s was called to %s and answered to %s", a.Order, op, a.Op))
+				broken.addf("%s was called to %s and answered to %s", a.Order, op, a.Op)
 			case answers[a.Order]:
-				broken = append(broken, fmt.Sprintf("%s was answered twice", a.Order))
+				broken.addf("%s was answered twice", a.Order)
 			}
 			answers[a.Order] = true
 			if a.Outcome != OK && a.Outcome != Failed && a.Outcome != Unknown {
-				broken = append(broken, fmt.Sprintf("%s was answered %q, which is no outcome", a.Order, a.Outcome))
+				broken.addf("%s was answered %q, which is no outcome", a.Order, a.Outcome)
 			}
 		}
 	}
 	return broken
 }
 
-func validateWire(h []Event) []string {
-	var broken []string
+func validateWire(h []Event) (broken breaches) {
 	links := map[int]string{}
 	requests, replies := map[history.Key]bool{}, map[history.Key]bool{}
 	for _, e := range h {
@@ -120,7 +115,7 @@ func validateWire(h []Event) []string {
 		}
 		w := e.Wire
 		if link, known := links[w.Conn]; known && link != w.Link {
-			broken = append(broken, fmt.Sprintf("event %d: connection %d is on %s and on %s", e.Seq, w.Conn, link, w.Link))
+			broken.addf("event %d: connection %d is on %s and on %s", e.Seq, w.Conn, link, w.Link)
 		}
 		links[w.Conn] = w.Link
 		x := history.KeyOf(w)
@@ -129,15 +124,15 @@ func validateWire(h []Event) []string {
 			requests[x] = true
 		case WireReply, WireAnswered:
 			if !requests[x] {
-				broken = append(broken, fmt.Sprintf("event %d: a reply on %s to a request that was never delivered", e.Seq, w.Link))
+				broken.addf("event %d: a reply on %s to a request that was never delivered", e.Seq, w.Link)
 			}
 			if w.What == WireReply && replies[x] {
-				broken = append(broken, fmt.Sprintf("event %d: a second reply on %s to one request", e.Seq, w.Link))
+				broken.addf("event %d: a second reply on %s to one request", e.Seq, w.Link)
 			}
 			replies[x] = replies[x] || w.What == WireReply
 		case WireOpen, WireClose, WireOneWay, WirePush, WireHeld, WireReleased, WireDropped, WireOpaque:
 		default:
-			broken = append(broken, fmt.Sprintf("event %d: %q is nothing that happens on a wire", e.Seq, w.What))
+			broken.addf("event %d: %q is nothing that happens on a wire", e.Seq, w.What)
 		}
 	}
 	return broken
@@ -145,8 +140,7 @@ func validateWire(h []Event) []string {
 
 // validateLedgers checks that the final readings are there, once each, and
 // that nothing could still change when they were made.
-func validateLedgers(h []Event) []string {
-	var broken []string
+func validateLedgers(h []Event) (broken breaches) {
 	quiesced := 0
 	for _, e := range h {
 		if e.Kind == KindQuiesced {
@@ -154,7 +148,7 @@ func validateLedgers(h []Event) []string {
 		}
 	}
 	if quiesced == 0 {
-		broken = append(broken, "the servers were never seen quiet: a transaction may have been open when the ledgers were read")
+		broken.addf("the servers were never seen quiet: a transaction may have been open when the ledgers were read")
 	}
 	finals := map[string]int{}
 	for _, e := range h {
@@ -162,18 +156,18 @@ func validateLedgers(h []Event) []string {
 		case e.Kind == KindLedger && e.Ledger.Final:
 			finals[e.Ledger.Name]++
 			if e.Seq < quiesced {
-				broken = append(broken, fmt.Sprintf("the final %s ledger was read before the servers were quiet", e.Ledger.Name))
+				broken.addf("the final %s ledger was read before the servers were quiet", e.Ledger.Name)
 			}
 		case quiesced == 0 || e.Seq < quiesced:
 		case e.Kind == KindCall,
 			e.Kind == KindProcess && started(&e),
 			e.Kind == KindWire && (e.Wire.What == WireRequest || e.Wire.What == WireOneWay):
-			broken = append(broken, fmt.Sprintf("event %d: something was still done after the servers were quiet", e.Seq))
+			broken.addf("event %d: something was still done after the servers were quiet", e.Seq)
 		}
 	}
 	for _, name := range []string{LedgerCommitted, LedgerLog, LedgerApplied} {
 		if n := finals[name]; n != 1 {
-			broken = append(broken, fmt.Sprintf("the final %s ledger was read %d times, and must be read once", name, n))
+			broken.addf("the final %s ledger was read %d times, and must be read once", name, n)
 		}
 	}
 	return broken
@@ -191,8 +185,7 @@ func follows(before []Message, m Message) bool {
 
 // validateReadings checks each reading of a ledger, and that none of a judged
 // ledger follows its final one.
-func validateReadings(h []Event) []string {
-	var broken []string
+func validateReadings(h []Event) (broken breaches) {
 	final := map[string]bool{}
 	for _, e := range h {
 		if e.Kind != KindLedger {
@@ -200,7 +193,7 @@ func validateReadings(h []Event) []string {
 		}
 		l := e.Ledger
 		bad := func(what string) {
-			broken = append(broken, fmt.Sprintf("event %d: the %s ledger %s", e.Seq, l.Name, what))
+			broken.addf("event %d: the %s ledger %s", e.Seq, l.Name, what)
 		}
 		judged := l.Name == LedgerCommitted || l.Name == LedgerLog || l.Name == LedgerApplied
 		if judged && final[l.Name] {

@@ -22,7 +22,11 @@ func walIsBounded() Rule {
 func judgeWAL(ix *index) (f finding) {
 	if len(ix.slots) == 0 {
 		f.absent = true
-		f.unknown("the replication slots were not read: " + because("the wait for the outbox did not end with everything there", ix.drainWhy()))
+		why := "the replication slots were not read: the wait for the outbox did not end with everything there"
+		if ix.drain != nil {
+			why = because(why, ix.drain.Drain.Why)
+		}
+		f.unknown(why)
 		return f
 	}
 	first, last := ix.slots[0], ix.slots[len(ix.slots)-1]
@@ -34,10 +38,10 @@ func judgeWAL(ix *index) (f finding) {
 		f.unknown("the trial's database has no replication slot")
 		return f
 	}
-	var behind []Slot
+	var behind []string
 	for _, slot := range last.Ledger.Slots {
 		if slot.Restart != 0 && slot.Confirmed < last.Ledger.Written {
-			behind = append(behind, slot)
+			behind = append(behind, slotFact(slot, first, last))
 		}
 	}
 	if len(behind) == 0 {
@@ -47,13 +51,9 @@ func judgeWAL(ix *index) (f finding) {
 		f.unknown("a slot stayed behind what was written to another database, but " + why)
 		return f
 	}
-	var facts []string
-	for _, slot := range behind {
-		facts = append(facts, slotFact(slot, first, last))
-	}
 	f.violations = append(f.violations, Violation{
 		Summary:  "a replication slot stayed behind what was written to another database, and keeps the server's log",
-		Evidence: ix.evidence("", "", facts),
+		Evidence: ix.evidence("", "", behind),
 	})
 	return f
 }
@@ -117,14 +117,6 @@ func (ix *index) slotsGivenTime(first, last *Event) string {
 		return "ten times the promised drain was not spent"
 	}
 	return ""
-}
-
-// drainWhy is why the wait for the outbox ended as it did, as far as it is told.
-func (ix *index) drainWhy() string {
-	if ix.drain == nil {
-		return ""
-	}
-	return ix.drain.Drain.Why
 }
 
 func slotFact(s Slot, first, last *Event) string {

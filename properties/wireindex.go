@@ -120,9 +120,19 @@ func (ix *index) addWire(e *Event) {
 	}
 }
 
+// where lists the exchanges that are such, in their order.
+func (ix *index) where(such func(*exchange) bool) (list []*exchange) {
+	for _, x := range ix.exchanges {
+		if such(x) {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
 // publishesOf are the messages to the broker that carry an event of the order.
 func (ix *index) publishesOf(order string) []*exchange {
-	return slices.DeleteFunc(slices.Clone(ix.exchanges), func(x *exchange) bool { return !x.publishes() || !x.isOf(order) })
+	return ix.where(func(x *exchange) bool { return x.publishes() && x.isOf(order) })
 }
 
 // carried reports whether a link of the role to the server carried anything
@@ -131,22 +141,14 @@ func (ix *index) carried(role, server string) bool {
 	return slices.ContainsFunc(ix.exchanges, func(x *exchange) bool { return x.on(role, server) && x.Arrival() != nil })
 }
 
-// opaqueLinks returns the links of the role (any when empty) to the server
-// that could not be read to the end.
-func (ix *index) opaqueLinks(role, server string) []string {
-	var links []string
-	for _, link := range sortedKeys(ix.opaque) {
-		if (role == "" || history.RoleOf(link) == role) && (server == "" || history.ServerOf(link) == server) {
-			links = append(links, link)
-		}
-	}
-	return links
-}
-
-// unreadLinks says of the links which could not be read, and why.
-func (ix *index) unreadLinks(links []string) string {
+// opaqueLinks says which links of the role to the server (any when empty) could not be read
+// to the end, and why; empty when all could.
+func (ix *index) opaqueLinks(role, server string) string {
 	var told []string
-	for _, link := range links {
+	for _, link := range sortedKeys(ix.opaque) {
+		if role != "" && history.RoleOf(link) != role || server != "" && history.ServerOf(link) != server {
+			continue
+		}
 		text := link + " could not be read"
 		if why := ix.opaque[link]; why != "" {
 			text += " (" + why + ")"

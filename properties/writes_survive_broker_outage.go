@@ -78,7 +78,7 @@ func (ix *index) excused(order string) bool {
 // unseen says why the order may have been written all the same; empty when
 // that would have been seen.
 func (ix *index) unseen(order string) string {
-	if links := ix.opaqueLinks("app", "postgres"); len(links) > 0 || len(ix.bypassed) > 0 {
+	if ix.opaqueLinks("app", "postgres") != "" || len(ix.bypassed) > 0 {
 		return "its commit may have passed unseen"
 	}
 	if p := ix.placing(order); len(p.done) > 0 || len(p.maybe) > 0 {
