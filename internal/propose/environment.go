@@ -36,7 +36,9 @@ func (p *Proposal) sample(v variable) string { return cmp.Or(v.sample, p.set.exa
 // valueOf is what a variable has to hold; empty: not known.
 func (p *Proposal) valueOf(v variable) string {
 	value := template(p.m.Broker.Kind, v.name, p.sample(v))
-	switch {
+	switch name := wordsOfName(v.name); {
+	case value == "" && name.last() == "PORT" && name.whose() == wordsOfName(p.m.Name).whose():
+		return portNumber // SHOP_PORT of a service called shop
 	case value == topicName && p.differing:
 		return ""
 	case p.m.Broker.Kind == sqsKind:

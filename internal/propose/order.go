@@ -223,7 +223,7 @@ func (p *Proposal) portNotes(prog *program) []string {
 		return nil
 	}
 	for _, v := range variablesOf(prog.files) {
-		if t := template("", v.name, v.sample); t == portNumber || t == localPort || v.name == "PORT" {
+		if t := p.valueOf(v); t == portNumber || t == localPort || v.name == "PORT" {
 			return nil
 		}
 	}

@@ -156,6 +156,14 @@ func (n nameWords) has(words ...string) bool {
 
 func (n nameWords) last() string { return n.words[len(n.words)-1] }
 
+// whose is what is left of a name without the words that any service may use for itself and its
+// port: REDIS of REDIS_SERVER_PORT, nothing of HTTP_PORT. The other servers are too many for a list.
+func (n nameWords) whose() string {
+	own := []string{"PORT", "HTTP", "APP", "APPLICATION", "SERVER", "SERVICE", "API", "REST", "WEB", "BACKEND", "LISTEN", "BIND", "RUN",
+		"ORDER", "ORDERS", "NODE", "EXPRESS", "FASTIFY", "NEST", "FLASK", "DJANGO", "FASTAPI", "UVICORN", "GUNICORN", "QUARKUS", "MICRONAUT"}
+	return strings.Join(slices.DeleteFunc(slices.Clone(n.words), func(w string) bool { return slices.Contains(own, w) }), "_")
+}
+
 // template is what a variable has to hold, told by the kind of the broker, by its name and
 // by a sample of its value; empty: not known.
 func template(kind, variable, sample string) string {
@@ -211,7 +219,7 @@ func template(kind, variable, sample string) string {
 		return streamName
 	case has("NATS", "BROKER", "JETSTREAM"):
 		return partOf(last, "Broker")
-	case last == "PORT" && !has("METRICS", "ADMIN", "DEBUG", "GRPC", "SMTP", "MANAGEMENT"):
+	case last == "PORT" && name.whose() == "":
 		return portNumber
 	case slices.Contains([]string{"ADDR", "LISTEN", "BIND", "LISTEN_ADDR", "HTTP_ADDR", "BIND_ADDR", "SERVER_ADDR", "LISTEN_ADDRESS", "BIND_ADDRESS", "HTTP_LISTEN", "SERVER_ADDRESS", "HTTP_ADDRESS"}, strings.Join(words, "_")):
 		return localPort
