@@ -85,7 +85,7 @@ var (
 // tablesIn reads the tables that a text creates, in SQL or within a string of a
 // program, and what it adds to them and takes from them.
 func tablesIn(s *source, tables []table) []table {
-	if !containsAny(s.text, "TABLE", "table") {
+	if !strings.Contains(strings.ToLower(s.text), "table") {
 		return tables
 	}
 	for _, h := range s.all(createTable()) {
