@@ -20,3 +20,39 @@ func TestTablesAreReadInAnyCase(t *testing.T) {
 		}
 	}
 }
+
+// madeUp is the value that a statement gives to a column of this type; empty where none is proposed.
+func madeUp(t *testing.T, kind string) string {
+	t.Helper()
+	p := withTables(t, "CREATE TABLE orders (ref text, x "+kind+" NOT NULL); CREATE TABLE outbox (payload jsonb);")
+	statement, _, _ := strings.Cut(p.Value(Order), ";")
+	return strings.TrimSuffix(strings.TrimPrefix(statement, "sql INSERT INTO orders (ref, x) VALUES ('{{.Order}}', "), ")")
+}
+
+func TestWhichColumnsAreNumbers(t *testing.T) {
+	for kind, want := range map[string]string{
+		"int": "1", "INTEGER": "1", "int8": "1", "bigint": "1", "numeric (10, 2)": "1", "float8": "1", "double precision": "1",
+		"interval": "'1 second'", "int4range": "", "integer[]": "", "numeric(10, 2)[]": "", "internal_state": "",
+	} {
+		if got := madeUp(t, kind); got != want {
+			t.Errorf("%s gets %q, want %q", kind, got, want)
+		}
+	}
+}
+
+func TestWhichFieldsAreNumbers(t *testing.T) {
+	for kind, number := range map[string]bool{
+		"int": true, "*uint64": true, "Int?": true, "Optional[int]": true, "PositiveInt": true, "conint(gt": true, "sql.NullInt64": true,
+		"BigInteger": true, "bigint": true, " number ": true, "float64": true, "long": true, "Long": true, "BigDecimal": true,
+		"Point": false, "Interval": false, "Endpoint": false, "Annotated[str, StringConstraints]": false, "NumberPlate": false, "ShortCode": false, "Belonging": false,
+	} {
+		if got := kindOfField(kind); (got == "numeric") != number {
+			t.Errorf("a field of the type %s is %s", kind, got)
+		}
+	}
+	for kind, number := range map[string]bool{"int": true, "BigInteger": true, "Point": false, "Fingerprint": false} {
+		if got := kindOfWord(kind); (got == "numeric") != number {
+			t.Errorf("a model's column of the type %s is %s", kind, got)
+		}
+	}
+}

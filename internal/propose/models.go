@@ -140,19 +140,33 @@ func alchemyModel(c class) table {
 	return t
 }
 
+// The name of a number's type is a word of its own, or the last of a name: int64 and PositiveInt
+// are numbers, Point and ShortCode are none.
+var (
+	integerWord = lazily(`(?i:\b(?:u|big|small|con)?int(?:eger)?|^\s*number)\d*\b|Int(?:eger)?\d*\b`)
+	numberClass = lazily(`(?:Integer|Numeric|Decimal|Float|Long|Double|Short)\d*\b`)
+	numberWord  = lazily(`\b(?:long|(?:con)?float|double)\d*\b`)
+)
+
 // kindOfWord is the kind of column that the type in a program's text stands for.
 func kindOfWord(text string) string {
-	if dateAlone().MatchString(text) {
+	switch {
+	case dateAlone().MatchString(text):
 		return "date"
-	}
-	for _, k := range []struct{ word, kind string }{
-		{"UUID", "uuid"}, {"uuid", "uuid"}, {"DateTime", "timestamptz"}, {"datetime", "timestamptz"}, {"TIMESTAMP", "timestamptz"}, {"Instant", "timestamptz"},
-		{"JSON", "jsonb"}, {"Bool", "boolean"}, {"bool", "boolean"}, {"Integer", "numeric"}, {"Numeric", "numeric"}, {"Decimal", "numeric"}, {"Float", "numeric"},
-		{"Long", "numeric"}, {"Double", "numeric"}, {"Short", "numeric"}, {"String", "text"}, {"Text", "text"}, {"Unicode", "text"}, {"str", "text"}, {"int", "numeric"}, {"long", "numeric"}, {"float", "numeric"}, {"double", "numeric"},
-	} {
-		if strings.Contains(text, k.word) {
-			return k.kind
-		}
+	case containsAny(text, "UUID", "uuid"):
+		return "uuid"
+	case containsAny(text, "DateTime", "datetime", "TIMESTAMP", "Instant"):
+		return "timestamptz"
+	case strings.Contains(text, "JSON"):
+		return "jsonb"
+	case containsAny(text, "Bool", "bool"):
+		return "boolean"
+	case numberClass().MatchString(text):
+		return "numeric"
+	case containsAny(text, "String", "Text", "Unicode", "str"):
+		return "text"
+	case integerWord().MatchString(text), numberWord().MatchString(text):
+		return "numeric"
 	}
 	return "unknown"
 }

@@ -59,14 +59,11 @@ func (c column) isText() bool {
 
 func (c column) isUUID() bool { return c.kind == "uuid" }
 
-func (c column) isNumber() bool {
-	kind, _, _ := strings.Cut(c.kind, "(")
-	return slices.Contains([]string{"bigint", "smallint", "decimal", "real", "double precision", "money"}, kind) ||
-		strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "numeric") || strings.HasPrefix(kind, "float")
-}
+func (c column) isNumber() bool { return numberType().MatchString(c.kind) }
 
 var (
-	tooShort = lazily(`\((?:[1-9]|1[0-1])\)`) // a token of an order has a few letters
+	numberType = lazily(`^(?:(?:big|small)?int|integer|int[248]|numeric|decimal|real|float[48]?|double precision|money)(?: ?\([^)]*\))?$`)
+	tooShort   = lazily(`\((?:[1-9]|1[0-1])\)`) // a token of an order has a few letters
 	// createTable finds where a table's definition begins.
 	createTable = lazily(`(?i)\bCREATE\s+(?:UNLOGGED\s+)?TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?((?:"[^"\n]{1,63}"|[A-Za-z_][\w$]*)(?:\.(?:"[^"\n]{1,63}"|[A-Za-z_][\w$]*))?)\s*\(`)
 	alterTable  = lazily(`(?i)\bALTER\s+TABLE\s+(?:IF\s+EXISTS\s+)?(?:ONLY\s+)?((?:"[^"\n]{1,63}"|[\w$]+)(?:\.(?:"[^"\n]{1,63}"|[\w$]+))?)\s+([^;]{1,1000})`)

@@ -88,6 +88,8 @@ func (p *Proposal) insertInto(t table) (statement string, made []string, ok bool
 			value = "'{{.Customer}}'"
 		case c.isNumber():
 			value, own = "1", false
+		case strings.HasPrefix(c.kind, "interval"):
+			value, own = "'1 second'", false
 		case strings.HasPrefix(c.kind, "bool"):
 			value, own = "false", false
 		case strings.HasPrefix(c.kind, "timestamp"), strings.HasPrefix(c.kind, "date"):

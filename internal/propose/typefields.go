@@ -36,10 +36,10 @@ func kindOfField(text string) string {
 	if dateAlone().MatchString(text) {
 		return "date"
 	}
-	if low = strings.TrimSpace(low); strings.HasPrefix(low, "number") || strings.Contains(low, "int") {
+	if integerWord().MatchString(text) {
 		return "numeric"
 	}
-	return kindOfWord(text + strings.Replace(low, "string", "str", 1))
+	return kindOfWord(text + " " + low)
 }
 
 // classFields are those of a class or an interface of TypeScript.
