@@ -56,3 +56,30 @@ func TestWhichFieldsAreNumbers(t *testing.T) {
 		}
 	}
 }
+
+func TestATokenNeedsRoom(t *testing.T) {
+	for kind, want := range map[string]string{
+		"varchar(3)": "note", "VARCHAR (11)": "note", "character varying(3)": "note", "char(3)": "note", "char": "note", "varchar(40)[]": "note",
+		"varchar(12)": "ref", "varchar": "ref", "character varying": "ref", "char(36)": "ref", "text": "ref",
+	} {
+		p := withTables(t, "CREATE TABLE orders (ref "+kind+", note text); CREATE TABLE outbox (payload jsonb);")
+		if got := p.Value(Committed); got != "SELECT "+want+" FROM orders" {
+			t.Errorf("where ref is a %s: %q, want the column %s", kind, got, want)
+		}
+	}
+	for kind, fits := range map[string]bool{"String(3)": false, "VARCHAR(3)": false, "String(30)": true} {
+		model := "class Order(Base):\n    __tablename__ = 'orders'\n    ref: Mapped[str] = mapped_column(" + kind + ")\n"
+		if p := look(t, fstest.MapFS{"app.py": {Data: []byte(model + aService)}}); p.hasToken != fits {
+			t.Errorf("where a model's ref is a %s: %q", kind, p.Value(Committed))
+		}
+	}
+}
+
+// TestAMadeUpTextFits: a column that is too short for a token still gets a text.
+func TestAMadeUpTextFits(t *testing.T) {
+	for kind, want := range map[string]string{"varchar(3)": "'ord'", "char": "'o'", "varchar(10)": "'order'", "text": "'order'"} {
+		if got := madeUp(t, kind); got != want {
+			t.Errorf("%s gets %q, want %q", kind, got, want)
+		}
+	}
+}

@@ -130,7 +130,7 @@ type token struct {
 // worth tells how good a column is to keep the harness's token; 0: not at all.
 func worth(c column) int {
 	name := strings.ToLower(c.name)
-	if c.byItself || c.refers || !c.isText() && !c.isUUID() {
+	if c.byItself || c.refers || c.room() < tokenRoom && !c.isUUID() {
 		return 0
 	}
 	best := []string{"ref", "reference", "order_ref", "order_reference", "external_ref", "external_reference", "external_id", "client_ref", "client_reference",

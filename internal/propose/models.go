@@ -19,7 +19,7 @@ var (
 	javaClass     = lazily(`\bclass\s+(\w+)`)
 	javaField     = lazily(`((?:@\w+(?:\([^)\n]*\))?\s+)*)(?:private|protected)\s+([\w<>.]+)\s+(\w+)\s*(?:=[^;\n]*)?;`)
 	javaColumn    = lazily(`@Column\s*\([^)]*name\s*=\s*"(\w+)"`)
-	stringLength  = lazily(`\b(?:max_length|length)\s*=\s*(\d+)|String\((\d+)\)`)
+	stringLength  = lazily(`\b(?:max_length|length)\s*=\s*(\d+)|(?:String|Unicode|CHAR)\((\d+)\)`)
 )
 
 // modelsIn adds the tables that a file's models stand for.

@@ -2,7 +2,9 @@ package propose
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -47,15 +49,25 @@ func (t table) primaryKey() string {
 	return key
 }
 
-// isText tells whether a column can hold any short text.
-func (c column) isText() bool {
-	for _, kind := range []string{"text", "varchar", "character varying", "char", "citext", "string", "character"} {
-		if c.kind == kind || strings.HasPrefix(c.kind, kind+"(") || strings.HasPrefix(c.kind, kind+" (") {
-			return !strings.HasPrefix(c.kind, "char") || !tooShort().MatchString(c.kind)
-		}
+// room is how long a text can be that a column holds; 0 where it holds none.
+func (c column) room() int {
+	m := textType().FindStringSubmatch(c.kind)
+	switch {
+	case c.kind == "char", c.kind == "character":
+		return 1
+	case m != nil && m[1] != "":
+		n, _ := strconv.Atoi(m[1]) // too many digits give the largest number
+		return n
+	case m != nil, c.kind == "": // of a model whose type tells nothing
+		return math.MaxInt
 	}
-	return c.kind == "" // of a model whose type tells nothing
+	return 0
 }
+
+func (c column) isText() bool { return c.room() > 0 }
+
+// tokenRoom is the room that a column needs for the token of an order, which has a few letters.
+const tokenRoom = 12
 
 func (c column) isUUID() bool { return c.kind == "uuid" }
 
@@ -63,7 +75,7 @@ func (c column) isNumber() bool { return numberType().MatchString(c.kind) }
 
 var (
 	numberType = lazily(`^(?:(?:big|small)?int|integer|int[248]|numeric|decimal|real|float[48]?|double precision|money)(?: ?\([^)]*\))?$`)
-	tooShort   = lazily(`\((?:[1-9]|1[0-1])\)`) // a token of an order has a few letters
+	textType   = lazily(`^(?:text|citext|string|varchar|char(?:acter)?(?: varying)?)(?: ?\( ?(\d*)[^\[]*)?$`)
 	// createTable finds where a table's definition begins.
 	createTable = lazily(`(?i)\bCREATE\s+(?:UNLOGGED\s+)?TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?((?:"[^"\n]{1,63}"|[A-Za-z_][\w$]*)(?:\.(?:"[^"\n]{1,63}"|[A-Za-z_][\w$]*))?)\s*\(`)
 	alterTable  = lazily(`(?i)\bALTER\s+TABLE\s+(?:IF\s+EXISTS\s+)?(?:ONLY\s+)?((?:"[^"\n]{1,63}"|[\w$]+)(?:\.(?:"[^"\n]{1,63}"|[\w$]+))?)\s+([^;]{1,1000})`)

@@ -97,7 +97,8 @@ func (p *Proposal) insertInto(t table) (statement string, made []string, ok bool
 		case strings.HasPrefix(c.kind, "json"):
 			value, own = "'{}'", false
 		case c.isText():
-			value, own = "'order'", false
+			const word = "order"
+			value, own = "'"+word[:min(len(word), c.room())]+"'", false
 		default:
 			return "", nil, false
 		}
