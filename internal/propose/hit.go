@@ -80,6 +80,9 @@ const mostHits = 200 // of one pattern in one file
 
 // find are the first places where a pattern is found in a part of a file, at most so many.
 func (x span) find(pattern *regexp.Regexp, most int) []hit {
+	if x.to-x.from >= longText && !mayMatch(pattern, x.text()) {
+		return nil
+	}
 	var hits []hit
 	for _, at := range pattern.FindAllStringSubmatchIndex(x.text(), most) {
 		for i := range at {
