@@ -67,7 +67,7 @@ func TestHostileFolder(t *testing.T) {
 // TestLargeFolder: of very many files a part is looked at, soon, and that is said.
 func TestLargeFolder(t *testing.T) {
 	folder := fstest.MapFS{"service.py": {Data: []byte(aService)}}
-	for i := range 100_000 {
+	for i := range mostEntries + 1000 {
 		folder[fmt.Sprintf("data/%06d.py", i)] = &fstest.MapFile{Data: []byte("x = 1\n")}
 	}
 	p := look(t, folder)
@@ -84,8 +84,10 @@ func TestLargeFolder(t *testing.T) {
 
 func TestLargeTextAndDepth(t *testing.T) {
 	folder := fstest.MapFS{"service.py": {Data: []byte(aService)}}
-	for i := range 40 {
-		folder[fmt.Sprintf("z/%d.sql", i)] = &fstest.MapFile{Data: []byte(strings.Repeat("SELECT\n", 70_000))}
+	// A Dockerfile counts to the bound as every source does, and no pattern is looked for in it.
+	large := &fstest.MapFile{Data: []byte(strings.Repeat(strings.Repeat("x", 1023)+"\n", mostFile/1024))}
+	for i := range mostText/mostFile + 1 {
+		folder[fmt.Sprintf("z/Dockerfile.%d", i)] = large
 	}
 	if p := look(t, folder); !strings.Contains(p.t.partly, "MiB") || p.Value(Order) == "" {
 		t.Errorf("%q, %q", p.t.partly, p.Value(Order))
@@ -113,7 +115,7 @@ func TestWorkGrowsWithTheText(t *testing.T) {
 	for name, text := range map[string]func(times int) string{
 		"brackets.sql": func(n int) string { return "CREATE TABLE orders " + strings.Repeat("(", n*25_000) },
 		"tables.sql":   func(n int) string { return strings.Repeat("CREATE TABLE orders (a text);\n", n*250) },
-		"calls.py":     func(n int) string { return aService + strings.Repeat("json.dumps({", n*8000) },
+		"calls.py":     func(n int) string { return aService + strings.Repeat("json.dumps({\n", n*500) },
 		"routes.js":    func(n int) string { return strings.Repeat("app.post('/orders', create)\n", n*250) },
 		"routes.go": func(n int) string {
 			return "package main\nfunc main() {}\n" + strings.Repeat("mux.HandleFunc(\"POST /orders\", create)\n", n*250)
@@ -122,7 +124,7 @@ func TestWorkGrowsWithTheText(t *testing.T) {
 		"words.go": func(n int) string {
 			return "package main\nfunc main() {}\n" + strings.Repeat("switch os.Args[1] { case \"relay\":\n", n*2000)
 		},
-		"quotes.py":    func(n int) string { return aService + strings.Repeat("nats.publish('", n*8000) },
+		"quotes.py":    func(n int) string { return aService + strings.Repeat("nats.publish('\n", n*500) },
 		"compose.yaml": func(n int) string { return "services: {a: &a [1]}\n" + strings.Repeat("x: &b [*a, *a]\n", n*2500) },
 		"deep.yml":     func(n int) string { return "services: " + strings.Repeat("[", n*25_000) },
 		"pom.xml":      func(n int) string { return strings.Repeat("<a>", n*25_000) },
