@@ -3,7 +3,6 @@ package inquiry
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -86,19 +85,18 @@ func sameButOrders(of scenario.Scenario) func(scenario.Scenario) bool {
 // shrink looks for the smallest scenario that violates the property as the trial
 // does, and reports whether it has looked at all there are within its bounds.
 func (k *shrinker) shrink(ctx context.Context, v Visit, order string) (smallest scenario.Scenario, complete bool, err error) {
-	var out search.Shrunk
-	out.Scenario, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
+	smallest, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
 	if err == nil {
-		out.Scenario, err = k.leap(ctx, out.Scenario, leaps(out.Scenario, order))
+		smallest, err = k.leap(ctx, smallest, leaps(smallest, order))
 	}
 	if err == nil {
 		// The bounds are the oracle's: what it refuses without a trial costs nothing.
-		out, err = search.Shrink(ctx, out.Scenario, k.fails, search.ShrinkOptions{Calls: math.MaxInt, History: v.History})
+		smallest, err = search.Shrink(ctx, smallest, k.fails, v.History)
 	}
 	if errors.Is(err, errEnough) {
-		err = nil
+		return smallest, false, nil
 	}
-	return out.Scenario, out.Complete, err
+	return smallest, err == nil, err
 }
 
 // leap returns the first of the scenarios that fails, and where it came from if none does.

@@ -118,28 +118,30 @@ func TestShrink(t *testing.T) {
 		}, head + "replicas: 1\nworkload: [{place: {order: o1, customer: c1}}, {place: {order: o2}}]\nfaults: [{at: relay.0/broker \"publish\" #1 unanswered, do: kill}]\n", 40},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			given := parsed(t, tangle)
+			given, calls := parsed(t, tangle), 0
 			oracle := func(_ context.Context, s scenario.Scenario) (bool, error) {
 				if err := s.Validate(); err != nil {
 					t.Errorf("the oracle is asked about %+v: %v", s, err)
 				}
+				calls++
 				return c.fails(s), nil
 			}
-			got, err := Shrink(t.Context(), given, oracle, ShrinkOptions{})
+			got, err := Shrink(t.Context(), given, oracle, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want := parsed(t, c.want); !reflect.DeepEqual(got.Scenario, want) {
-				t.Errorf("shrunk to\n%s\nwant\n%s", text(t, got.Scenario), text(t, want))
+			if want := parsed(t, c.want); !reflect.DeepEqual(got, want) {
+				t.Errorf("shrunk to\n%s\nwant\n%s", text(t, got), text(t, want))
 			}
-			if !got.Complete || got.Calls > c.calls || got.Calls == 0 {
-				t.Errorf("%d calls (complete: %t), want at most %d", got.Calls, got.Complete, c.calls)
+			if calls > c.calls || calls == 0 {
+				t.Errorf("%d calls, want at most %d", calls, c.calls)
 			}
 			if !reflect.DeepEqual(given, parsed(t, tangle)) {
 				t.Errorf("the scenario that was given is changed:\n%s", text(t, given))
 			}
-			again, err := Shrink(t.Context(), given, oracle, ShrinkOptions{})
-			if err != nil || !reflect.DeepEqual(got, again) {
+			first := calls
+			again, err := Shrink(t.Context(), given, oracle, nil)
+			if err != nil || !reflect.DeepEqual(got, again) || calls != 2*first {
 				t.Errorf("a second time (%v) it is %+v", err, again)
 			}
 		})
@@ -163,24 +165,13 @@ func TestShrinkTakesNothingThatDoesNotFail(t *testing.T) {
 		fails := func(s scenario.Scenario) bool {
 			return reflect.DeepEqual(s, given) || lot(uint64(i), text(t, s))%3 == 0
 		}
-		got, err := Shrink(t.Context(), given, func(_ context.Context, s scenario.Scenario) (bool, error) { return fails(s), nil }, ShrinkOptions{})
-		if err != nil || !fails(got.Scenario) {
-			t.Fatalf("scenario %d (%v) is shrunk to what does not fail:\n%s", i, err, text(t, got.Scenario))
+		got, err := Shrink(t.Context(), given, func(_ context.Context, s scenario.Scenario) (bool, error) { return fails(s), nil }, nil)
+		if err != nil || !fails(got) {
+			t.Fatalf("scenario %d (%v) is shrunk to what does not fail:\n%s", i, err, text(t, got))
 		}
-		if len(got.Scenario.Faults) > len(given.Faults) || orders(got.Scenario) > orders(given) {
-			t.Errorf("scenario %d has grown:\n%s", i, text(t, got.Scenario))
+		if len(got.Faults) > len(given.Faults) || orders(got) > orders(given) {
+			t.Errorf("scenario %d has grown:\n%s", i, text(t, got))
 		}
-	}
-}
-
-func TestShrinkKeepsToItsBound(t *testing.T) {
-	calls := 0
-	got, err := Shrink(t.Context(), parsed(t, tangle), func(context.Context, scenario.Scenario) (bool, error) {
-		calls++
-		return false, nil
-	}, ShrinkOptions{Calls: 5})
-	if err != nil || calls != 5 || got.Calls != 5 || got.Complete || !reflect.DeepEqual(got.Scenario, parsed(t, tangle)) {
-		t.Errorf("%d calls gave %+v (%v)", calls, got, err)
 	}
 }
 
@@ -192,16 +183,18 @@ func TestShrinkEndsWithAnError(t *testing.T) {
 			return false, broken
 		}
 		return true, nil
-	}, ShrinkOptions{})
-	if !errors.Is(err, broken) || len(got.Scenario.Faults) != 1 || got.Complete {
+	}, nil)
+	if !errors.Is(err, broken) || len(got.Faults) != 1 {
 		t.Errorf("got %+v (%v)", got, err)
 	}
+	calls = 0
 	ctx, cancel := context.WithCancel(t.Context())
 	got, err = Shrink(ctx, parsed(t, tangle), func(context.Context, scenario.Scenario) (bool, error) {
+		calls++
 		cancel()
 		return true, nil
-	}, ShrinkOptions{})
-	if !errors.Is(err, context.Canceled) || got.Calls != 1 || len(got.Scenario.Faults) != 1 {
+	}, nil)
+	if !errors.Is(err, context.Canceled) || calls != 1 || len(got.Faults) != 1 {
 		t.Errorf("interrupted: %+v (%v)", got, err)
 	}
 }
@@ -212,21 +205,21 @@ func TestShrinkKeepsOneSegment(t *testing.T) {
 		{Workload: []scenario.Step{{Place: &scenario.Order{Order: "a1"}}}, Faults: []faults.Fault{{At: point(t, `relay.0/broker "connect" #1 after`), Do: faults.Cut}}},
 		{Workload: []scenario.Step{{Place: &scenario.Order{Order: "b1"}}}},
 	}
-	got, err := Shrink(t.Context(), s, func(_ context.Context, s scenario.Scenario) (bool, error) { return has(s, "connect"), nil }, ShrinkOptions{})
+	got, err := Shrink(t.Context(), s, func(_ context.Context, s scenario.Scenario) (bool, error) { return has(s, "connect"), nil }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := parsed(t, "version: 1\ntarget: polling\nreplicas: 1\nworkload: [{place: {order: a1}}]\nfaults: [{at: relay.0/broker \"connect\" #1 after, do: cut}]")
-	if !reflect.DeepEqual(got.Scenario, want) {
-		t.Errorf("shrunk to\n%s", text(t, got.Scenario))
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("shrunk to\n%s", text(t, got))
 	}
 	// When it takes both, what comes between may go.
 	got, err = Shrink(t.Context(), s, func(_ context.Context, s scenario.Scenario) (bool, error) {
 		placed, _ := s.Orders()
 		return slices.Contains(placed, "o1") && slices.Contains(placed, "b1"), nil
-	}, ShrinkOptions{})
-	if err != nil || len(got.Scenario.Segments) != 1 || orders(got.Scenario) != 2 {
-		t.Errorf("shrunk (%v) to\n%s", err, text(t, got.Scenario))
+	}, nil)
+	if err != nil || len(got.Segments) != 1 || orders(got) != 2 {
+		t.Errorf("shrunk (%v) to\n%s", err, text(t, got))
 	}
 }
 
@@ -247,9 +240,9 @@ func TestATimeBecomesTheNearestPoint(t *testing.T) {
 		}
 		return has(s, "connect", "unanswered"), nil
 	}
-	got, err := Shrink(t.Context(), s, oracle, ShrinkOptions{History: h.events})
-	if err != nil || !has(got.Scenario, `kill at relay.0/postgres "connect" #1 unanswered`) {
-		t.Errorf("shrunk (%v) to\n%s", err, text(t, got.Scenario))
+	got, err := Shrink(t.Context(), s, oracle, h.events)
+	if err != nil || !has(got, `kill at relay.0/postgres "connect" #1 unanswered`) {
+		t.Errorf("shrunk (%v) to\n%s", err, text(t, got))
 	}
 	want := []string{
 		`kill at relay.0/postgres "update outbox" #1 unanswered`,
@@ -263,8 +256,8 @@ func TestATimeBecomesTheNearestPoint(t *testing.T) {
 	if !slices.Equal(asked, want) {
 		t.Errorf("tried\n%s\nwant\n%s", strings.Join(asked, "\n"), strings.Join(want, "\n"))
 	}
-	if got, err := Shrink(t.Context(), s, oracle, ShrinkOptions{}); err != nil || !reflect.DeepEqual(got.Scenario, s) {
-		t.Errorf("without a history (%v) it is shrunk to\n%s", err, text(t, got.Scenario))
+	if got, err := Shrink(t.Context(), s, oracle, nil); err != nil || !reflect.DeepEqual(got, s) {
+		t.Errorf("without a history (%v) it is shrunk to\n%s", err, text(t, got))
 	}
 }
 
