@@ -47,7 +47,7 @@ type Board struct {
 	waiters   chan struct{}
 	links     map[faults.Link]*link
 	instances map[faults.Instance]*instance
-	roles     map[faults.Link]*scope // by link with the index Any
+	roles     map[faults.Link]scope // by link with the index Any
 	faults    []*armed
 	watches   map[string][]*watch   // by label
 	withholds map[string][]withhold // by label
@@ -67,7 +67,7 @@ func New(o Options) *Board {
 		server:    toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
 		links:     make(map[faults.Link]*link),
 		instances: make(map[faults.Instance]*instance),
-		roles:     make(map[faults.Link]*scope),
+		roles:     make(map[faults.Link]scope),
 		watches:   make(map[string][]*watch),
 		withholds: make(map[string][]withhold),
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -21,7 +22,7 @@ type armed struct {
 	silence   silence
 	firing    Firing
 	timer     *time.Timer
-	// silent, when set, is told of the firing in place of Options.Fired: it is
+	// silent, when set, is told of the firing, once, in place of Options.Fired: it is
 	// no fault of the trial's.
 	silent func()
 }
@@ -103,7 +104,7 @@ func (b *Board) arm(index int, f faults.Fault, from func(faults.Point) int) {
 			continue
 		}
 		b.withholds[label] = append(b.withholds[label], withhold{&w, false})
-		if plain, ok := cutIdle(label); ok {
+		if plain, ok := strings.CutSuffix(label, idleSuffix); ok {
 			b.withholds[plain] = append(b.withholds[plain], withhold{&w, true})
 		}
 	}
@@ -174,20 +175,21 @@ func (f *armed) holds() bool {
 // there is nothing to strike. C and m are nil on the clock.
 func (b *Board) strike(f *armed, c *conn, m *mark) bool {
 	target := f.fault.On
-	f.firing = Firing{Index: f.index, Fault: f.fault, At: time.Since(b.options.Began)}
+	f.firing = Firing{Index: f.index, Fault: f.fault}
+	var on faults.Link // of the point
 	if c != nil {
-		f.firing.On, f.firing.Conn = c.link.name, c.id
-		f.firing.Exchange, f.firing.Label, f.firing.N = m.event.Exchange, m.label, m.n.link
+		on = c.link.name
+		f.firing.Conn, f.firing.Label, f.firing.N = c.id, m.label, m.n.link
 		if target.Role == "" {
-			target = c.link.name
+			target = on
 		} else if target.Index == faults.Any {
-			target.Index = c.link.name.Index
+			target.Index = on.Index
 		}
 	}
 	f.firing.Instance, f.firing.Link = target.Instance, target
 	if f.fault.Do.OnProcess() && !f.fault.Keeps() {
-		if f.firing.Link = f.firing.On; target.Server != "" {
-			f.firing.Link = target
+		if target.Server == "" {
+			f.firing.Link = on
 		}
 		switch in := b.instance(target.Instance); f.fault.Do {
 		case faults.Kill:
@@ -280,7 +282,6 @@ func (b *Board) release(f *armed) {
 	f.state = StateReleased
 	b.changed()
 	if b.options.Released != nil && !b.closed {
-		f.firing.At = time.Since(b.options.Began)
 		b.options.Released(f.firing)
 	}
 	b.rouse()
@@ -312,14 +313,12 @@ func (b *Board) Sever(i faults.Instance, linger bool) {
 			c.linger = linger && !c.ended && !b.closed
 			c.die()
 		}
+		l.rouse()
 	}
 	if in.killing > 0 {
 		in.killing--
 	}
 	b.changed()
-	for _, l := range in.links {
-		l.rouse()
-	}
 }
 
 // CloseLingering closes the server's side of the connections that Sever left.

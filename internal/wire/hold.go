@@ -1,10 +1,6 @@
 package wire
 
-import (
-	"sync"
-
-	"github.com/outboxtest/outboxtest/faults"
-)
+import "github.com/outboxtest/outboxtest/faults"
 
 // NextHold keeps back one request that no fault of the scenario names: the next
 // one of a label on a link. It serves workloads whose transactions overlap.
@@ -12,7 +8,6 @@ type NextHold struct {
 	board *Board
 	fault *armed
 	held  chan struct{}
-	once  sync.Once
 }
 
 // HoldNext keeps back the next request with the label on the link, or the one behind so many
@@ -27,13 +22,10 @@ func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	}
 	point := faults.Point{Link: name, Label: label, N: n + skip, Moment: faults.Before}
 	h := &NextHold{board: b, held: make(chan struct{})}
-	h.fault = &armed{index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, silent: h.caught}
+	h.fault = &armed{index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, silent: func() { close(h.held) }}
 	b.watches[label] = append(b.watches[label], &watch{fault: h.fault, use: useAt, point: point})
 	return h
 }
-
-// caught runs under the board's lock.
-func (h *NextHold) caught() { h.once.Do(func() { close(h.held) }) }
 
 // Held returns a channel that is closed when the request is at the proxy.
 func (h *NextHold) Held() <-chan struct{} { return h.held }

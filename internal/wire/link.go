@@ -93,7 +93,7 @@ func (b *Board) join(l *link) error {
 	}
 	l.instance = b.instance(l.name.Instance)
 	l.instance.links = append(l.instance.links, l)
-	l.tally = tally{link: newScope(), role: b.role(l.name)}
+	l.tally = tally{link: scope{}, role: b.role(l.name)}
 	b.links[l.name] = l
 	return nil
 }
@@ -115,14 +115,12 @@ func (b *Board) instance(i faults.Instance) *instance {
 }
 
 // role returns the scope that the replicas of a role share.
-func (b *Board) role(name faults.Link) *scope {
+func (b *Board) role(name faults.Link) scope {
 	name.Index = faults.Any
-	s := b.roles[name]
-	if s == nil {
-		s = newScope()
-		b.roles[name] = s
+	if b.roles[name] == nil {
+		b.roles[name] = scope{}
 	}
-	return s
+	return b.roles[name]
 }
 
 // attach makes the state of one direction of a connection, and with the first

@@ -14,7 +14,7 @@ const idleSuffix = " idle"
 type counter struct {
 	high int   // the highest number in use
 	free []int // numbers below high that were given back, ascending
-	done int   // exchanges that completed
+	done int   // exchanges that completed; only a link counts them
 }
 
 // used is how many exchanges have kept their number.
@@ -49,17 +49,15 @@ func (c *counter) giveBack(n int) {
 	}
 }
 
-// scope holds the counters of what shares its numbers: one link, or the links
+// scope holds, by label, the counters of what shares its numbers: one link, or the links
 // of all the replicas of a role to one server.
-type scope struct{ labels map[string]*counter }
+type scope map[string]*counter
 
-func newScope() *scope { return &scope{labels: make(map[string]*counter)} }
-
-func (s *scope) of(label string) *counter {
-	c := s.labels[label]
+func (s scope) of(label string) *counter {
+	c := s[label]
 	if c == nil {
 		c = new(counter)
-		s.labels[label] = c
+		s[label] = c
 	}
 	return c
 }
@@ -69,7 +67,7 @@ func (s *scope) of(label string) *counter {
 type number struct{ link, role int }
 
 // tally numbers in both scopes at once.
-type tally struct{ link, role *scope }
+type tally struct{ link, role scope }
 
 func (t tally) peek(label string) number {
 	return number{t.link.of(label).peek(), t.role.of(label).peek()}
@@ -84,10 +82,7 @@ func (t tally) giveBack(label string, n number) {
 	t.role.of(label).giveBack(n.role)
 }
 
-func (t tally) done(label string) {
-	t.link.of(label).done++
-	t.role.of(label).done++
-}
+func (t tally) done(label string) { t.link.of(label).done++ }
 
 // exchange is one request, from the moment it is at the proxy.
 type exchange struct {

@@ -62,7 +62,7 @@ func TestNumbers(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			shared := tally{link: newScope(), role: newScope()}
+			shared := tally{link: scope{}, role: scope{}}
 			conns := map[byte]*numbering{}
 			open := map[byte]*exchange{}
 			var got []string

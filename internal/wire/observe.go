@@ -49,14 +49,10 @@ type Firing struct {
 	// hang, hold) and, of a kill, the link of the point, if any.
 	Instance faults.Instance
 	Link     faults.Link
-	// At is the time since Options.Began.
-	At time.Duration
 	// The exchange at whose moment the fault fired; zero on the clock.
-	On       faults.Link
-	Conn     int
-	Exchange uint64
-	Label    string
-	N        int
+	Conn  int
+	Label string
+	N     int
 	// Unaware is how many connections a silence has struck whose client is never told of it.
 	Unaware int
 }

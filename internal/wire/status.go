@@ -25,11 +25,8 @@ const striking State = "striking"
 
 // Status is a fault and what became of it.
 type Status struct {
-	Index int
 	Fault faults.Fault
 	State State
-	// Firing tells whom it struck, and where; zero when it did not fire.
-	Firing Firing
 	// Why says why a fault did not fire, as far as the board can tell; empty
 	// when it fired.
 	Why string
@@ -44,13 +41,11 @@ func (b *Board) Faults() []Status {
 	defer b.mu.Unlock()
 	all := make([]Status, 0, len(b.faults))
 	for _, f := range b.faults {
-		s := Status{Index: f.index, Fault: f.fault, State: f.state}
+		s := Status{Fault: f.fault, State: f.state}
 		if s.State == striking {
 			s.State = StateFired
 		}
-		if s.Fired() {
-			s.Firing = f.firing
-		} else {
+		if !s.Fired() {
 			s.Why = b.why(f)
 		}
 		all = append(all, s)
@@ -75,8 +70,8 @@ func (b *Board) why(f *armed) string {
 		return fmt.Sprintf("there is no link %s", p.Link)
 	}
 	var text string
-	c := s.labels[p.Label]
-	plain, idle := cutIdle(p.Label)
+	c := s[p.Label]
+	plain, idle := strings.CutSuffix(p.Label, idleSuffix)
 	switch {
 	case c == nil || c.used() == 0:
 		text = fmt.Sprintf("%q was not seen on %s, where there were %s", p.Label, p.Link, s)
@@ -96,7 +91,7 @@ func (b *Board) why(f *armed) string {
 }
 
 // seen returns the scope that a point counts in.
-func (b *Board) seen(name faults.Link) (s *scope, opaque int, known bool) {
+func (b *Board) seen(name faults.Link) (s scope, opaque int, known bool) {
 	for _, l := range b.links {
 		if name.Matches(l.name) {
 			known = true
@@ -110,9 +105,9 @@ func (b *Board) seen(name faults.Link) (s *scope, opaque int, known bool) {
 }
 
 // String lists the labels with how often each was seen.
-func (s *scope) String() string {
+func (s scope) String() string {
 	var all []string
-	for label, c := range s.labels {
+	for label, c := range s {
 		if c.used() > 0 {
 			all = append(all, fmt.Sprintf("%q %d times", label, c.used()))
 		}
@@ -123,8 +118,6 @@ func (s *scope) String() string {
 	slices.Sort(all)
 	return strings.Join(all, ", ")
 }
-
-func cutIdle(label string) (plain string, idle bool) { return strings.CutSuffix(label, idleSuffix) }
 
 // LinkState is what a link carries now, and what it has carried.
 type LinkState struct {
@@ -161,15 +154,12 @@ func (b *Board) State(name faults.Link) LinkState {
 		Backends:   slices.Clone(l.backends),
 		EverOpaque: l.opaque,
 	}
-	for label, c := range l.tally.link.labels {
+	for label, c := range l.tally.link {
 		if c.done > 0 {
 			s.Completed[label] = c.done
 		}
 	}
-	for c := range l.conns {
-		if !c.live() {
-			continue
-		}
+	for _, c := range l.living() {
 		if c.opaque {
 			s.Opaque++
 		} else {
@@ -200,10 +190,8 @@ func (b *Board) InFlight(role string) (n int) {
 		if l.name.Role != role {
 			continue
 		}
-		for c := range l.conns {
-			if c.live() {
-				n += len(c.open)
-			}
+		for _, c := range l.living() {
+			n += len(c.open)
 		}
 	}
 	return n
