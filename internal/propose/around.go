@@ -104,12 +104,8 @@ func (x *setting) compose(s *source) {
 		service, _ := file.Services[name].(map[string]any)
 		image, _ := service["image"].(string)
 		low := strings.ToLower(image)
-		where := s.placeOf(image)
-		switch named := brokerNamed(low); {
-		case named != "":
-			x.broker(named, where)
-		case containsAny(low, "redis", "valkey"):
-			x.broker("Redis", where)
+		if named := brokerNamed(low); named != "" {
+			x.broker(named, s.placeOf(image))
 		}
 		if containsAny(low, "postgres", "postgis") {
 			x.mounts(service["volumes"])

@@ -71,7 +71,7 @@ func (p *Proposal) surveyBrokers(code []*source) {
 		}
 	}
 	for _, name := range sortedKeys(p.set.brokers) {
-		if _, is := p.named[name]; !is && name != "Redis" {
+		if _, is := p.named[name]; !is {
 			p.others = append(p.others, fmt.Sprintf("%s (%s)", name, p.set.brokers[name]))
 		}
 	}

@@ -33,7 +33,7 @@ func schemaFields(x span, files []*source) []field {
 	keys := objectKeys(object.text(), 0)
 	needed := textsOf(keys, "required")
 	var list []field
-	for _, property := range propertiesOf(keys) {
+	for _, property := range keyNamed(keys, "properties").inner {
 		if property.name == spread {
 			continue // of another object, whose name says too little
 		}
@@ -44,15 +44,12 @@ func schemaFields(x span, files []*source) []field {
 	return list
 }
 
-// propertiesOf are those that the schema of an object names.
-func propertiesOf(keys []literalKey) []literalKey {
-	var list []literalKey
-	for _, k := range keys {
-		if k.name == "properties" {
-			list = append(list, k.inner...)
-		}
+// keyNamed is the key of an object that has this name; the zero key where none has.
+func keyNamed(keys []literalKey, name string) literalKey {
+	if i := slices.IndexFunc(keys, func(k literalKey) bool { return k.name == name }); i >= 0 {
+		return keys[i]
 	}
-	return list
+	return literalKey{}
 }
 
 // objectNamed finds where an object of JavaScript gets this name, up to its opening brace.
@@ -63,11 +60,9 @@ func objectNamed(own *source, files []*source, name string) (hit, bool) {
 // textsOf are the texts in the list that a key holds.
 func textsOf(keys []literalKey, name string) []string {
 	var words []string
-	for _, k := range keys {
-		if k.name == name && strings.HasPrefix(k.value, "[") {
-			for _, item := range splitTrimmed(inBrackets(k.value, 0)) {
-				words = append(words, unquote(item))
-			}
+	if list := keyNamed(keys, name).value; strings.HasPrefix(list, "[") {
+		for _, item := range splitTrimmed(inBrackets(list, 0)) {
+			words = append(words, unquote(item))
 		}
 	}
 	return words
@@ -76,14 +71,7 @@ func textsOf(keys []literalKey, name string) []string {
 // schemaValue is the kind of what a schema describes, and JSON that it takes; empty: what is of
 // this kind does.
 func schemaValue(keys []literalKey, depth int) (kind, example string) {
-	value := func(name string) string {
-		for _, k := range keys {
-			if k.name == name {
-				return unquote(k.value)
-			}
-		}
-		return ""
-	}
+	value := func(name string) string { return unquote(keyNamed(keys, name).value) }
 	if words := textsOf(keys, "enum"); len(words) > 0 && readable(words[0]) {
 		return "text", `"` + words[0] + `"`
 	}
@@ -106,18 +94,14 @@ func schemaValue(keys []literalKey, depth int) (kind, example string) {
 	case "boolean":
 		return "boolean", "true"
 	case "array":
-		for _, k := range keys {
-			if k.name == "items" && depth < 3 {
-				if kind, item := schemaValue(k.inner, depth+1); kind != "unknown" {
-					return "list", "[" + orText(item) + "]"
-				}
-			}
+		if kind, item := schemaValue(keyNamed(keys, "items").inner, depth+1); depth < 3 && kind != "unknown" {
+			return "list", "[" + orText(item) + "]"
 		}
 		return "list", "[]"
 	case "object":
 		needed := textsOf(keys, "required")
 		var items []string
-		for _, property := range propertiesOf(keys) {
+		for _, property := range keyNamed(keys, "properties").inner {
 			if depth < 3 && slices.Contains(needed, property.name) {
 				_, item := schemaValue(property.inner, depth+1)
 				items = append(items, fmt.Sprintf("%q:%s", property.name, orText(item)))

@@ -203,7 +203,10 @@ func subjectsOf(calls []publish, files []*source) (subjects []string, where Plac
 // one; empty where it is neither.
 func textIn(written string, where Place, files []*source) (string, Place) {
 	if fieldName().MatchString(written) {
-		written, where = valueOf(bare(written), files)
+		set := regexp.MustCompile(`(?m)\b` + regexp.QuoteMeta(bare(written)) + `\s*(?::?=|:\s*(?:str\s*=)?)\s*(['"` + "`" + `][^'"` + "`" + `\n]*['"` + "`" + `])\s*[;,]?\s*$`)
+		if h, ok := firstIn(files, set); ok {
+			written, where = h.group(1), h.where()
+		}
 	}
 	if m := aString().FindStringSubmatch(written); m != nil {
 		return m[1], where
@@ -212,12 +215,3 @@ func textIn(written string, where Place, files []*source) (string, Place) {
 }
 
 var fieldName = lazily(`^[A-Za-z_][\w.]*$`)
-
-// valueOf is what a name is once set to, if it is a text.
-func valueOf(name string, files []*source) (string, Place) {
-	pattern := regexp.MustCompile(`(?m)\b` + regexp.QuoteMeta(name) + `\s*(?::?=|:\s*(?:str\s*=)?)\s*(['"` + "`" + `][^'"` + "`" + `\n]*['"` + "`" + `])\s*[;,]?\s*$`)
-	if h, ok := firstIn(files, pattern); ok {
-		return h.group(1), h.where()
-	}
-	return "", Place{}
-}

@@ -139,13 +139,9 @@ func pythonPrograms(t *tree) []*program {
 
 // djangoFiles are all files of a Django project: what it reaches is told by settings.
 func djangoFiles(t *tree, dir string) []*source {
-	var list []*source
-	for _, s := range t.of(python) {
-		if inside(dir, s.path) && !containsAny(s.path, "migrations/", "management/") {
-			list = append(list, s)
-		}
-	}
-	return list
+	return slices.DeleteFunc(t.of(python), func(s *source) bool {
+		return !inside(dir, s.path) || containsAny(s.path, "migrations/", "management/")
+	})
 }
 
 // simpleStart tells whether a command has only words that a manifest and a comment

@@ -1,7 +1,6 @@
 package propose
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -86,26 +85,9 @@ func word(text string) string {
 		}
 	}
 	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) || r == 0xFEFF || r == unicode.ReplacementChar }) {
-		return doubleQuoted(text)
+		return strconv.QuoteToASCII(string([]rune(text))) // YAML has all escapes of Go, but none for a byte that is no UTF-8
 	}
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
-}
-
-// doubleQuoted is a scalar with escapes, which those of JSON are.
-func doubleQuoted(text string) string {
-	quoted, _ := json.Marshal(text) // a string always has a JSON form
-	var b strings.Builder
-	for _, r := range string(quoted) {
-		switch {
-		case r < 0x7f:
-			b.WriteRune(r)
-		case r > 0xffff:
-			fmt.Fprintf(&b, `\U%08x`, r)
-		default:
-			fmt.Fprintf(&b, `\u%04x`, r)
-		}
-	}
-	return b.String()
 }
 
 // sentence is a scalar that stands alone behind its key, such as a statement.
