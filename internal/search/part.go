@@ -16,13 +16,7 @@ func Part(cells []Cell, i, n int) []Cell {
 	if n <= 1 {
 		return slices.Clone(cells)
 	}
-	var part []Cell
-	for _, c := range cells {
-		if lot(0, c.String())%uint64(n) == uint64(i-1) {
-			part = append(part, c)
-		}
-	}
-	return part
+	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return lot(0, c.String())%uint64(n) != uint64(i-1) })
 }
 
 // Shuffled returns the cells in an order that a seed gives, in which no rule has
