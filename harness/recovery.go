@@ -28,7 +28,7 @@ const (
 func (r *run) firsts(cells []search.Cell) []search.Cell {
 	switch {
 	case r.options.Depth == DepthPairs:
-		return search.Firsts(cells, 0)
+		return search.Firsts(cells)
 	case r.options.Depth == DepthLikely && r.options.Points == "":
 		return search.Likely(cells)
 	}

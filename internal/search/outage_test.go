@@ -37,7 +37,7 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 			rec.Run.Name = c.run
 			cells := Outage(rec, c.o)
 			sound(t, cells, c.want)
-			if got := Firsts(cells, 0); len(got) > 0 {
+			if got := Firsts(cells); len(got) > 0 {
 				t.Errorf("%v is struck once more", texts(got))
 			}
 		})

@@ -18,7 +18,7 @@ import (
 func Likely(cells []Cell) []Cell {
 	var list []Cell
 	relays := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Role == "relay" })
-	for _, c := range Firsts(cells, 0) {
+	for _, c := range Firsts(cells) {
 		p := c.Fault.At
 		plain := len(c.Fault.Drop) == 0 && c.Fault.Then.Restart == ""
 		switch c.Fault.Do {
@@ -63,9 +63,8 @@ type first struct {
 
 // Firsts returns one cell for every kind of first fault: of the cells that
 // differ only in the occurrence, the replica, the run or the messages that they
-// drop, the one of the stepwise run that comes first. They are likeliest first
-// and at most bound; a bound of 0 is none, and tells how many there are.
-func Firsts(cells []Cell, bound int) []Cell {
+// drop, the one of the stepwise run that comes first. They are likeliest first.
+func Firsts(cells []Cell) []Cell {
 	best := map[first]int{}
 	var list []Cell
 	for _, c := range cells {
@@ -84,9 +83,6 @@ func Firsts(cells []Cell, bound int) []Cell {
 		}
 	}
 	Likeliest(list)
-	if bound > 0 && len(list) > bound {
-		list = list[:bound]
-	}
 	return list
 }
 

@@ -185,7 +185,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 	more, _ := Cells(stepwise, Options{})
 	cells := append(some, more...)
 	Likeliest(cells)
-	firsts := Firsts(cells, 0)
+	firsts := Firsts(cells)
 	kinds := map[string]bool{}
 	for _, c := range firsts {
 		if c.Fault.At.N != 1 || c.Run != RunStepwise || len(c.Fault.Drop) > 0 {
@@ -209,7 +209,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 			t.Errorf("%s is a first fault by default, and none with more of them", c)
 		}
 	}
-	if got := Firsts(cells, 3); len(got) != 3 || got[0].Rank > got[2].Rank {
-		t.Errorf("the bound of 3 gives %v", texts(got))
+	if !slices.IsSortedFunc(firsts, func(a, b Cell) int { return a.Rank - b.Rank }) {
+		t.Errorf("the likeliest are not first: %v", texts(firsts))
 	}
 }
