@@ -236,7 +236,6 @@ func (t *trial) newBoard() *wire.Board {
 			t.firings <- f
 		},
 		Released: func(f wire.Firing) { t.warden.over(f, "released", "") },
-		Began:    t.rec.start,
 		Log:      t.job.log,
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
-	"time"
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
 	"github.com/rs/zerolog"
@@ -25,8 +24,6 @@ type Options struct {
 	Fired func(Firing)
 	// Released gets each hold whose until has passed.
 	Released func(Firing)
-	// Began is what Observation.At counts from; zero means New.
-	Began time.Time
 	// Log gets details for debugging; nil means none.
 	Log *slog.Logger
 }
@@ -55,9 +52,6 @@ type Board struct {
 
 // New returns a board without links. The caller closes it.
 func New(o Options) *Board {
-	if o.Began.IsZero() {
-		o.Began = time.Now()
-	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}

@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"time"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -22,11 +20,9 @@ const (
 	Opaque   = "opaque"   // the codec cannot read this connection any more; the event's error says why
 )
 
-// Observation is one thing that passed, or was kept from passing, on a link.
+// Observation is one thing that passed, or was kept from passing, on a link. The
+// order of the calls is the order of the observations.
 type Observation struct {
-	// At is the time since Options.Began. The order of the calls is the order
-	// of the observations; At decides nothing.
-	At   time.Duration
 	Link faults.Link
 	// Conn numbers the connections of the board from 1.
 	Conn int
@@ -64,7 +60,7 @@ func (c *conn) observe(what string, m *mark) {
 	if b.options.Observe == nil {
 		return
 	}
-	o := Observation{At: time.Since(b.options.Began), Link: c.link.name, Conn: c.id, What: what}
+	o := Observation{Link: c.link.name, Conn: c.id, What: what}
 	if m != nil {
 		o.Exchange, o.Label, o.N, o.Event = m.event.Exchange, m.label, m.n.link, m.event
 	}
