@@ -284,7 +284,9 @@ func (ix *index) appliedFacts(event identified, consumer string, n int) []string
 		if times := ix.inVain(event, consumer); times >= history.VainLeast {
 			facts = append(facts, fmt.Sprintf("%s was given the event %d times since everything was healthy", consumer, times))
 		}
-		facts = slices.Concat(facts, ix.stuckFacts(consumer), ix.crashLoopFacts("consumer"))
+		if facts = slices.Concat(facts, ix.stuckFacts(consumer), ix.crashLoopFacts("consumer")); ix.broker == nil {
+			return facts
+		}
 		for _, b := range ix.broker.Ledger.Broker {
 			facts = append(facts, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged for %s", b.Pending, b.Unacked, b.Consumer))
 			if b.PassedOver > 0 {

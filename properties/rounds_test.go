@@ -1,6 +1,7 @@
 package properties
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -80,5 +81,18 @@ func TestRoundsAreOfOneLink(t *testing.T) {
 	b := begin("o1").sql("relay.0/postgres", "select outbox", "select outbox").sql("relay.1/postgres", "select outbox").sql("app.0/postgres", "select outbox", "select outbox", "select outbox")
 	if n := history.Rounds(b.h, "relay", 0, time.Hour); n != 2 {
 		t.Errorf("%d rounds, want 2", n)
+	}
+}
+
+// An older history may lack the broker's ledger, and the wire alone shows that an event was given in vain.
+func TestAnEventGivenInVainNeedsNoReadingOfTheBroker(t *testing.T) {
+	for times, want := range map[int]Verdict{history.VainLeast: Fail, history.VainLeast - 1: UnknownResult} {
+		h := slices.DeleteFunc(goingRound(times), func(e Event) bool { return e.Ledger != nil && e.Ledger.Name == LedgerBroker })
+		for i := range h {
+			h[i].Seq = i + 1
+		}
+		if j := Judge(h); j.Verdict != want {
+			t.Errorf("given %d times: %s, want %s: %+v", times, j.Verdict, want, j)
+		}
 	}
 }
