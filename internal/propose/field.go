@@ -156,25 +156,25 @@ func fieldsIn(x handler, files []*source, list []field) []field {
 // reads adds the fields that a handler takes by their names, in the order of its text: straight
 // out of the request (inner), or out of a body that has a name (read). The last group of either
 // pattern says that there is a value for a field that is left out. Methods are no fields.
-func (x handler) reads(inner, read *regexp.Regexp, methods []string, list []field) []field {
+func (h handler) reads(inner, read *regexp.Regexp, methods []string, list []field) []field {
 	type found struct {
 		field
 		at int
 	}
 	var all []found
-	for _, h := range x.find(inner, mostHits) {
-		all = append(all, found{field{h.captured().text, h.where(), "unknown", h.group(inner.NumSubexp()) != "", ""}, h.at})
+	for _, m := range h.find(inner, mostHits) {
+		all = append(all, found{field{m.captured().text, m.where(), "unknown", m.group(inner.NumSubexp()) != "", ""}, m.at})
 	}
-	bodies := x.bodies()
-	for _, h := range x.find(read, mostHits) {
-		if !slices.Contains(bodies, h.group(1)) {
+	bodies := h.bodies()
+	for _, m := range h.find(read, mostHits) {
+		if !slices.Contains(bodies, m.group(1)) {
 			continue
 		}
 		kind := "unknown"
-		if set := assigned().FindString(h.text[h.end:x.to]); set != "" && !strings.Contains(set, h.group(0)) {
+		if set := assigned().FindString(m.text[m.end:h.to]); set != "" && !strings.Contains(set, m.group(0)) {
 			kind = givenThere
 		}
-		all = append(all, found{field{h.group(2) + h.group(3), h.where(), kind, h.group(4) != "", ""}, h.at})
+		all = append(all, found{field{m.group(2) + m.group(3), m.where(), kind, m.group(4) != "", ""}, m.at})
 	}
 	slices.SortStableFunc(all, func(a, b found) int { return a.at - b.at })
 	for _, f := range all {
