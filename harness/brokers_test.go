@@ -128,8 +128,12 @@ func strike(t *testing.T, s *Session, list []struckAt) {
 // What is published before the consumer has made where it goes is given back, or refused: a
 // relay that minds publishes it again, and one that does not has lost it.
 func testUnroutable(t *testing.T, s *Session, made string) {
-	sc := parse(t, faulted(oneOrder, `{at: 'consumer.0/broker "`+made+`" #1 before', do: hold, until: 'relay.0/broker "publish" #1 after'}`))
 	for target, want := range map[string]properties.Verdict{"polling-own-queue": properties.Pass, "unroutable-as-sent": properties.Fail} {
+		until := `relay.0/broker "publish" #1 after`
+		if want == properties.Fail { // on a busy machine the mutant gives its first publish up, and the next would find the queue
+			until = `relay.0/postgres "update outbox" #1 after`
+		}
+		sc := parse(t, faulted(oneOrder, `{at: 'consumer.0/broker "`+made+`" #1 before', do: hold, until: '`+until+`'}`))
 		v, err := prepared(t, s, find(t, target).Target).try(t.Context(), 0, sc)
 		if err != nil {
 			t.Fatal(err)
