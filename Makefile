@@ -50,11 +50,11 @@ test: ## vet, and all tests with the race detector, on real servers; installs wh
 	@.ci/needs
 	$(VET)
 	@# The tests start hundreds of processes, each of which would sleep for a second at its end.
-	@# More of them run side by side than there are processors: half of their time they wait.
+	@# More of them run side by side than there are processors: most of their time they wait.
 	@# The package that takes as long as all others together begins first.
 	@# Compiler, linker and tests take less processor time when they collect less garbage.
 	GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -timeout 40m \
-		-parallel $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
+		-parallel $$((3 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
 
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers

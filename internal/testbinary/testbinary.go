@@ -18,7 +18,8 @@ import (
 // of the go command, with what it said.
 func WithoutRace(dir string) (path string, err error) {
 	path = filepath.Join(dir, "plain.test")
-	build := []string{"test", "-c", "-o", path}
+	// To vet it would analyse every dependency, and nobody debugs this binary.
+	build := []string{"test", "-c", "-vet=off", "-ldflags=-w", "-o", path}
 	race := false
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
