@@ -81,10 +81,7 @@ func stepOf(e *trial.TargetError, history []properties.Event) string {
 // logsIn are the ends of the logs in a folder, by the names of their instances.
 func logsIn(dir string) map[string]string {
 	logs := map[string]string{}
-	paths, err := filepath.Glob(filepath.Join(dir, "*.log"))
-	if err != nil {
-		return nil // the pattern is ours
-	}
+	paths, _ := filepath.Glob(filepath.Join(dir, "*.log")) // the pattern is ours
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		if err != nil {

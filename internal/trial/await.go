@@ -78,19 +78,13 @@ func (t *trial) until(ctx context.Context, over func() (bool, error)) error {
 // in a spin.
 func pace(ctx context.Context, change <-chan struct{}) error {
 	const spin, idle = 2 * time.Millisecond, 25 * time.Millisecond
-	timer := time.NewTimer(spin)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := sleep(ctx, spin); err != nil {
+		return err
 	}
-	timer.Reset(idle)
 	select {
 	case <-change:
-	case <-timer.C:
+	case <-time.After(idle):
 	case <-ctx.Done():
-		return ctx.Err()
 	}
-	return nil
+	return ctx.Err()
 }

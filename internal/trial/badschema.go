@@ -12,13 +12,13 @@ import (
 // file where that tells one.
 func (j *Job) badSchema(i int, err error) *TargetError {
 	where := ""
-	if names := j.target.Schema.Files; len(names) == len(j.target.SchemaSQL) {
+	if names := j.Target.Schema.Files; len(names) == len(j.Target.SchemaSQL) {
 		where = names[i]
 	}
 	said := err.Error()
 	if refused, ok := errors.AsType[*pgconn.PgError](err); ok {
 		if refused.Position > 0 {
-			line, column := lineAndColumn(j.target.SchemaSQL[i], int(refused.Position))
+			line, column := lineAndColumn(j.Target.SchemaSQL[i], int(refused.Position))
 			where += fmt.Sprintf(":%d:%d", line, column)
 		}
 		said = fmt.Sprintf("%s (SQLSTATE %s)", refused.Message, refused.Code)
@@ -31,7 +31,7 @@ func (j *Job) badSchema(i int, err error) *TargetError {
 	if where != "" {
 		where = " (" + strings.TrimPrefix(where, ":") + ")"
 	}
-	return &TargetError{Stage: StageSchema, What: fmt.Sprintf("schema file %d of %d%s cannot be applied: %s", i+1, len(j.target.SchemaSQL), where, said),
+	return &TargetError{Stage: StageSchema, What: fmt.Sprintf("schema file %d of %d%s cannot be applied: %s", i+1, len(j.Target.SchemaSQL), where, said),
 		Mend: "correct the SQL: psql on an empty database takes the files in this order"}
 }
 

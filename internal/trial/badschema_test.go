@@ -25,7 +25,7 @@ func TestBadSchema(t *testing.T) {
 		{"not from Postgres", named, errors.New("broken pipe"), "(b.sql) cannot be applied: broken pipe"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := (&Job{target: c.target}).badSchema(1, c.err)
+			got := (&Job{Config: Config{Target: c.target}}).badSchema(1, c.err)
 			if got.Stage != StageSchema || !strings.Contains(got.Error(), c.want) {
 				t.Errorf("got %s: %v, want %q", got.Stage, got, c.want)
 			}

@@ -59,15 +59,15 @@ type box struct {
 // newBox prepares the container of an instance; it is nil for a role that runs in none.
 // The caller removes it.
 func (j *Job) newBox(ctx context.Context, role string) (*box, error) {
-	if !j.target.Process(role).InContainer() {
+	if !j.Target.Process(role).InContainer() {
 		return nil, nil
 	}
-	b := &box{of: j.containers, role: j.target.Process(role).Container, known: map[string]string{}}
+	b := &box{of: j.Containers, role: j.Target.Process(role).Container, known: map[string]string{}}
 	var err error
-	if b.image, err = j.containers.image(ctx, j.target, role, b.role); err != nil {
+	if b.image, err = j.Containers.image(ctx, j.Target, role, b.role); err != nil {
 		return nil, err
 	}
-	if b.engine, b.network, err = j.containers.network(ctx); err != nil {
+	if b.engine, b.network, err = j.Containers.network(ctx); err != nil {
 		return nil, fmt.Errorf("run %s in a container: %w", role, err)
 	}
 	return b, nil

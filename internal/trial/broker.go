@@ -18,14 +18,14 @@ import (
 // layout is what the broker has to hold before the roles of a trial start: what
 // the manifest names, and a queue for the harness's own consumer.
 func (j *Job) layout() broker.Layout {
-	l := broker.Layout{Topics: j.target.Broker.Topics, Stream: j.target.Broker.Stream, ExchangeType: j.target.Broker.ExchangeType, Queues: slices.Clone(j.target.Broker.Queues)}
-	l.DeduplicationScope = j.target.Broker.DeduplicationScope
-	if j.target.Consumer == nil {
+	l := broker.Layout{Topics: j.Target.Broker.Topics, Stream: j.Target.Broker.Stream, ExchangeType: j.Target.Broker.ExchangeType, Queues: slices.Clone(j.Target.Broker.Queues)}
+	l.DeduplicationScope = j.Target.Broker.DeduplicationScope
+	if j.Target.Consumer == nil {
 		l.Queues = append(l.Queues, roles.ConsumerName)
 	}
-	for _, name := range slices.Sorted(maps.Keys(j.target.Broker.QueuesAs)) {
+	for _, name := range slices.Sorted(maps.Keys(j.Target.Broker.QueuesAs)) {
 		l.Queues = append(l.Queues, name)
-		if q := j.target.Broker.QueuesAs[name]; q.Type == manifest.QueueQuorum {
+		if q := j.Target.Broker.QueuesAs[name]; q.Type == manifest.QueueQuorum {
 			if l.Quorum == nil {
 				l.Quorum = map[string]int{}
 			}
@@ -37,7 +37,7 @@ func (j *Job) layout() broker.Layout {
 
 // codec reads the broker's protocol on a connection.
 func (j *Job) codec() func() frame.Conversation {
-	switch kind := j.stack.Broker.Kind(); kind {
+	switch kind := j.Stack.Broker.Kind(); kind {
 	case broker.NATS:
 		return j.natsCodec()
 	case broker.RabbitMQ:
@@ -53,8 +53,8 @@ func (j *Job) codec() func() frame.Conversation {
 
 // natsCodec reads NATS, and logs in to a server of ours for clients that do not.
 func (j *Job) natsCodec() func() frame.Conversation {
-	address, err := url.Parse(j.stack.Broker.URL())
-	if err != nil || !j.stack.Broker.Own() {
+	address, err := url.Parse(j.Stack.Broker.URL())
+	if err != nil || !j.Stack.Broker.Own() {
 		return func() frame.Conversation { return natswire.New() }
 	}
 	password, _ := address.User.Password()

@@ -122,12 +122,10 @@ func (c *calls) forsake() {
 // one closes it, too, shortly before it is dead.
 func (c *calls) deaf() bool {
 	const dying = 5 * time.Second
-	timer := time.NewTimer(dying)
-	defer timer.Stop()
 	select {
 	case <-c.process.Done():
 		return false
-	case <-timer.C:
+	case <-time.After(dying):
 		return true
 	}
 }

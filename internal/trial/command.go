@@ -61,9 +61,7 @@ func command(ctx context.Context, stage Stage, s proc.Spec, within time.Duration
 	}
 	var spent <-chan time.Time
 	if within > 0 {
-		timer := time.NewTimer(within)
-		defer timer.Stop()
-		spent = timer.C
+		spent = time.After(within)
 	}
 	select {
 	case <-p.Done():

@@ -25,7 +25,7 @@ func (t *trial) commits(ctx context.Context) ([]properties.Commit, error) {
 	if err != nil {
 		return nil, err
 	}
-	orders := orderTable(t.job.target.Committed)
+	orders := orderTable(t.job.Target.Committed)
 	family, err := t.db.Family(ctx, orders)
 	if err != nil {
 		return nil, err

@@ -92,7 +92,7 @@ func (t *trial) committerOf(commits []properties.Commit, order string) (c commit
 // eventCommit is the place of the app's transaction that has an order's event, or else the order: where the two
 // are of several transactions, the relay reads the event's. It is -1 where the server's log does not name the order.
 func (t *trial) eventCommit(order string, commits []properties.Commit, by []history.Exchange) int {
-	tables := history.TablesOf(t.rec.history(), t.relayRole(), orderTable(t.job.target.Committed), t.job.target.Pending)
+	tables := history.TablesOf(t.rec.history(), t.relayRole(), orderTable(t.job.Target.Committed), t.job.Target.Pending)
 	own := make([]properties.Commit, len(commits))
 	for i, c := range commits {
 		if c.Names(order) && by[i].Of(targets.RoleApp) {
@@ -112,7 +112,7 @@ func (t *trial) eventCommit(order string, commits []properties.Commit, by []hist
 // committerDuring finds how the app made that commit between the call and its answer. Where the server's
 // log does not name the order, the first answer that tells of a commit is taken.
 func (t *trial) committerDuring(call []properties.Event, commits []properties.Commit, by []history.Exchange) committer {
-	link, orders := call[0].Call.Instance+"/postgres", orderTable(t.job.target.Committed)
+	link, orders := call[0].Call.Instance+"/postgres", orderTable(t.job.Target.Committed)
 	c := committer{kind: "insert", table: orders}
 	var commit *properties.Wire
 	if i := t.eventCommit(call[0].Call.Order, commits, by); i >= 0 && by[i].Request.Wire.Link == link {

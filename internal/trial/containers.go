@@ -33,17 +33,17 @@ func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *C
 // prepareImage finds out before the first trial that there is no engine, or that an image
 // cannot be built.
 func (j *Job) prepareImage(ctx context.Context, role string) error {
-	of := j.target.Process(role).Container
+	of := j.Target.Process(role).Container
 	if !of.InContainer() {
 		return nil
 	}
-	if j.containers == nil {
+	if j.Containers == nil {
 		return fmt.Errorf("run %s in a container: the job was given none", role)
 	}
-	if _, err := j.containers.connect(ctx); err != nil {
+	if _, err := j.Containers.connect(ctx); err != nil {
 		return fmt.Errorf("run %s in a container: %w", role, err)
 	}
-	_, err := j.containers.image(ctx, j.target, role, of)
+	_, err := j.Containers.image(ctx, j.Target, role, of)
 	return err
 }
 

@@ -154,10 +154,8 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 		} else if time.Since(hurtSince) >= patience {
 			return unanswered("gave up while a fault was in force on " + in.id.String())
 		}
-		tick := time.NewTimer(hurtLimit)
 		select {
 		case a, alive := <-answers:
-			tick.Stop()
 			switch {
 			case alive:
 				return a
@@ -167,10 +165,8 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 			}
 			return unanswered("the app's process died before it answered")
 		case <-change:
-			tick.Stop()
-		case <-tick.C:
+		case <-time.After(hurtLimit):
 		case <-limit.C:
-			tick.Stop()
 			if t.keepsBack(in.id) {
 				limit.Reset(answerLimit)
 				continue
@@ -180,7 +176,6 @@ func (t *trial) await(ctx context.Context, in *instance, c conversation, what st
 			}
 			return unanswered(fmt.Sprintf("no answer within %v", answerLimit))
 		case <-ctx.Done():
-			tick.Stop()
 			return unanswered(ctx.Err().Error())
 		}
 	}

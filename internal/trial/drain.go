@@ -234,7 +234,7 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 	d.t.overdue.Store(missing+unapplied > 0 && (d.t.overdue.Load() || max(out.Time, d.t.warden.looped()) > d.t.promise().Time))
 	if d.now.Sub(d.told) > time.Second {
 		d.told = d.now
-		d.t.job.log.Debug("draining", "missing", missing, "unapplied", unapplied, "polls", out.Polls, "time", out.Time,
+		d.t.job.Log.Debug("draining", "missing", missing, "unapplied", unapplied, "polls", out.Polls, "time", out.Time,
 			"healthy", out.Healthy, "backlog", d.ledgers.backlog, "pending", d.ledgers.pending, "relays in flight", d.t.relaysInFlight(),
 			"silence", d.since(d.t.rec.tally().lastAny))
 	}

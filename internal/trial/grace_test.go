@@ -43,7 +43,7 @@ func TestTheGraceBeginsWhenTheConsumerIsThere(t *testing.T) {
 					ends = test.ends - promiseTimes*promise + 3*time.Second
 				}
 				d := waiting(t, c, &l, targets.Drain{Seconds: promise.Seconds()})
-				d.t.job.target.Consumer = &targets.Consumer{Names: []string{"kitchen"}}
+				d.t.job.Target.Consumer = &targets.Consumer{Names: []string{"kitchen"}}
 				begin := d.begin
 				d.attended = func() bool { return d.now.Sub(begin) >= test.away }
 				// What the relay has done does not hold the wait up.

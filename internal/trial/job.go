@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -43,17 +44,8 @@ type Config struct {
 
 // Job executes trials of one target on one stack, one after another.
 type Job struct {
-	target     targets.Target
-	reader     *manifest.EventReader
-	stack      *stack.Stack
-	guard      *proc.Guard
-	self       func(role string) (argv, env []string)
-	dir        string
-	files      string
-	ports      *Ports
-	log        *slog.Logger
-	containers *Containers
-	unreadable func([]properties.Event, Look) bool
+	Config
+	reader *manifest.EventReader
 
 	trials   int
 	lastLogs string
@@ -70,15 +62,10 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	if err != nil {
 		return nil, &TargetError{Stage: StageManifest, What: "event: " + err.Error()}
 	}
-	j := &Job{committer: committer{label: "commit"}, target: c.Target, reader: reader, stack: c.Stack, guard: c.Guard, self: c.Self, dir: c.Dir, ports: c.Ports, containers: c.Containers, unreadable: c.Unreadable, log: c.Log}
-	if j.log == nil {
-		j.log = slog.New(slog.DiscardHandler)
-	}
-	if j.ports == nil {
-		j.ports = NewPorts()
-	}
+	j := &Job{Config: c, reader: reader, committer: committer{label: "commit"}}
+	j.Log, j.Ports = cmp.Or(c.Log, slog.New(slog.DiscardHandler)), cmp.Or(c.Ports, NewPorts())
 	// It is told to processes that have other working directories.
-	if j.files, err = filepath.Abs(c.Files); err != nil {
+	if j.Files, err = filepath.Abs(c.Files); err != nil {
 		return nil, fmt.Errorf("the path of the instances' files: %w", err)
 	}
 	for _, role := range j.roles() {
@@ -86,14 +73,14 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 			return nil, err
 		}
 	}
-	if err := j.stack.Postgres.Template(ctx, j.makeTemplate); err != nil {
+	if err := j.Stack.Postgres.Template(ctx, j.makeTemplate); err != nil {
 		return nil, fmt.Errorf("prepare the template database: %w", err)
 	}
 	return j, nil
 }
 
 func (t *trial) promise() history.Promise {
-	return history.Promise{Polls: t.job.target.Drain.Polls, Time: t.job.target.Drain.Time()}
+	return history.Promise{Polls: t.job.Target.Drain.Polls, Time: t.job.Target.Drain.Time()}
 }
 
 // sooner is how many times sooner a violation passes for one that is proven already.
@@ -116,15 +103,15 @@ func (t *trial) toProve(long time.Duration) time.Duration {
 
 // consumers are the names whose effects are judged.
 func (j *Job) consumers() []string {
-	if j.target.Consumer != nil {
-		return j.target.Consumer.Names
+	if j.Target.Consumer != nil {
+		return j.Target.Consumer.Names
 	}
 	return []string{roles.ConsumerName}
 }
 
 func (j *Job) appliedQuery() string {
-	if j.target.Consumer != nil {
-		return j.target.Consumer.Applied
+	if j.Target.Consumer != nil {
+		return j.Target.Consumer.Applied
 	}
 	return roles.ConsumerApplied
 }
@@ -133,10 +120,10 @@ func (j *Job) appliedQuery() string {
 // not part of what is tested.
 func (j *Job) roles() []string {
 	list := []string{"app"}
-	if !j.target.Relay.InApp {
+	if !j.Target.Relay.InApp {
 		list = append(list, "relay")
 	}
-	if j.target.Consumer != nil {
+	if j.Target.Consumer != nil {
 		list = append(list, "consumer")
 	}
 	return list
@@ -149,10 +136,10 @@ func (j *Job) ownRole(role string) (*ownRole, error) {
 	var name string
 	var settings any
 	switch {
-	case role == "app" && len(j.target.App.SQL) > 0:
-		name, settings = roles.SQLApp, roles.SQLSettings{Statements: j.target.App.SQL}
-	case role == "consumer" && j.target.Consumer == nil:
-		name, settings = roles.Consumer, roles.ConsumerSettings{Event: j.target.Event, Queues: j.layout().Queues}
+	case role == "app" && len(j.Target.App.SQL) > 0:
+		name, settings = roles.SQLApp, roles.SQLSettings{Statements: j.Target.App.SQL}
+	case role == "consumer" && j.Target.Consumer == nil:
+		name, settings = roles.Consumer, roles.ConsumerSettings{Event: j.Target.Event, Queues: j.layout().Queues}
 	default:
 		return nil, nil
 	}
@@ -160,6 +147,6 @@ func (j *Job) ownRole(role string) (*ownRole, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the settings of the role %s: %w", name, err)
 	}
-	argv, env := j.self(name)
+	argv, env := j.Self(name)
 	return &ownRole{Argv: argv, Env: append(env, roles.SettingsVariable+"="+string(text))}, nil
 }

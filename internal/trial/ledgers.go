@@ -150,7 +150,7 @@ func (l *ledgers) readCommitted(ctx context.Context) error {
 // committedRows returns the rows of the committed query, those of the trial's
 // orders by their tokens. It may be called beside any other reading.
 func (l *ledgers) committedRows(ctx context.Context) (list []properties.Row, err error) {
-	q := query{StageCommitted, l.t.job.target.Committed, 1, 2, "the order's token and optionally the row's own id"}
+	q := query{StageCommitted, l.t.job.Target.Committed, 1, 2, "the order's token and optionally the row's own id"}
 	err = q.each(ctx, l.t.db.Conn(), func(values []any) error {
 		token, err := l.orders.find(text(values[0]))
 		if err != nil {
@@ -223,7 +223,7 @@ func (l *ledgers) readApplied(ctx context.Context) error {
 }
 
 func (l *ledgers) readPending(ctx context.Context) (*int64, error) {
-	query := l.t.job.target.Pending
+	query := l.t.job.Target.Pending
 	if query == "" {
 		return nil, nil
 	}

@@ -25,10 +25,10 @@ func (j *Job) link(board *wire.Board, id faults.Instance, in *box) (postgres, br
 		}
 		return in.link(board, link, j.knownPort(server), upstream, protocol)
 	}
-	if postgres, err = make(faults.Postgres, j.stack.Postgres.Addr(), func() frame.Conversation { return pgwire.New() }); err != nil {
+	if postgres, err = make(faults.Postgres, j.Stack.Postgres.Addr(), func() frame.Conversation { return pgwire.New() }); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to Postgres: %w", id, err)
 	}
-	if broker, err = make(faults.Broker, j.stack.Broker.Addr(), j.codec()); err != nil {
+	if broker, err = make(faults.Broker, j.Stack.Broker.Addr(), j.codec()); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", id, err)
 	}
 	return postgres, broker, nil
@@ -39,7 +39,7 @@ func (j *Job) knownPort(server faults.Server) string {
 	if server == faults.Postgres {
 		return "5432"
 	}
-	return map[string]string{"nats": "4222", "rabbitmq": "5672", "kafka": "9092", "sqs": "9324"}[j.target.Broker.Kind]
+	return map[string]string{"nats": "4222", "rabbitmq": "5672", "kafka": "9092", "sqs": "9324"}[j.Target.Broker.Kind]
 }
 
 // link makes one proxy in the container's network, where the server is known by its

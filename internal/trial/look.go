@@ -111,7 +111,7 @@ func (t *trial) playLook(ctx context.Context) error {
 		return err
 	}
 	t.tell()
-	if t.job.target.Relay.InApp {
+	if t.job.Target.Relay.InApp {
 		if err := t.awaitConsumers(ctx); err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func (t *trial) playLook(ctx context.Context) error {
 // awaitBlame returns the error of an app that has ended by itself, which is why it gave
 // no answer.
 func (t *trial) awaitBlame(ctx context.Context) error {
-	if t.job.target.Limits.ExitsOnError {
+	if t.job.Target.Limits.ExitsOnError {
 		return nil // it is started again
 	}
 	// An app that gave no answer may have ended without anybody having noticed yet.
@@ -183,16 +183,8 @@ func (t *trial) awaitConsumers(ctx context.Context) error {
 // postpone keeps an error of a target's consumer or of a query that is asked early,
 // of each stage the first, and returns any other.
 func (l *look) postpone(err error) error {
-	if l == nil {
-		return err
-	}
 	wrong, ok := errors.AsType[*TargetError](err)
-	if !ok {
-		return err
-	}
-	switch {
-	case wrong.Stage == StagePending, wrong.Stage == StageApplied, wrong.Role() == targets.RoleConsumer:
-	default:
+	if l == nil || !ok || wrong.Stage != StagePending && wrong.Stage != StageApplied && wrong.Role() != targets.RoleConsumer {
 		return err
 	}
 	l.mu.Lock()

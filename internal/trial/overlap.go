@@ -190,7 +190,7 @@ func (t *trial) awaitLock(ctx context.Context, matches func(faults.Instance) boo
 		}
 		waits, err := t.db.Waits(ctx, waiting, t.backends(held))
 		if err != nil && ctx.Err() == nil {
-			t.job.log.Debug("nobody could say who waits for whom", "error", err)
+			t.job.Log.Debug("nobody could say who waits for whom", "error", err)
 		}
 		if waits {
 			return true

@@ -101,7 +101,7 @@ func TestTheEndWaitsForWhatIsOwed(t *testing.T) {
 				backlog:   []properties.Backlog{{Consumer: "kitchen"}},
 				pending:   c.pending,
 			}, targets.Drain{Polls: 3, Seconds: 12})
-			d.t.job.target.Consumer = &targets.Consumer{Names: []string{"kitchen"}}
+			d.t.job.Target.Consumer = &targets.Consumer{Names: []string{"kitchen"}}
 			d.rec.debts.owed["e1"] = c.owed
 			if !c.owed {
 				delete(d.rec.debts.owed, "e1")

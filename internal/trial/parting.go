@@ -18,19 +18,17 @@ const foreground = "start it in the foreground: it must not daemonize, nor hand 
 // dead. Who holds one after that was left behind by them, out of the reach of a
 // kill, so that no fault would mean what it says: the error is a [*TargetError].
 func (t *trial) parting(list []*instance) error {
-	timer := time.NewTimer(partingTime)
-	defer timer.Stop()
+	late := time.After(partingTime)
 	for _, in := range list {
 		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
-			link := faults.Link{Instance: in.id, Server: server}
 			for {
 				change := t.board.Changed()
-				if s := t.board.State(link); s.Readable+s.Opaque == 0 {
+				if s := t.state(in.id, server); s.Readable+s.Opaque == 0 {
 					break
 				}
 				select {
 				case <-change:
-				case <-timer.C:
+				case <-late:
 					return &TargetError{Stage: StageExit, Instance: in.id.String(), Log: in.tail(), Mend: foreground,
 						What: fmt.Sprintf("left a process behind that holds its connections: those to %s were still open %v after it was dead", serverName(server), partingTime)}
 				case <-t.ctx.Done():

@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -44,10 +43,7 @@ const (
 
 // NewPorts has given out no port.
 func NewPorts() *Ports {
-	text, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // on Linux alone
-	if err != nil {
-		text = nil
-	}
+	text, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // on Linux alone
 	return newPorts(string(text))
 }
 
@@ -102,17 +98,23 @@ func (p *port) String() string { return strconv.Itoa(p.number) }
 // vacate makes way for a life of the instance. The error is a *[PortError] when
 // somebody else listens there.
 func (p *port) vacate() error {
-	p.mu.Lock()
-	held := p.held
-	p.held = nil
-	p.mu.Unlock()
-	if held != nil {
-		if err := held.Close(); err != nil {
-			return fmt.Errorf("make way on port %d: %w", p.number, err)
-		}
-		return nil
+	if held, err := p.letGo(); held {
+		return err
 	}
 	return p.stranger()
+}
+
+// letGo closes our listener, if the port still has one.
+func (p *port) letGo() (held bool, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if held = p.held != nil; held {
+		if err = p.held.Close(); err != nil {
+			err = fmt.Errorf("let go of port %d: %w", p.number, err)
+		}
+	}
+	p.held = nil
+	return held, err
 }
 
 // stranger tells of whoever listens on the port while the instance has no
@@ -129,21 +131,11 @@ func (p *port) stranger() error {
 
 // giveBack ends the use of the port.
 func (p *port) giveBack() error {
-	p.mu.Lock()
-	held := p.held
-	p.held = nil
-	p.mu.Unlock()
-	var err error
-	if held != nil {
-		err = held.Close()
-	}
+	_, err := p.letGo()
 	p.of.mu.Lock()
 	defer p.of.mu.Unlock()
 	delete(p.of.given, p.number)
-	if err != nil && !errors.Is(err, net.ErrClosed) {
-		return fmt.Errorf("give back port %d: %w", p.number, err)
-	}
-	return nil
+	return err
 }
 
 // PortError says that another program listens on the port of an instance: the

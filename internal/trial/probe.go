@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"regexp"
 	"strings"
 	"sync"
@@ -140,14 +139,11 @@ func (p *probe) get(ctx context.Context) (seen string, up bool) {
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return p.connect(ctx) },
 	}
 	defer transport.CloseIdleConnections()
-	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
-		return http.ErrUseLastResponse // a 3xx is no 2xx, wherever it leads
-	}}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort("127.0.0.1", p.port)+p.ready.Get, nil)
 	if err != nil {
 		return err.Error(), false
 	}
-	response, err := client.Do(request)
+	response, err := transport.RoundTrip(request) // a 3xx is no 2xx, wherever it leads
 	if err != nil {
 		return refusal(err), false
 	}
@@ -165,18 +161,8 @@ func (p *probe) get(ctx context.Context) (seen string, up bool) {
 
 // refusal says why there was no answer, without the address.
 func refusal(err error) string {
-	var timeout interface{ Timeout() bool }
-	if errors.As(err, &timeout) && timeout.Timeout() {
+	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 		return fmt.Sprintf("no answer within %v", knockPatience)
 	}
-	var asked *url.Error
-	if errors.As(err, &asked) {
-		err = asked.Err
-	}
-	var op *net.OpError
-	if errors.As(err, &op) {
-		err = op.Err
-	}
-	text := err.Error()
-	return strings.TrimPrefix(text, "connect: ")
+	return reason(err)
 }

@@ -122,7 +122,7 @@ func (in *instance) overdue(p process, probe *probe) {
 			"see that it comes up and that %s.ready in the manifest says how that shows, or raise %s.ready-within", in.id.Role, in.id.Role), Log: in.tail()})
 		return
 	}
-	in.t.job.log.Info("an instance is not ready in time", "instance", in.id, "why", text)
+	in.t.job.Log.Info("an instance is not ready in time", "instance", in.id, "why", text)
 	in.t.warden.hurt()
 }
 
@@ -183,8 +183,7 @@ func (in *instance) ended() string {
 
 // blamePort names the instance in a [*PortError].
 func (in *instance) blamePort(err error) error {
-	var taken *PortError
-	if errors.As(err, &taken) {
+	if taken, ok := errors.AsType[*PortError](err); ok {
 		taken.Instance = in.id.String()
 	}
 	return err

@@ -24,11 +24,11 @@ import (
 func supervised(t *testing.T, script string, ready targets.Ready, within time.Duration, limits targets.Limits) (*trial, *instance) {
 	t.Helper()
 	tr := &trial{
-		job: &Job{target: targets.Target{}, log: slog.New(slog.DiscardHandler)},
+		job: &Job{Config: Config{Target: targets.Target{}, Log: slog.New(slog.DiscardHandler)}},
 		ctx: t.Context(), rec: newRecorder(nil, false, time.Now), board: wire.New(wire.Options{}),
 		instances: map[faults.Instance]*instance{}, firings: make(chan wire.Firing, 8), exits: make(chan *instance, 8),
 	}
-	tr.job.target.Limits = limits
+	tr.job.Target.Limits = limits
 	tr.rec.relay.never = false
 	tr.warden = newWarden(tr)
 	id := faults.Instance{Role: "relay"}

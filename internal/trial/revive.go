@@ -23,7 +23,7 @@ func (w *warden) revive(ctx context.Context, in *instance) {
 		w.fail(err)
 		return
 	}
-	if !w.t.faulted() && (!w.t.job.target.Limits.ExitsOnError || in.exited() > maxExits) {
+	if !w.t.faulted() && (!w.t.job.Target.Limits.ExitsOnError || in.exited() > maxExits) {
 		mend := ""
 		if in.exited() > maxExits {
 			mend = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: mend the error in its log", maxExits)
@@ -47,9 +47,7 @@ func (w *warden) revive(ctx context.Context, in *instance) {
 		return
 	}
 	w.later(ctx, in.backoff(), func() {
-		if err := in.start(); err != nil {
-			w.fail(err)
-		}
+		w.fail(in.start())
 		w.mu.Lock()
 		w.down--
 		w.lastHurt = w.t.rec.clock()
@@ -89,7 +87,7 @@ func (w *warden) lost() string {
 func (w *warden) culprit() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	target := w.t.job.target
+	target := w.t.job.Target
 	if w.looping.Role == targets.RoleConsumer && target.Consumer == nil || w.looping.Role == targets.RoleApp && len(target.App.SQL) > 0 {
 		return ""
 	}

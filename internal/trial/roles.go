@@ -34,7 +34,7 @@ func Instances(target targets.Target, s scenario.Scenario) map[string]int {
 // started yet.
 func (t *trial) prepare() error {
 	for _, role := range []string{targets.RoleApp, targets.RoleConsumer, targets.RoleRelay} {
-		for i := range Instances(t.job.target, t.scenario)[role] {
+		for i := range Instances(t.job.Target, t.scenario)[role] {
 			if err := t.prepareInstance(faults.Instance{Role: role, Index: i}); err != nil {
 				return err
 			}
@@ -77,7 +77,7 @@ func (t *trial) makeInstance(id faults.Instance, a manifest.Addresses, in *box) 
 	if err != nil {
 		return nil, err
 	}
-	p := t.job.target.Process(id.Role)
+	p := t.job.Target.Process(id.Role)
 	made := newInstance(t, id, spec)
 	made.addresses, made.port, made.files, made.box = a, port, files, in
 	made.ready, made.within = p.Ready, p.StartBudget()
@@ -91,8 +91,8 @@ func (t *trial) start(match func(role string) bool) error {
 			continue
 		}
 		if err := in.start(); err != nil {
-			var cannot *startError
-			if !errors.As(err, &cannot) {
+			cannot, ok := errors.AsType[*startError](err)
+			if !ok {
 				return err // the machine's trouble
 			}
 			mend := "check " + in.id.Role + ".start in the manifest"
@@ -122,7 +122,7 @@ func (t *trial) relaysUp() bool {
 func (t *trial) relaysSeen() bool {
 	return !t.anyOf(t.relayRole(), func(in *instance) bool {
 		postgres, to := t.state(in.id, faults.Postgres), t.state(in.id, faults.Broker)
-		if t.job.stack.Broker.Kind() == broker.SQS { // its clients connect when they have something to send
+		if t.job.Stack.Broker.Kind() == broker.SQS { // its clients connect when they have something to send
 			return len(postgres.Completed) == 0
 		}
 		return !begun(postgres, to, t.rec.polled(in.id))
@@ -150,7 +150,7 @@ func (t *trial) state(id faults.Instance, server faults.Server) wire.LinkState {
 
 // relayRole is the role whose processes publish.
 func (t *trial) relayRole() string {
-	if t.job.target.Relay.InApp {
+	if t.job.Target.Relay.InApp {
 		return "app"
 	}
 	return "relay"
@@ -204,7 +204,7 @@ func (t *trial) bypasses(ctx context.Context) (list []string, err error) {
 			list = append(list, fmt.Sprintf("a connection to Postgres by %q", b.ApplicationName))
 		}
 	}
-	strangers, err := t.job.stack.Broker.Strangers(ctx, carried[faults.Broker])
+	strangers, err := t.job.Stack.Broker.Strangers(ctx, carried[faults.Broker])
 	if err != nil && !errors.Is(err, server.ErrUnknown) {
 		return nil, err
 	}

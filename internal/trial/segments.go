@@ -3,9 +3,11 @@ package trial
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -135,12 +137,7 @@ func (t *trial) faulted() bool { return len(t.scenario.AllFaults()) > 0 }
 
 // unfired reports whether a fault still waits for its moment.
 func (t *trial) unfired() bool {
-	for _, s := range t.board.Faults() {
-		if !s.Fired() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.board.Faults(), func(s wire.Status) bool { return !s.Fired() })
 }
 
 // disarm lets no fault strike any more, and reports whether none has since the

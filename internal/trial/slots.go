@@ -13,7 +13,7 @@ import (
 // passes a delivery, until one was confirmed after a delivery: not longer than ten times
 // the promise, in good health.
 func (t *trial) awaitPosition(ctx context.Context) error {
-	if t.look != nil || t.faulted() || !slices.Contains(t.job.target.Claims, properties.PositionNeverPassesDelivery) {
+	if t.look != nil || t.faulted() || !slices.Contains(t.job.Target.Claims, properties.PositionNeverPassesDelivery) {
 		return nil
 	}
 	return t.awaitShown(ctx, func() bool {
@@ -27,7 +27,7 @@ func (t *trial) awaitPosition(ctx context.Context) error {
 // and without faults, which are disarmed by now. The readings before and after go into
 // the history, and a reading that fails does.
 func (t *trial) awaitSlots(ctx context.Context) error {
-	if t.look != nil || !slices.Contains(t.job.target.Claims, properties.WALIsBounded) {
+	if t.look != nil || !slices.Contains(t.job.Target.Claims, properties.WALIsBounded) {
 		return nil
 	}
 	w := &slotWait{t: t}
@@ -76,7 +76,7 @@ type slotWait struct {
 // them at the next checkpoint unless a transaction is open. So only a transaction of the trial's is a
 // reason to look further: those of other trials neither delay nor convict this one.
 func (w *slotWait) run(ctx context.Context) (err error) {
-	if w.written, err = w.t.job.stack.Postgres.Elsewhere(ctx); err != nil {
+	if w.written, err = w.t.job.Stack.Postgres.Elsewhere(ctx); err != nil {
 		return unreadSlotsError{err}
 	}
 	if w.own, err = w.holders(ctx, func(h stack.Holder) bool { return !h.Foreign }); err != nil {

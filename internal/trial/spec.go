@@ -31,9 +31,9 @@ func (j *Job) addresses(id faults.Instance, database, postgres, at string, strea
 // databaseAddress is a database at a host:port.
 func (j *Job) databaseAddress(database, addr string) manifest.PostgresAddress {
 	host, port, _ := net.SplitHostPort(addr)
-	user, password := j.stack.Postgres.Credentials()
+	user, password := j.Stack.Postgres.Credentials()
 	return manifest.PostgresAddress{
-		URL: j.stack.Postgres.URL(database, addr), Host: host, Port: port, User: user, Password: password, Database: database}
+		URL: j.Stack.Postgres.URL(database, addr), Host: host, Port: port, User: user, Password: password, Database: database}
 }
 
 // equip gives an instance a port of its own and its folder, and adds them to its
@@ -47,12 +47,12 @@ func (j *Job) equip(id faults.Instance, a *manifest.Addresses, path string, in *
 	var err error
 	if in != nil {
 		a.Port, path = in.role.Listens(), in.role.FilesInside()
-	} else if port, err = j.ports.take(); err != nil {
+	} else if port, err = j.Ports.take(); err != nil {
 		return nil, folder{}, fmt.Errorf("prepare %s: %w", id, err)
 	} else {
 		a.Port = port.String()
 	}
-	files := j.target.Process(id.Role).Files
+	files := j.Target.Process(id.Role).Files
 	if len(files) == 0 {
 		return port, folder{}, nil
 	}
@@ -73,11 +73,11 @@ func (j *Job) equip(id faults.Instance, a *manifest.Addresses, path string, in *
 // spec says how to start an instance: the manifest's command, the target's Go
 // function in our own binary, or a role of the harness itself.
 func (j *Job) spec(id faults.Instance, a manifest.Addresses, logs string) (proc.Spec, error) {
-	p := j.target.Process(id.Role)
-	talks := id.Role == targets.RoleApp && len(j.target.App.Place) == 0
+	p := j.Target.Process(id.Role)
+	talks := id.Role == targets.RoleApp && len(j.Target.App.Place) == 0
 	spec := proc.Spec{
-		Name: id.String(), Dir: j.target.WorkDir(p), Log: filepath.Join(logs, id.String()+".log"),
-		Stdin: talks, Stdout: talks, Guard: j.guard,
+		Name: id.String(), Dir: j.Target.WorkDir(p), Log: filepath.Join(logs, id.String()+".log"),
+		Stdin: talks, Stdout: talks, Guard: j.Guard,
 		Secrets: secrets(a),
 		Env:     append(cleanEnvironment(), manifest.Environment(a)...),
 	}
@@ -91,8 +91,8 @@ func (j *Job) spec(id faults.Instance, a manifest.Addresses, logs string) (proc.
 	case own != nil:
 		spec.Argv, spec.Dir = own.Argv, ""
 		spec.Env = append(spec.Env, own.Env...)
-	case j.target.Go[id.Role] != nil:
-		argv, env := j.self(roles.Target(j.target.Name, id.Role))
+	case j.Target.Go[id.Role] != nil:
+		argv, env := j.Self(roles.Target(j.Target.Name, id.Role))
 		spec.Argv, spec.Dir = argv, ""
 		spec.Env = append(spec.Env, env...)
 	default:

@@ -28,10 +28,7 @@ func (in *instance) tail() string {
 }
 
 func logTail(path string) string {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		text = nil
-	}
+	text, _ := os.ReadFile(path) // a log that is not there is empty
 	return shown(filepath.Base(path), text)
 }
 

@@ -33,7 +33,7 @@ const (
 // makeTemplate makes the schema that the trial's databases are copied from, on a
 // connection to the database that is to be the template.
 func (j *Job) makeTemplate(ctx context.Context, conn *pgx.Conn) error {
-	for i, sql := range j.target.SchemaSQL {
+	for i, sql := range j.Target.SchemaSQL {
 		if _, err := conn.Exec(ctx, sql); err != nil {
 			return j.badSchema(i, err)
 		}
@@ -41,9 +41,9 @@ func (j *Job) makeTemplate(ctx context.Context, conn *pgx.Conn) error {
 	database := conn.Config().Database
 	var err error
 	switch {
-	case len(j.target.Schema.Run) > 0:
+	case len(j.Target.Schema.Run) > 0:
 		err = j.migrate(ctx, database)
-	case j.target.Schema.ByApp:
+	case j.Target.Schema.ByApp:
 		err = j.schemaByApp(ctx, database)
 	default:
 		return j.ownTables(ctx, conn)
@@ -59,7 +59,7 @@ func (j *Job) makeTemplate(ctx context.Context, conn *pgx.Conn) error {
 
 // ownTables makes what the harness's own consumer needs, if it plays.
 func (j *Job) ownTables(ctx context.Context, conn *pgx.Conn) error {
-	if j.target.Consumer != nil {
+	if j.Target.Consumer != nil {
 		return nil
 	}
 	if _, err := conn.Exec(ctx, roles.ConsumerSchema); err != nil {
@@ -71,14 +71,14 @@ func (j *Job) ownTables(ctx context.Context, conn *pgx.Conn) error {
 // migrate runs the migration command on the database itself: there is no trial yet
 // that it could be part of.
 func (j *Job) migrate(ctx context.Context, database string) error {
-	c := j.target.Schema.Command()
-	a := manifest.Addresses{Postgres: j.databaseAddress(database, j.stack.Postgres.Addr())}
+	c := j.Target.Schema.Command()
+	a := manifest.Addresses{Postgres: j.databaseAddress(database, j.Stack.Postgres.Addr())}
 	logs, err := j.templateLogs()
 	if err != nil {
 		return err
 	}
 	s := proc.Spec{
-		Name: "schema.run", Dir: j.target.CommandDir(c), Guard: j.guard, Secrets: secrets(a),
+		Name: "schema.run", Dir: j.Target.CommandDir(c), Guard: j.Guard, Secrets: secrets(a),
 		Env: append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
 		Log: filepath.Join(logs, "migration.log"),
 	}
@@ -101,7 +101,7 @@ func (j *Job) schemaByApp(ctx context.Context, database string) (err error) {
 	if err != nil {
 		return err
 	}
-	stream, err := j.stack.Broker.Stream(ctx, j.layout())
+	stream, err := j.Stack.Broker.Stream(ctx, j.layout())
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
 	}
@@ -111,17 +111,17 @@ func (j *Job) schemaByApp(ctx context.Context, database string) (err error) {
 	if err != nil {
 		return err
 	}
-	postgres, broker := j.stack.Postgres.Addr(), j.stack.Broker.Addr()
+	postgres, broker := j.Stack.Postgres.Addr(), j.Stack.Broker.Addr()
 	if box != nil { // which cannot reach the servers themselves
 		defer func() { err = errors.Join(err, box.remove()) }()
-		board := wire.New(wire.Options{Log: j.log})
+		board := wire.New(wire.Options{Log: j.Log})
 		defer func() { err = errors.Join(err, board.Close()) }()
 		if postgres, broker, err = j.link(board, id, box); err != nil {
 			return err
 		}
 	}
 	a := j.addresses(id, database, postgres, broker, stream)
-	path := filepath.Join(j.files, "template")
+	path := filepath.Join(j.Files, "template")
 	defer func() { err = errors.Join(err, os.RemoveAll(path)) }()
 	port, files, err := j.equip(id, &a, path, box)
 	if port != nil {
@@ -134,7 +134,7 @@ func (j *Job) schemaByApp(ctx context.Context, database string) (err error) {
 	if err != nil {
 		return err
 	}
-	in := &instance{id: id, spec: s, addresses: a, port: port, files: files, box: box, ready: j.target.App.Ready, within: j.target.App.StartBudget()}
+	in := &instance{id: id, spec: s, addresses: a, port: port, files: files, box: box, ready: j.Target.App.Ready, within: j.Target.App.StartBudget()}
 	return startedOnce(ctx, in)
 }
 
@@ -186,12 +186,10 @@ func terminate(p process) error {
 	if err := p.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
-	timer := time.NewTimer(termPatience)
-	defer timer.Stop()
 	select {
 	case <-p.Done():
 		return nil
-	case <-timer.C:
+	case <-time.After(termPatience):
 		return p.Kill()
 	}
 }
@@ -221,6 +219,6 @@ func alone(ctx context.Context, conn *pgx.Conn) error {
 
 // templateLogs is the folder for the logs of what makes the schema.
 func (j *Job) templateLogs() (string, error) {
-	dir := filepath.Join(j.dir, "template")
+	dir := filepath.Join(j.Dir, "template")
 	return dir, emptyFolder(dir)
 }

@@ -43,11 +43,9 @@ func (t *trial) together(ctx context.Context, app faults.Instance, step scenario
 		return err
 	}
 	secondAnswered := t.callAside(ctx, app, secondOp, secondOrder)
-	meet := time.NewTimer(meetLimit)
-	defer meet.Stop()
 	select {
 	case <-secondAnswered:
-	case <-meet.C:
+	case <-time.After(meetLimit):
 	case <-ctx.Done():
 		return ctx.Err()
 	}

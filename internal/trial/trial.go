@@ -130,38 +130,38 @@ func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *propertie
 	defer cancel()
 	t := &trial{
 		Manner: m, job: j, look: j.looking, scenario: s, ctx: ctx,
-		rec:       newRecorder(j.reader, j.target.Relay.InApp, time.Now),
+		rec:       newRecorder(j.reader, j.Target.Relay.InApp, time.Now),
 		instances: map[faults.Instance]*instance{}, rests: map[faults.Instance]*rest{},
 		firings: make(chan wire.Firing, 64),
 		exits:   make(chan *instance, 64),
 	}
-	if t.rec.look = t.look; t.look == nil && j.unreadable != nil && !t.faulted() {
+	if t.rec.look = t.look; t.look == nil && j.Unreadable != nil && !t.faulted() {
 		t.rec.look = &look{}
 	}
 	t.warden = newWarden(t)
 	t.ledgers = newLedgers(t)
 	t.rec.orders = t.ledgers.orders.finder
-	if t.web, err = newWeb(j.target.App); err != nil {
+	if t.web, err = newWeb(j.Target.App); err != nil {
 		return Outcome{}, false, err
 	}
 	if t.logs, err = j.logFolder(); err != nil {
 		return Outcome{}, false, err
 	}
 	out.Logs = t.logs
-	t.files = filepath.Join(j.files, filepath.Base(t.logs))
+	t.files = filepath.Join(j.Files, filepath.Base(t.logs))
 	defer func() { err = errors.Join(err, t.removeOwn()) }()
-	if t.db, err = j.stack.Postgres.Database(ctx); err != nil {
+	if t.db, err = j.Stack.Postgres.Database(ctx); err != nil {
 		return out, false, fmt.Errorf("make the trial's database: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.db.Drop(context.WithoutCancel(ctx))) }()
 	if err = t.watchCommits(ctx); err != nil {
 		return out, false, err
 	}
-	if t.stream, err = j.stack.Broker.Stream(ctx, j.layout()); err != nil {
+	if t.stream, err = j.Stack.Broker.Stream(ctx, j.layout()); err != nil {
 		return out, false, fmt.Errorf("make the trial's stream: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()
-	if j.stack.Broker.Kind() == broker.NATS {
+	if j.Stack.Broker.Kind() == broker.NATS {
 		t.rec.look.takes(t.stream.Topics())
 	}
 	t.rec.fates = newFates(t.stream)
@@ -236,7 +236,7 @@ func (t *trial) newBoard() *wire.Board {
 			t.firings <- f
 		},
 		Released: func(f wire.Firing) { t.warden.over(f, "released", "") },
-		Log:      t.job.log,
+		Log:      t.job.Log,
 	})
 }
 
@@ -266,7 +266,7 @@ func (t *trial) stopper(stopWarden func()) func() error {
 
 // open writes the head of the history.
 func (t *trial) open(baseline *properties.Baseline) {
-	target := t.job.target
+	target := t.job.Target
 	head := &properties.Trial{
 		Version: properties.Version, Target: target.Name,
 		Consumers: t.job.consumers(), Claims: target.Claims,
@@ -319,10 +319,8 @@ func (t *trial) removeOwn() error {
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -338,7 +336,7 @@ func (j *Job) logFolder() (string, error) {
 		}
 	}
 	j.trials++
-	j.lastLogs = filepath.Join(j.dir, fmt.Sprintf("trial-%d", j.trials))
+	j.lastLogs = filepath.Join(j.Dir, fmt.Sprintf("trial-%d", j.trials))
 	return j.lastLogs, emptyFolder(j.lastLogs)
 }
 

@@ -23,14 +23,14 @@ const (
 // [Config.Unreadable] to say.
 func (d *drain) unreadable(healthy bool) bool {
 	t := d.t
-	if t.unreadable || t.job.unreadable == nil || t.faulted() || min(d.taken(), d.now.Sub(d.asked)) < askEvery {
+	if t.unreadable || t.job.Unreadable == nil || t.faulted() || min(d.taken(), d.now.Sub(d.asked)) < askEvery {
 		return t.unreadable
 	}
 	d.asked = d.now
 	seen := t.rec.look.so()
 	seen.Idle, seen.Resting = healthy && d.idle(), t.resting() >= max(silentLeast, t.promise().Time)
 	suspected := d.suspected
-	d.suspected = t.job.unreadable(t.named(), seen)
+	d.suspected = t.job.Unreadable(t.named(), seen)
 	// The ledgers are read one after another: what one of them lacked may have come meanwhile,
 	// and the next reading has it.
 	t.unreadable = suspected && d.suspected
@@ -76,7 +76,7 @@ type rest struct {
 // starts slowly is busy, or waits for a processor or a disk; one that waits for something else
 // before it connects has a ready rule, and rests from then on.
 func (t *trial) resting() time.Duration {
-	if t.job.unreadable == nil || t.faulted() {
+	if t.job.Unreadable == nil || t.faulted() {
 		return 0 // nobody asks
 	}
 	var rests []time.Duration

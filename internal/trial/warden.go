@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,7 +29,7 @@ type warden struct {
 
 	mu       sync.Mutex
 	inForce  map[int]faults.Fault // fired and not yet healed
-	fired    map[int]bool
+	fired    bool
 	unaware  map[faults.Instance]int // silent connections of which the instance is never told
 	down     int                     // instances that are dead and to be restarted
 	lastHurt time.Time               // the last time that anything was not healthy
@@ -42,7 +43,7 @@ type warden struct {
 }
 
 func newWarden(t *trial) *warden {
-	return &warden{t: t, inForce: map[int]faults.Fault{}, fired: map[int]bool{}, unaware: map[faults.Instance]int{}, lastHurt: t.rec.clock(), gone: t.waitBackendsGone}
+	return &warden{t: t, inForce: map[int]faults.Fault{}, unaware: map[faults.Instance]int{}, lastHurt: t.rec.clock(), gone: t.waitBackendsGone}
 }
 
 // run ends when ctx does: from then on nothing is struck and nothing started, though
@@ -71,7 +72,7 @@ func (w *warden) run(ctx context.Context) {
 func (w *warden) noteFired(f wire.Firing) {
 	w.mu.Lock()
 	w.inForce[f.Index] = f.Fault
-	w.fired[f.Index] = true
+	w.fired = true
 	if f.Unaware > 0 {
 		w.unaware[f.Instance] += f.Unaware
 	}
@@ -187,33 +188,24 @@ func (w *warden) kill(ctx context.Context, f wire.Firing, in *instance) {
 	if ctx.Err() != nil {
 		return // it struck when the trial had come to its end
 	}
-	again := func() {
-		if err := in.start(); err != nil {
-			w.fail(err)
-		}
+	again := func() { w.fail(in.start()) }
+	heal := func() {
+		again()
+		w.over(f, "healed", "")
 	}
 	switch restart {
 	case faults.BackendsGone:
-		err := w.gone(ctx, backends)
-		if ctx.Err() != nil {
-			return
-		}
-		if err != nil {
+		if err := w.gone(ctx, backends); ctx.Err() == nil {
 			w.fail(err)
+			heal()
 		}
-		again()
-		w.over(f, "healed", "")
 	case faults.BackendsLinger:
 		again()
 		w.timers.Go(func() { w.linger(ctx, f, asked) })
 	case faults.Never:
-		w.later(ctx, neverTime, func() {
-			again()
-			w.over(f, "healed", "")
-		})
+		w.later(ctx, neverTime, heal)
 	default:
-		again()
-		w.over(f, "healed", "")
+		heal()
 	}
 }
 
@@ -226,14 +218,13 @@ func (w *warden) later(ctx context.Context, d time.Duration, f func()) {
 	})
 }
 
+// fail ends the trial with an error that is not nil.
 func (w *warden) fail(err error) {
 	if err = w.t.look.postpone(err); err == nil {
 		return
 	}
 	w.mu.Lock()
-	if w.failure == nil {
-		w.failure = err
-	}
+	w.failure = cmp.Or(w.failure, err)
 	w.mu.Unlock()
 	w.t.rec.problem(err.Error())
 }
@@ -275,7 +266,7 @@ func (w *warden) failed() error {
 func (w *warden) struck() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.fired) > 0
+	return w.fired
 }
 
 // hurting reports whether a fault is in force on the instance, so that waiting

@@ -19,7 +19,7 @@ import (
 func guarded(t *testing.T) (tr *trial, relay *instance, end func()) {
 	t.Helper()
 	tr = &trial{
-		job: &Job{target: targets.Target{}, log: slog.New(slog.DiscardHandler)},
+		job: &Job{Config: Config{Target: targets.Target{}, Log: slog.New(slog.DiscardHandler)}},
 		ctx: t.Context(), rec: newRecorder(nil, false, time.Now), board: wire.New(wire.Options{}),
 		instances: map[faults.Instance]*instance{}, firings: make(chan wire.Firing, 8), exits: make(chan *instance, 8),
 	}

@@ -42,7 +42,7 @@ func (c *clock) read() time.Time {
 // of a relay that has been seen once.
 func waiting(t *testing.T, c *clock, ledgers *ledgers, promise targets.Drain) *drain {
 	t.Helper()
-	j := &Job{target: targets.Target{Manifest: targets.Manifest{Drain: promise}}, log: slog.New(slog.DiscardHandler)}
+	j := &Job{Config: Config{Target: targets.Target{Manifest: targets.Manifest{Drain: promise}}, Log: slog.New(slog.DiscardHandler)}}
 	tr := &trial{job: j, rec: newRecorder(nil, false, c.read), ledgers: ledgers, board: wire.New(wire.Options{})}
 	ledgers.t, ledgers.orders = tr, newOrders([]string{"o1"})
 	tr.warden = newWarden(tr)

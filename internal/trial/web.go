@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
@@ -62,13 +63,7 @@ func (w *web) requests(op string) []webRequest {
 	if op == opAbort {
 		list = w.abort
 	}
-	var out []webRequest
-	for _, r := range list {
-		if r.ForCustomer() == (op == opIntroduce) {
-			out = append(out, r)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(list), func(r webRequest) bool { return r.ForCustomer() != (op == opIntroduce) })
 }
 
 // stranger reports whether the app has to be told of the customer first.
