@@ -35,11 +35,16 @@ func answering(t *testing.T, body string, statuses ...int) (port string, asked *
 	return port, asked
 }
 
-// patient waits for a probe until it has seen something, or is up.
-func patient(t *testing.T, p *probe) (up bool, seen string) {
+// patient waits for a probe until it is up, or has seen what it is not to get beyond.
+func patient(t *testing.T, p *probe, final string) (up bool, seen string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
+	go func() {
+		for (final == "" || p.seen() != final) && sleep(ctx, time.Millisecond) == nil {
+		}
+		cancel()
+	}()
 	return p.await(ctx) == nil, p.seen()
 }
 
@@ -70,7 +75,7 @@ func TestReadyByHTTP(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			port, asked := answering(t, c.body, c.statuses...)
 			p := probing(t, targets.Ready{Get: "/health?deep=1"}, port)
-			up, seen := patient(t, p)
+			up, seen := patient(t, p, map[bool]string{false: c.seen}[c.up])
 			if up != c.up || seen != c.seen {
 				t.Errorf("up: %v, seen %q; want %v, %q", up, seen, c.up, c.seen)
 			}
@@ -97,7 +102,7 @@ func free(t *testing.T) *port {
 func TestReadyByAPort(t *testing.T) {
 	port := free(t)
 	for _, r := range []targets.Ready{{Port: true}, {Get: "/"}} {
-		if up, seen := patient(t, probing(t, r, port.String())); up || seen != "connection refused" {
+		if up, seen := patient(t, probing(t, r, port.String()), "connection refused"); up || seen != "connection refused" {
 			t.Errorf("%+v with nobody there: up: %v, seen %q", r, up, seen)
 		}
 	}
@@ -106,11 +111,13 @@ func TestReadyByAPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
-	if up, _ := patient(t, probing(t, targets.Ready{Port: true}, port.String())); !up {
+	if up, _ := patient(t, probing(t, targets.Ready{Port: true}, port.String()), ""); !up {
 		t.Error("a port that takes connections is not up")
 	}
 	// Who takes a connection and says nothing is not up by HTTP.
-	if up, _ := patient(t, probing(t, targets.Ready{Get: "/"}, port.String())); up {
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	defer cancel()
+	if probing(t, targets.Ready{Get: "/"}, port.String()).await(ctx) == nil {
 		t.Error("up without an answer")
 	}
 }
