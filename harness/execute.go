@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -126,10 +127,6 @@ func (r *run) alive(ctx context.Context, worker int, v inquiry.Visit) error {
 		tries, v.Trouble)
 }
 
-// patienceMost is the longest wait for a repeat that a trial is repeated for. The default of
-// JetStream and of SQS is 30 seconds.
-const patienceMost = time.Minute
-
 // hasty reports whether a consumer might be convicted if the broker had not been told to deliver
 // sooner than it was asked to. A chain is not repeated for that: it has many such waits, and its
 // cells are visited one by one where it is no pass.
@@ -138,6 +135,6 @@ func hasty(v inquiry.Visit) bool {
 		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult
 	})
 	return unproven && len(v.Scenario.Segments) == 0 && slices.ContainsFunc(v.History, func(e properties.Event) bool {
-		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= patienceMost
+		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.PatienceMost
 	})
 }

@@ -2,9 +2,13 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -44,6 +48,41 @@ func TestBackendsLingerUntilTheRoleIsThere(t *testing.T) {
 			came = slices.Compact(came) // a role may have several connections
 			if want := []string{"there", "fired", "there", "healed"}; !slices.Equal(came, want) {
 				t.Errorf("%q, want %q", came, want)
+			}
+		})
+	}
+}
+
+// giveUpOnLocks waits half a second for a lock. With skip it takes that for a sign that another process applies the event.
+func giveUpOnLocks(skip bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+			err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+				if _, err := tx.Exec(ctx, `SET LOCAL lock_timeout = '500ms'`); err != nil {
+					return err
+				}
+				first, err := tx.Exec(ctx, `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`, event, name)
+				if err == nil && first.RowsAffected() > 0 {
+					_, err = tx.Exec(ctx, `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`, event, name, order)
+				}
+				return err
+			})
+			if refused, ok := errors.AsType[*pgconn.PgError](err); ok && refused.Code == "55P03" && skip {
+				return nil
+			}
+			return err
+		})
+	}
+}
+
+// The locks are still there when the event comes again, and for longer than the consumer waits for them.
+func TestAConsumerMeetsTheLocksOfItsPredecessor(t *testing.T) {
+	t.Parallel()
+	for target, want := range map[string]properties.Verdict{"consumer-skips-what-is-locked": properties.Fail, "consumer-gives-back-what-is-locked": properties.Pass} {
+		t.Run(target, func(t *testing.T) {
+			sc := parse(t, faulted(oneOrder, killed(`consumer.0/postgres "insert effects" #1 unanswered`, "while backends linger")))
+			if v := attempt(t, borrow(t), variation(t, target), sc, 1)[0]; v.Judgement.Verdict != want {
+				t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, toldOf(v))
 			}
 		})
 	}

@@ -74,6 +74,8 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 		{"relay-fails-to-start", targets.RoleRelay, failToStart(polling.Relay)},
 		{"consumer-fails-to-start", targets.RoleConsumer, failToStart(polling.Consumer)},
 		{"consumer-starts-slowly", targets.RoleConsumer, startSlowly(polling.Consumer)},
+		{"consumer-skips-what-is-locked", targets.RoleConsumer, startSlowly(giveUpOnLocks(true))},
+		{"consumer-gives-back-what-is-locked", targets.RoleConsumer, startSlowly(giveUpOnLocks(false))},
 		{"relay-daemonizes", targets.RoleRelay, daemonize},
 		{"consumer-acknowledges-all-before", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy})},
 		{"consumer-acknowledges-each", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy})},

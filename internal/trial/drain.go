@@ -134,7 +134,7 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 		if d.unreadable(healthy) {
 			return properties.Drain{Basis: properties.BasisNone, Why: "what the trial shows cannot be read as the manifest says"}, false, nil
 		}
-		if err := d.hasten(ctx, healedAt, healthy); err != nil {
+		if err := d.hasten(ctx, healedAt, healthy || t.warden.repeatDue.Load()); err != nil {
 			return properties.Drain{}, false, err
 		}
 		out := properties.Drain{Polls: d.polls(), Time: d.waited(), Healthy: healthy && t.relaysUp()}

@@ -16,6 +16,8 @@ const (
 	// lingerTime is the least time for which the backends of a dead process linger when
 	// it is back.
 	lingerTime = 250 * time.Millisecond
+	// lockedTime is how long they linger when a consumer has its event again: that outlasts a lock timeout of a second.
+	lockedTime = 1500 * time.Millisecond
 	// backLimit bounds the wait for a relay that is killed to turn to its work: it may be
 	// waiting for what its backends hold.
 	backLimit = time.Second
@@ -31,7 +33,7 @@ const (
 // came after the kill. That is the one that may overtake what the backends hold. The
 // limits pace the trial; no verdict depends on them.
 func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
-	begin := w.t.rec.clock()
+	begin, long := w.t.rec.clock(), lingerTime
 	if f.Instance.Role != w.t.relayRole() {
 		// Of the other roles it is known only when they are there, and that may wait for what the backends hold.
 		first, _ := w.t.arrival(f.Instance)
@@ -39,6 +41,9 @@ func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 			_, there := w.t.arrival(f.Instance)
 			return there
 		})
+		if f.Instance.Role == targets.RoleConsumer && w.awaitRepeat(ctx, f) {
+			long = lockedTime
+		}
 		begin = w.t.rec.clock()
 	} else {
 		slow := paceTimes * w.t.rec.untilAnswered()
@@ -49,9 +54,25 @@ func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 			w.await(ctx, max(backLimit, w.t.promise().Time)+slow, func() bool { return w.t.rec.turnedSince(f.Instance, next) })
 		}
 	}
-	w.later(ctx, max(0, lingerTime-w.t.rec.clock().Sub(begin)), func() {
+	w.later(ctx, max(0, long-w.t.rec.clock().Sub(begin)), func() {
 		w.t.board.CloseLingering(f.Instance)
 		w.over(f, "healed", "")
+	})
+}
+
+// awaitRepeat waits until a consumer is given an event again that was given before the fault: only then
+// does it come to the locks. The broker may be hastened meanwhile.
+func (w *warden) awaitRepeat(ctx context.Context, f wire.Firing) bool {
+	first, _ := history.GivenAgain(w.t.rec.history(), f.Index)
+	limit := nextLimit + paceTimes*first
+	if w.t.Patient {
+		limit += history.PatienceMost
+	}
+	w.repeatDue.Store(true)
+	defer w.repeatDue.Store(false)
+	return w.await(ctx, limit, func() bool {
+		_, again := history.GivenAgain(w.t.rec.history(), f.Index)
+		return again
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -38,6 +39,8 @@ type warden struct {
 	looping  faults.Instance         // that instance
 	loop     time.Duration           // see looped
 	timers   sync.WaitGroup
+	// repeatDue: a fault stays in force only until the broker delivers again.
+	repeatDue atomic.Bool
 	// gone waits until Postgres shows none of the backends.
 	gone func(ctx context.Context, backends []uint64) error
 }
