@@ -32,7 +32,7 @@ func (t *trial) commits(ctx context.Context) ([]properties.Commit, error) {
 	}
 	list := make([]properties.Commit, 0, len(seen))
 	for _, c := range seen {
-		commit := properties.Commit{Position: uint64(c.Position), At: c.At.Sub(t.rec.start)}
+		commit := properties.Commit{Position: uint64(c.Position), At: t.rec.timeOf(c.At)}
 		for _, change := range c.Changes {
 			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: t.rec.named(change.Row)}
 			if slices.Contains(family, row.Table) {

@@ -29,6 +29,7 @@ type recorder struct {
 
 	mu       sync.Mutex
 	events   []properties.Event
+	wall     wallClock
 	changed  chan struct{}
 	relay    relayTally
 	relayApp bool
@@ -93,7 +94,9 @@ func (r *recorder) append(e properties.Event) {
 		return
 	}
 	e.Seq = len(r.events) + 1
-	e.At = r.clock().Sub(r.start)
+	now := r.clock()
+	e.At = now.Sub(r.start)
+	r.wall.note(now, e.At)
 	r.events = append(r.events, e)
 }
 
