@@ -51,6 +51,6 @@ func (o Outlook) fellSilent() bool {
 }
 
 func (o Outlook) wentRound() bool {
-	from := o.At - o.Waited
-	return WentRound(o.Events, o.Publisher, o.Promise, from, o.At) && WentRound(o.Events, o.Publisher, o.Promise, from+o.Margin, o.At)
+	from := func(at time.Duration) bool { return WentRound(o.Events, o.Publisher, o.Promise, at, o.At) }
+	return from(o.At-o.Waited) && (o.Margin == 0 || from(o.At-o.Waited+o.Margin))
 }

@@ -63,7 +63,10 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 		return nil, &TargetError{Stage: StageManifest, What: "event: " + err.Error()}
 	}
 	j := &Job{Config: c, reader: reader, committer: committer{label: "commit"}}
-	j.Log, j.Ports = cmp.Or(c.Log, slog.New(slog.DiscardHandler)), cmp.Or(c.Ports, NewPorts())
+	j.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	if j.Ports == nil {
+		j.Ports = NewPorts()
+	}
 	// It is told to processes that have other working directories.
 	if j.Files, err = filepath.Abs(c.Files); err != nil {
 		return nil, fmt.Errorf("the path of the instances' files: %w", err)

@@ -158,8 +158,7 @@ func (t *trial) awaitBlame(ctx context.Context) error {
 
 // unanswered reports whether nobody knows what became of an order.
 func (t *trial) unanswered() bool {
-	history := t.rec.history()
-	return slices.ContainsFunc(history, func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
+	return slices.ContainsFunc(t.rec.history(), func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
 }
 
 // placed reports whether the orders were answered ok, or taken, and are committed.

@@ -50,8 +50,7 @@ func (d *drain) idle() bool {
 // named is the history so far, with the orders' tokens where the events of the log name them
 // otherwise.
 func (t *trial) named() []properties.Event {
-	history := t.rec.history()
-	history = slices.Clone(history)
+	history := slices.Clone(t.rec.history())
 	for i, e := range history {
 		if e.Ledger == nil || e.Ledger.Name != properties.LedgerLog {
 			continue

@@ -186,7 +186,7 @@ func (w *warden) kill(ctx context.Context, f wire.Firing, in *instance) {
 	}
 	asked := w.t.course.asked()
 	restart := f.Fault.Then.Restart
-	backends := w.t.state(f.Instance, faults.Postgres).Backends
+	backends := w.t.backends(f.Instance)
 	w.t.board.Sever(f.Instance, restart == faults.BackendsLinger)
 	if ctx.Err() != nil {
 		return // it struck when the trial had come to its end
