@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/nats-io/nats.go"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/targets"
@@ -72,11 +73,14 @@ func stopGracefully(marks bool) targets.RoleFunc {
 	}
 }
 
-// finishCall lets the publish end that SIGTERM meets, which has a second, and sends no other. It may mark the
-// rest of its batch all the same.
+// finishCall lets the publish end that SIGTERM meets, and sends no other. It may mark the rest of its batch all
+// the same. The references' publisher will not do: on a busy machine it gives up before a kept reply comes.
 func finishCall(marksRest bool) targets.RoleFunc {
 	return func(ctx context.Context) error {
-		var broker parts.Broker
+		broker, js, err := dialJetStream()
+		if err != nil {
+			return err
+		}
 		defer broker.Close()
 		running, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer stop()
@@ -84,9 +88,8 @@ func finishCall(marksRest bool) targets.RoleFunc {
 			batch, err := rowsOf(ctx, conn, selectUnpublished)
 			for _, row := range batch {
 				if running.Err() == nil {
-					second, cancel := context.WithTimeout(ctx, time.Second)
-					err = broker.Publish(second, row.EventID, row.Payload)
-					cancel()
+					header := nats.Header{parts.EventIDHeader: {row.EventID}}
+					_, err = js.PublishMsg(ctx, &nats.Msg{Subject: os.Getenv(targets.EnvTopic), Header: header, Data: row.Payload})
 				} else if !marksRest {
 					break
 				}
