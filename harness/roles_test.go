@@ -34,6 +34,7 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 		{"app-connects-past-the-proxy-for-a-moment", targets.RoleApp, connectForAMoment},
 		{"app-makes-its-tables", targets.RoleApp, makeTables},
 		{"relay-leases", targets.RoleRelay, lease},
+		{"relay-takes-over", targets.RoleRelay, takeOver},
 		{"relay-marks-a-range", targets.RoleRelay, markRange},
 		{"relay-empties-the-table-when-it-starts", targets.RoleRelay, emptyAtStart},
 		{"relay-remembers-an-id-below-the-horizon", targets.RoleRelay, cursorBelowHorizon},

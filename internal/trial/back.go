@@ -20,6 +20,7 @@ func (r *recorder) notice(e properties.Event) {
 		if r.deliveries.lives[id]++; r.deliveries.lives[id] > 1 {
 			r.disturbed[id] = r.clock()
 			r.debts.struck(id)
+			r.claims.started(id)
 		}
 	case e.Fault != nil && e.Fault.On != "":
 		if id, err := faults.ParseInstance(history.InstanceOf(e.Fault.On)); err == nil {

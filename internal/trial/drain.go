@@ -64,6 +64,7 @@ type drain struct {
 	zeroSince time.Time
 	zeroIdle  int
 	lastWork  time.Time
+	claimed   time.Time // see [recorder.lastClaim]
 	// heldSince is the same for the consumers: the broker holds nothing.
 	heldSince time.Time
 	logLength int
@@ -128,6 +129,7 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 				return properties.Drain{}, false, err
 			}
 		}
+		d.claimed = t.rec.lastClaim() // before the reading, which then has what was published
 		if err := d.refresh(ctx); err != nil {
 			return properties.Drain{}, false, err
 		}

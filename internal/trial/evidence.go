@@ -56,6 +56,9 @@ func (d *drain) complete(out *properties.Drain, healthy bool) bool {
 	if d.before != betweenSteps && d.ledgers.pending == nil && d.t.rec.owing(!d.t.faulted()) && out.Time < promise.Time {
 		return false // what is published and not marked is to be published again
 	}
+	if d.before != betweenSteps && !d.claimed.IsZero() && d.since(d.claimed) < promise.Time {
+		return false
+	}
 	// Who applies from a table of its own makes of a repeat what it will when it looks there.
 	if later := d.t.later; later > 0 && d.before != betweenSteps && d.since(d.t.rec.lastGiven()) < max(graceLeast, promise.Time, 2*later) {
 		return false

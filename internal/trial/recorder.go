@@ -41,6 +41,7 @@ type recorder struct {
 	// answered is how long after the start a server first answered a relay; 0 before.
 	answered   time.Duration
 	debts      debts
+	claims     claims
 	rereads    rereads
 	deliveries deliveries
 	parking    parking
@@ -72,7 +73,7 @@ func newRecorder(read *manifest.EventReader, relayInApp bool, clock func() time.
 		read: read, start: now, clock: clock, changed: make(chan struct{}), relayApp: relayInApp,
 		relay:  relayTally{lastAny: now, lastWork: now, never: true},
 		turned: map[faults.Instance]time.Time{}, disturbed: map[faults.Instance]time.Time{}, idling: map[faults.Instance]bool{},
-		debts: newDebts(), rereads: rereads{}, deliveries: newDeliveries(), repeats: newRepeats(),
+		debts: newDebts(), claims: newClaims(), rereads: rereads{}, deliveries: newDeliveries(), repeats: newRepeats(),
 	}
 }
 
@@ -227,6 +228,7 @@ func (r *recorder) count(o wire.Observation, w *properties.Wire) {
 		r.relay.idleSinceWork++
 		r.turned[o.Link.Instance] = now
 	case o.Event.Write || o.Event.Rows > 0 || o.Label == "publish":
+		r.claims.observe(o, now)
 		r.relay.idleSinceWork = 0
 		r.idling[o.Link.Instance] = false
 		r.relay.lastWork = now
