@@ -17,12 +17,13 @@ func (t *trace) streams() bool {
 }
 
 // orderAlone: a fault met the app, the order's row is all that it committed, nobody reads that row,
-// and no prepared transaction may have had the event.
+// no prepared transaction may have had the event, and no insert of the app's came to nothing.
 func (t *trace) orderAlone() bool {
 	table := t.trial.OrderTable
 	return t.struck("app") != nil && len(t.named) == 1 && t.placed.changes() == "insert "+table && !t.streams() &&
 		!t.saw(func(x exchange) bool {
-			return x.sent.Label == "select "+table || x.sent.Label == "update "+table || x.sent.Label == "prepare transaction"
+			return x.sent.Label == "select "+table || x.sent.Label == "update "+table || x.sent.Label == "prepare transaction" ||
+				x.Of("app") && x.at > t.asked && x.at < t.placed.At && x.addsNothing()
 		})
 }
 
@@ -72,9 +73,11 @@ func (t *trace) markedUncommitted() bool {
 }
 
 // claimed: the row was changed once before a kill or a cut and is still pending, while polls find nothing.
+// A relay that has not reached the broker since its cut may still have the row at hand.
 func (t *trace) claimed() bool {
 	touches, blow := t.touches(), t.struck(t.publisher, faults.Kill, faults.Cut)
-	return len(touches) == 1 && blow != nil && touches[0].At <= blow.At && t.pending != nil && *t.pending > 0 && t.drain.Polls > 0
+	return len(touches) == 1 && blow != nil && touches[0].At <= blow.At && t.pending != nil && *t.pending > 0 && t.drain.Polls > 0 &&
+		(history.ServerOf(blow.Fault.On) != "broker" || !t.quiet(blow.Fault.On, blow.At))
 }
 
 func (t *trace) passedOver() bool {
@@ -195,9 +198,14 @@ func (t *trace) givenAway() bool {
 // tookForRepeat: after the last delivery an insert of the consumer's met its like.
 func (t *trace) tookForRepeat() bool {
 	return t.saw(func(x exchange) bool {
-		met := strings.HasSuffix(x.Label, " idle") || x.Answer != nil && strings.Contains(x.Answer.Wire.Error, uniqueViolation)
-		return x.Of("consumer") && x.at > t.deliveries[len(t.deliveries)-1].at && strings.HasPrefix(x.sent.Label, "insert ") && met
+		met := x.addsNothing() || strings.HasPrefix(x.sent.Label, "insert ") && x.Refused() && strings.Contains(x.Answer.Wire.Error, uniqueViolation)
+		return t.followsDelivery(x) && met
 	})
+}
+
+// followsDelivery reports whether a consumer said that to Postgres after the last delivery.
+func (t *trace) followsDelivery(x exchange) bool {
+	return x.Of("consumer") && x.Server() == "postgres" && x.at > t.deliveries[len(t.deliveries)-1].at
 }
 
 const uniqueViolation = "23505"
@@ -215,6 +223,8 @@ func (t *trace) recordedFirst() bool {
 	})
 }
 
+// ackedFirst: the only delivery was acknowledged, or the last one after Postgres had refused the consumer.
 func (t *trace) ackedFirst() bool {
-	return t.struck("consumer") != nil && t.givenAway() && len(t.deliveries) == 1 && !t.tookForRepeat()
+	return t.struck("consumer") != nil && t.givenAway() && len(t.deliveries) > 0 && !t.tookForRepeat() &&
+		(len(t.deliveries) == 1 || t.saw(func(x exchange) bool { return t.followsDelivery(x) && x.Refused() }))
 }

@@ -112,7 +112,7 @@ func (t *trace) happenings() (list []deed) {
 		case e.Call != nil && (e.Call.Op == "place" || t.property == properties.NoGhostEvent):
 			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == t.Order)
 		case e.Fault != nil && e.Fault.What == "fired":
-			if later := killedLater(e.Fault); later > 0 {
+			if later := planned(e.Fault).Later; later > 0 {
 				add(e.Fault.On, "was kept waiting", Fault, true)
 				add(e.Fault.On, "was killed", Fault, true)
 				list[len(list)-1].At += later
@@ -218,7 +218,7 @@ func (t *trace) done(x exchange) string {
 		return "made a replication slot"
 	case label == "rollback" && (!x.Of("app") || t.property == properties.NoGhostEvent):
 		return "rolled back"
-	case strings.HasPrefix(label, "insert ") && strings.HasSuffix(label, " idle"):
+	case x.addsNothing():
 		return "added no row by " + x.sent.Label
 	case t.commits == nil && x.Succeeded() && x.Answer.Wire.Ended == "commit" && !strings.HasSuffix(label, " idle"):
 		return "committed"

@@ -97,8 +97,11 @@ func suffered(f *properties.Fault) string {
 	server := map[string]string{"postgres": "Postgres", "broker": "the broker", "": "its servers"}[history.ServerOf(f.On)]
 	switch faults.Kind(f.Do) {
 	case faults.Kill:
-		if later := killedLater(f); later > 0 {
-			return fmt.Sprintf("was kept waiting, and killed %v later", later)
+		switch p := planned(f); {
+		case p.Later > 0:
+			return fmt.Sprintf("was kept waiting, and killed %v later", p.Later)
+		case p.Then.Restart == faults.BackendsLinger:
+			return "was killed (Postgres kept its sessions and locks for a while)"
 		}
 		return "was killed"
 	case faults.Cut:
@@ -113,10 +116,10 @@ func suffered(f *properties.Fault) string {
 	return "was kept waiting for " + server
 }
 
-// killedLater is how long after it fired a kill took place.
-func killedLater(f *properties.Fault) time.Duration {
-	planned, _ := faults.ParseFault(f.Text) // a text of another release tells nothing
-	return planned.Later
+// planned is the fault as the scenario has it.
+func planned(f *properties.Fault) faults.Fault {
+	p, _ := faults.ParseFault(f.Text) // a text of another release tells nothing
+	return p
 }
 
 // end tells what is wrong for good.

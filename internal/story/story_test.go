@@ -89,6 +89,8 @@ func TestCauses(t *testing.T) {
 		"theschwartz":                       {"", fault},
 		"confirm-only-own":                  {"", fault},
 		"graphile-worker":                   {"", fault},
+		"never-reconnects":                  {"", fault},
+		"lock-timeout-as-repeat":            {"ack-before-effect", label("insert inbox")},
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)

@@ -53,6 +53,10 @@ func (x exchange) orders() (list []string) {
 	return slices.Compact(append(list, x.sent.Orders...))
 }
 
+func (x exchange) addsNothing() bool {
+	return strings.HasPrefix(x.Label, "insert ") && strings.HasSuffix(x.Label, " idle")
+}
+
 // commit is a transaction of the server's log, and the exchange that made it.
 type commit struct {
 	history.Commit
