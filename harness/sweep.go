@@ -33,7 +33,7 @@ func (r *run) sweep(ctx context.Context) error {
 		return err
 	}
 	if len(all) == 0 {
-		return &InputError{fmt.Sprintf("no cell of the recorded runs matches --faults %v --points %q", r.options.Faults, r.options.Points)}
+		return &InputError{fmt.Sprintf("no cell of the recorded runs matches --faults %v --points '%s'", r.options.Faults, r.options.Points)}
 	}
 	seconds := r.newSeconds(all)
 	w := r.newWalk(seconds.apart(r.share(all)), seconds)

@@ -53,6 +53,11 @@ func tally(r harness.Replayed) string {
 // histories are. Of one that is unknown itself the judgement says why.
 func tellReplayed(b *bytes.Buffer, r keptReplay, e evidence) {
 	e.tell(b, r.Judgement, r.History)
+	for _, event := range r.History {
+		if f := event.Fault; f != nil && f.What == "fired" && r.Judgement.Verdict == properties.Pass {
+			fmt.Fprintf(b, "survived: %s\n", f.Text)
+		}
+	}
 	if r.Replayed.Unknown > 1 || r.Unknown != "" {
 		printLines(b, report.Unknown(r.Replayed.Unknown, r.Runs, r.Why))
 	}

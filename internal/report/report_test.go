@@ -75,7 +75,7 @@ func TestHeadline(t *testing.T) {
 		want   string
 	}{
 		{passed(), "polling: pass, 412 of 412 cells exercised, 440 trials in 31.2 s"},
-		{narrowed, `polling: pass, 412 of 412 cells exercised, all at points with "relay.0/broker", 440 trials in 31.2 s`},
+		{narrowed, `polling: pass, 412 of 412 cells exercised, all at points with relay.0/broker, 440 trials in 31.2 s`},
 		{convicted(), "save-then-send: fail, 1 of 1 cell exercised, 1 trial in 3.2 s"},
 		{unknown(), "my-outbox.yaml: unknown, 30 of 42 cells exercised, 30 trials in 60.0 s"},
 		{hurried, "polling: unknown for want of time, 100 of 600 cells exercised, 100 trials in 60.0 s"},

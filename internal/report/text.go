@@ -49,7 +49,7 @@ func cells(r Result) string {
 		of = fmt.Sprintf(" in shard %s", r.Shard)
 	}
 	if r.Only != "" {
-		of += fmt.Sprintf(", all at points with %q", r.Only)
+		of += ", all at points with " + shellWord(r.Only)
 	}
 	if planned == 0 {
 		return "no cells swept" + of
