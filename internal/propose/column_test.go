@@ -57,6 +57,17 @@ func TestWhichFieldsAreNumbers(t *testing.T) {
 	}
 }
 
+func TestWhichFieldsHoldSeveralValues(t *testing.T) {
+	for kind, want := range map[string]string{
+		"list[str]": "list", "ArrayList<Item>": "list", "[]Item": "list", "Set<String>": "list", "map[string]int": "map", "HashMap<String, Long>": "map", "dict": "map",
+		"Playlist": "", "Listing": "", "Roadmap": "", "Verdict": "", "ObjectId": "",
+	} {
+		if got := kindOfField(kind); got != want && (want != "" || got == "list" || got == "map") {
+			t.Errorf("a field of the type %s is a %q", kind, got)
+		}
+	}
+}
+
 func TestATokenNeedsRoom(t *testing.T) {
 	for kind, want := range map[string]string{
 		"varchar(3)": "note", "VARCHAR (11)": "note", "character varying(3)": "note", "char(3)": "note", "char": "note", "varchar(40)[]": "note",

@@ -91,6 +91,8 @@ func TestTemplates(t *testing.T) {
 		{"HTTP_PORT", "8080", portNumber},
 		{"METRICS_PORT", "9090", ""},
 		{"DB_PORT", "5432", "{{.Postgres.Port}}"},
+		{"MONGO_DB_PORT", "27017", ""},
+		{"REDIS_DB", "0", ""},
 		{"LISTEN_ADDR", ":8080", localPort},
 		{"HOST", "0.0.0.0", "127.0.0.1"},
 		{"OUTBOXTEST_POSTGRES_URL", "", ""},

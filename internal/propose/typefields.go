@@ -24,13 +24,17 @@ func modelFields(files []*source, name string, list []field) []field {
 	return list
 }
 
+var (
+	listWord = lazily(`(?:\b(?:con)?list|List|[sS]equence)\b|\[\]|[sS]et<`)
+	mapWord  = lazily(`(?:\b(?:default)?dict|Dict(?:ionary)?|\bmap|Map(?:ping)?|\bobject|Object(?:Node)?)\b`)
+)
+
 // kindOfField is the kind of a field; several values in one are a list.
 func kindOfField(text string) string {
-	low := strings.ToLower(text)
-	if containsAny(low, "list", "[]", "set<", "sequence") {
+	if listWord().MatchString(text) {
 		return "list"
 	}
-	if containsAny(low, "dict", "map", "object") {
+	if mapWord().MatchString(text) {
 		return "map"
 	}
 	if dateAlone().MatchString(text) {
@@ -39,7 +43,7 @@ func kindOfField(text string) string {
 	if integerWord().MatchString(text) {
 		return "numeric"
 	}
-	return kindOfWord(text + " " + low)
+	return kindOfWord(text + " " + strings.ToLower(text))
 }
 
 // classFields are those of a class or an interface of TypeScript.

@@ -199,6 +199,8 @@ func template(kind, variable, sample string) string {
 	}
 	whole := strings.Join(words, "")
 	switch {
+	case has("REDIS", "VALKEY", "MONGO", "MONGODB", "MYSQL", "MARIADB", "CLICKHOUSE", "INFLUX", "DYNAMO"): // these have a DB too
+		return ""
 	case has("JDBC") && last == "URL":
 		return urlOfJava("jdbc")
 	case strings.HasPrefix(whole, "PG") && len(words) == 1:
