@@ -84,6 +84,9 @@ func (t *table) column(c Cell) *column {
 	kind, variant, varies := strings.Cut(text, ", ")
 	if varies {
 		word, _, _ := strings.Cut(variant, " ")
+		if strings.HasSuffix(variant, " linger") {
+			word = "lingers"
+		}
 		kind += " " + word
 	}
 	if strings.HasPrefix(kind, "silence ") { // a column for each link would be wider than a screen
