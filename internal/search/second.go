@@ -100,7 +100,8 @@ func plainer(a, b Cell) bool {
 // whichever of its instances works on: a kill at the next exchange of every kind
 // that matters, and at each write until the struck exchange is tried again, since to put a row off and to claim it
 // may have one name; and when the first fault broke a connection, the same again at
-// the next exchange of that label, and at the next reconnect of that link. Each
+// the next exchange of that label, and at the next reconnect of that link. After a broken publish the writes before
+// the retry lose their connection too: the code that records a failure seldom expects one itself. Each
 // cell's scenario has both faults.
 func Recovery(rec Recording, bound int) []Cell {
 	struck, at, ok := strike(rec.History)
@@ -120,6 +121,9 @@ func Recovery(rec Recording, bound int) []Cell {
 		if kind := d.kindOf(i); !seen[kind] || i < retried && e.effect() {
 			seen[kind] = true
 			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Kill}, d.rankKill(i, e))
+		}
+		if first.Do == faults.Cut && struck.Server == faults.Broker && e.link.Server == faults.Postgres && i < retried && e.effect() && e.label != "rollback" {
+			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Cut}, e.rankBreak(e.processed()))
 		}
 	}
 	d.cells = d.cells[:min(len(d.cells), bound)]

@@ -213,3 +213,17 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 		t.Errorf("the likeliest are not first: %v", texts(firsts))
 	}
 }
+
+// A relay that puts a failed row off may lose its connection there too. Behind the retry it does not.
+func TestWhatRecordsAFailedPublishLosesItsConnection(t *testing.T) {
+	h := relay("")
+	f := faults.Fault{At: point(t, `relay.0/broker "publish" #1 before`), Do: faults.Cut}
+	h.fired(f, "relay.0/broker")
+	h.exchange("relay.0/postgres", 1, 20, "update attempts", 1, "commit", true)
+	h.exchange("relay.0/broker", 3, 2, "publish", 2, "", false)
+	h.exchange("relay.0/postgres", 1, 21, "update outbox", 2, "commit", true)
+	got := slices.DeleteFunc(texts(Recovery(after(h, f), 16)), func(cell string) bool { return !strings.HasPrefix(cell, "cut at relay.0/postgres") })
+	if want := []string{`cut at relay.0/postgres "update attempts" #1 unanswered`}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
