@@ -14,7 +14,8 @@ func positionNeverPassesDelivery() Rule {
 			"broker: the server then never sends it again, and a relay that dies has lost it. An event that a relay publishes is of " +
 			"the last transaction that it had from its slot by then, or of an earlier one. It is a violation when the server had a " +
 			"position beyond the commit of that last one while the broker did not have the event yet, unless it had as many events " +
-			"of the order as a run of the same workload without faults shows. Positions are read from streams of the plugin pgoutput.",
+			"of the order as a run of the same workload without faults shows. Positions are read from streams of the plugin pgoutput. " +
+			"An event that is never published belongs to no-lost-event.",
 		optional: true,
 		judge:    judgePosition,
 	}

@@ -62,7 +62,9 @@ func CommittedBy(h []Event, commits []Commit) []Exchange {
 		list = prefer(list, func(x Exchange) bool { return x.toldCommit() && !taken[x.Request] })
 		list = prefer(list, func(x Exchange) bool { return x.Answer != nil })
 		list = prefer(list, func(x Exchange) bool {
-			return x.toldCommit() && slices.ContainsFunc(slices.Concat(c.Rows, c.Others), func(r Changed) bool { return asked[x.Conn][r.Kind+" "+r.Table] })
+			return x.toldCommit() && slices.ContainsFunc(slices.Concat(c.Rows, c.Others), func(r Changed) bool {
+				return asked[x.Conn][r.Kind+" "+r.Table] || r.Kind == "update" && asked[x.Conn]["insert "+r.Table] // ON CONFLICT
+			})
 		})
 		best := 0.0
 		for _, x := range list {

@@ -25,17 +25,19 @@ func signs() []sign {
 	const together = "Write the order and its outbox row in one transaction, and publish from that row."
 	const record = "Insert the event's own id and the consumer's name under a unique key, in the transaction of the effect."
 	timeout := Cause{"no-timeout", "A call waits for ever on a connection that has fallen silent.", "Give every call a deadline on the client's side, and connect anew when it passes."}
+	position := Cause{"position-before-publish", "The slot's position is confirmed before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
 	loop := Cause{"crash-loop", "Every new process ends at what the fault has left behind.", "Let a start cope with half-done work, and take a repeat for no error. The process's log says where it ends."}
 	return []sign{
 		{lost, (*trace).loops, loop},
 		{lost, (*trace).takenForRepeat, Cause{"taken-for-a-repeat", "The broker acknowledges the event as a repeat of another message, and drops it.", "Give each event a deduplication id or sequence number of its own, which a batch or a customer does not share."}},
+		{lost, (*trace).rowLeftOut, Cause{"row-left-out", "The order commits without the outbox row that other orders have.", "Fail the order where its row is not written: after a caught error, an inner rollback, an insert that adds nothing."}},
 		{lost, (*trace).orderAlone, Cause{"no-outbox-row", "The order commits by itself, and only the app's memory knows that an event is owed.", together}},
 		{lost, (*trace).markedFirst, Cause{"marked-before-publish", "The row is marked before the broker has the event.", "Publish first, wait for the acknowledgement, then mark. A claim needs an expiry."}},
 		{lost, (*trace).markedUncommitted, Cause{"marked-before-broker-commit", "The row is marked while its event is in an open transaction of the broker.", "Commit the broker's transaction first, then mark."}},
 		{lost, (*trace).markedUnanswered, Cause{"marked-without-ack", "The row is marked though the broker never acknowledged the event.", "Mark only what the broker has acknowledged, and keep trying the rest."}},
 		{lost, (*trace).claimed, Cause{"claim-never-ends", "No relay takes up a row that was claimed before the fault.", "Let claims expire within drain.seconds, by a loop that outlives errors."}},
 		{lost, (*trace).passedOver, Cause{"late-commit-skipped", "The relay passes over a row that commits after a younger one.", "Select the rows that are not marked: ids and times are not in the order of commits."}},
-		{lost, (*trace).confirmed, Cause{"position-before-publish", "The slot's position is confirmed before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}},
+		{lost, (*trace).confirmed, position},
 		{lost, (*trace).readsBehind, Cause{"slot-made-too-late", "The replication slot is made after the order's commit, and begins behind it.", "Make one lasting slot before the first order, and never make it anew."}},
 		{lost, func(t *trace) bool { return t.waitsForEver(t.publisher) }, timeout},
 		{lost, (*trace).neverLooks, Cause{"stopped-for-good", "After a broken connection the relay lives, and asks Postgres nothing any more.", "Let no error end or block the loop: release what it holds and look again, or exit."}},
@@ -49,6 +51,7 @@ func signs() []sign {
 		{once, (*trace).recordedFirst, Cause{"recorded-before-effect", "The event is recorded as seen in another transaction than its effect.", record}},
 		{once, (*trace).ackedFirst, Cause{"ack-before-effect", "The message is acknowledged though its effect has not committed.", "Commit the effect first, then acknowledge; never after an error."}},
 		{once, func(t *trace) bool { return t.Consumer != "" && t.effects() == 0 && t.waitsForEver("consumer") }, timeout},
+		{properties.PositionNeverPassesDelivery, func(*trace) bool { return true }, position}, // the rule asks for just that
 		{properties.PerCustomerOrder, (*trace).sentOutOfTurn, Cause{"published-out-of-turn", "The relay publishes an event while an earlier one of its customer still waits.", "Take only a customer's oldest waiting row, also where that row is locked or has failed."}},
 	}
 }

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,15 @@ func (t *trace) orderAlone() bool {
 			return x.sent.Label == "select "+table || x.sent.Label == "update "+table || x.sent.Label == "prepare transaction" ||
 				x.Of("app") && x.at > t.asked && x.at < t.placed.At && x.addsNothing()
 		})
+}
+
+// rowLeftOut: the order's transaction added no row to a table that the relay reads, as another order's did.
+func (t *trace) rowLeftOut() bool {
+	return len(t.named) == 1 && t.placed.changes() == "insert "+t.trial.OrderTable && slices.ContainsFunc(t.commits, func(c commit) bool {
+		return c.by.Of("app") && c.addsTo(t.trial.OrderTable) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool {
+			return r.Adds() && r.Table != t.trial.OrderTable && t.saw(func(x exchange) bool { return x.Of("relay") && strings.HasSuffix(x.sent.Label, " "+r.Table) })
+		})
+	})
 }
 
 // touches are the publisher's commits that changed the order's row in a table that its transaction had added to.
@@ -81,20 +91,24 @@ func (t *trace) claimed() bool {
 }
 
 func (t *trace) passedOver() bool {
-	return len(t.blows) == 0 && t.overtaker() != "" && len(t.placed.rows()) > 1 && len(t.touches())+len(t.publishes) == 0 && !t.streams() && t.drain.Polls > 0
+	return len(t.blows) == 0 && t.overtaker() != "" && len(t.placed.rows()) > 1 && len(t.touches())+len(t.publishes) == 0 && !t.streams() &&
+		(t.drain.Polls > 0 || t.saw(func(x exchange) bool {
+			return x.Of(t.publisher) && x.at > t.placed.At && x.Heard() && strings.HasPrefix(x.sent.Label, "select ")
+		}))
 }
 
+// confirmed: the relay had the order from its slot, and confirmed a position behind the beginning of its commit.
 func (t *trace) confirmed() bool {
-	return t.struck(t.publisher) != nil && len(t.touches()) == 0 && t.streamed() &&
-		t.saw(func(x exchange) bool {
-			return x.sent.Label == "status" && x.Arrival() != nil && x.sent.Position >= t.placed.Position
-		})
-}
-
-func (t *trace) streamed() bool {
-	return t.saw(func(x exchange) bool {
+	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
 		return x.sent.Label == "xlogdata" && x.Arrival() != nil && slices.Contains(x.sent.Orders, t.Order)
-	}) && !t.slotTooLate()
+	})
+	if i < 0 || t.struck(t.publisher) == nil || len(t.touches()) > 0 || t.slotTooLate() {
+		return false
+	}
+	begins := cmp.Or(t.exchanges[i].sent.Position, t.placed.Position-1) // a plugin may not tell
+	return t.saw(func(x exchange) bool {
+		return x.sent.Label == "status" && x.Arrival() != nil && x.sent.Position > begins
+	})
 }
 
 // readsBehind: the relay has come to read a slot that it made too late. Until then it may be busy with what was there before.

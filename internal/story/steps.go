@@ -36,6 +36,9 @@ func Lanes() []string { return []string{"app", "postgres", "relay", "broker", "c
 // stepsMost keeps a picture on one screen with its story.
 const stepsMost = 14
 
+// unheard ends the text of a step whose answer never reached the client.
+const unheard = ", answer lost"
+
 // exitsShown is how much of a crash loop a picture has.
 const exitsShown = 3
 
@@ -145,7 +148,7 @@ func (t *trace) commitDeed(c commit) deed {
 	}
 	d := deed{Step{At: c.At, Who: c.by.Instance(), From: c.by.Role(), To: "postgres", Text: done}, done, c.Names(t.Order)}
 	if !c.by.Heard() {
-		d.Text += ", answer lost"
+		d.Text += unheard
 	}
 	return d
 }
@@ -166,6 +169,8 @@ func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
 		d.From, d.To = d.To, d.From
 	}
 	switch {
+	case x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAborted): // the error before it tells why
+		return d, false
 	case x.sent.Label == "" || x.sent.Label == "pull", x.Heard() && strings.HasSuffix(x.sent.Label, " group"): // Kafka refuses every first join
 		return d, false
 	case x.Arrival() == nil:
@@ -173,7 +178,7 @@ func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
 	case x.Refused():
 		d.Text, d.done = "failed to "+x.sent.Label+of(x.orders())+": "+brief(x.Answer.Wire.Error), ""
 	case x.Answer != nil && !x.Heard():
-		d.Text += ", answer lost"
+		d.Text += unheard
 	default:
 		return d, worth
 	}
@@ -212,11 +217,17 @@ func (t *trace) done(x exchange) string {
 		return "acknowledged " + t.Order
 	case label == "select pg_drop_replication_slot()", label == "drop_replication_slot":
 		return "dropped a replication slot"
+	case label == "nack" && x.Of("consumer"):
+		return "rejected a message"
+	case label == "start_replication" && len(t.blows) > 0 && x.at > t.blows[0].At:
+		return "began to read its slot anew"
+	case label == "rollback to":
+		return "rolled back to a savepoint"
 	case label == "status":
 		return "confirmed a position on its slot"
 	case history.MakesSlot(label):
 		return "made a replication slot"
-	case label == "rollback" && (!x.Of("app") || t.property == properties.NoGhostEvent):
+	case label == "rollback" && (!x.Of("app") && t.undoes(x) || x.Of("app") && t.property == properties.NoGhostEvent):
 		return "rolled back"
 	case x.addsNothing():
 		return "added no row by " + x.sent.Label
@@ -224,4 +235,16 @@ func (t *trace) done(x exchange) string {
 		return "committed"
 	}
 	return ""
+}
+
+const transactionAborted = "25P02"
+
+// undoes reports whether a rollback ends a transaction that had written or failed: some polls end by one too.
+func (t *trace) undoes(rollback exchange) (wrote bool) {
+	for _, x := range t.exchanges {
+		if x.Conn == rollback.Conn && x.at < rollback.at && x.Answer != nil {
+			wrote = x.Answer.Wire.Ended == "" && (wrote || x.Answer.Wire.Write || x.Refused())
+		}
+	}
+	return wrote
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -75,7 +76,9 @@ func (t *trace) blow() string {
 	who, last := history.InstanceOf(first.Fault.On), ""
 	for _, d := range t.deeds() {
 		if d.Who == who && d.done != "" && d.At <= first.At {
-			last = d.done
+			if last = d.done; strings.HasSuffix(d.Text, unheard) && first.Fault.Do != string(faults.Kill) {
+				last += " and before it heard so"
+			}
 		}
 	}
 	text := fmt.Sprintf("At %s %s %s", since(first.At), who, suffered(first.Fault))
@@ -105,6 +108,9 @@ func suffered(f *properties.Fault) string {
 		}
 		return "was killed"
 	case faults.Cut:
+		if long := planned(f).For; long > 0 {
+			server += " for " + long.String()
+		}
 		return "was cut off from " + server
 	case faults.Silence:
 		return "had its connections to " + server + " fall silent"
@@ -136,7 +142,9 @@ func (t *trace) end() string {
 		if t.drain.Polls > 1 {
 			text += fmt.Sprintf(" and %d polls that found nothing to do", t.drain.Polls)
 		}
-		if t.pending != nil && *t.pending > 0 {
+		if t.drained() {
+			text += "; nothing is pending"
+		} else if t.pending != nil {
 			text += fmt.Sprintf("; pending is still %d", *t.pending)
 		}
 		return text + "."

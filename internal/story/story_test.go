@@ -91,6 +91,10 @@ func TestCauses(t *testing.T) {
 		"graphile-worker":                   {"", fault},
 		"never-reconnects":                  {"", fault},
 		"lock-timeout-as-repeat":            {"ack-before-effect", label("insert inbox")},
+		"inner-rollback":                    {"", fault},
+		"row-left-out":                      {"row-left-out", label("update outbox")},
+		"confirms-one-byte-more":            {"position-before-publish", label("status")},
+		"listener-skips-a-late-commit":      {"late-commit-skipped", ledger(properties.LedgerLog)},
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)
@@ -151,7 +155,7 @@ func TestAStory(t *testing.T) {
 		Sentences: []string{
 			"o1 was committed at +127 ms (insert orders, insert outbox).",
 			"At +278 ms relay.0 was killed, after it had committed update outbox (o1).",
-			"o1's event never came, in 2s with everything up and 153 polls that found nothing to do.",
+			"o1's event never came, in 2s with everything up and 153 polls that found nothing to do; nothing is pending.",
 		},
 		Cause: got.Cause,
 		Steps: []Step{
@@ -173,6 +177,27 @@ func TestACommitIsOfWhoeverAskedForItsChanges(t *testing.T) {
 	steps := Tell(recorded(t, "effect-outside-dedupe-transaction")).Steps
 	if i := slices.IndexFunc(steps, func(s Step) bool { return strings.Contains(s.Text, "update outbox") }); i < 0 || steps[i].Who != "relay.0" {
 		t.Errorf("the relay does not mark the row in %+v", steps)
+	}
+}
+
+// The relay's upsert commits while the app's commit is held in the server.
+func TestAnUpsertAsksForAnUpdate(t *testing.T) {
+	steps := Tell(recorded(t, "listener-skips-a-late-commit")).Steps
+	if i := slices.IndexFunc(steps, func(s Step) bool { return strings.Contains(s.Text, "update notification_tracking") }); i < 0 || steps[i].Who != "relay.0" {
+		t.Errorf("the relay does not move its position in %+v", steps)
+	}
+}
+
+func TestTheStepsThatDecideAreTold(t *testing.T) {
+	for name, c := range map[string]struct{ told, untold string }{
+		"inner-rollback":         {"rolled back to a savepoint", "deallocate"},
+		"lock-timeout-as-repeat": {"Postgres kept its sessions and locks", "before it heard so"},
+		"reaper-ends":            {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
+		"rejects-then-dies":      {"consumer.0 broker consumer received o1 }", "pending"},
+	} {
+		if text := fmt.Sprint(*Tell(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
+			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)
+		}
 	}
 }
 

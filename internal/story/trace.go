@@ -81,6 +81,10 @@ func newTrace(h []properties.Event, property string, v properties.Violation) *tr
 	}
 	for _, one := range history.ExchangesAsSent(h) {
 		x := exchange{one, one.Sent().Wire, one.Sent().At}
+		if x.sent.Label == "get" && x.Heard() && len(x.Reply.Wire.Carried()) > 0 { // a delivery that was asked for
+			given := *x.Reply.Wire
+			given.Label, x.Label, x.sent = "deliver", "deliver", &given
+		}
 		t.exchanges = append(t.exchanges, x)
 		switch {
 		case !slices.Contains(x.orders(), t.Order):
