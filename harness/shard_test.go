@@ -57,7 +57,7 @@ func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
 		names = append(names, fmt.Sprint("shard ", i))
 	}
 	if exercised != whole.Points.Exercised {
-		t.Errorf("the shards inquiry.Visit %d cells, the whole run %d: each cell is in one shard", exercised, whole.Points.Exercised)
+		t.Errorf("the shards visit %d cells, the whole run %d: each cell is in one shard", exercised, whole.Points.Exercised)
 	}
 	joined, err := report.Merge(parts, names)
 	if err != nil {
