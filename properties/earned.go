@@ -91,8 +91,9 @@ func (ix *index) emptyLedgers() []string {
 	if len(ix.committed) == 0 {
 		reasons = append(reasons, "the committed ledger is empty: the manifest's committed query finds no order")
 	}
+	events := len(ix.final[LedgerLog].Ledger.Log)
 	switch {
-	case len(ix.final[LedgerLog].Ledger.Log) > 0:
+	case events > 0:
 	case ix.others > 0:
 		reasons = append(reasons, fmt.Sprintf("the when rule of the manifest leaves all %d messages of the log out: no event was read", ix.others))
 	default:
@@ -102,11 +103,14 @@ func (ix *index) emptyLedgers() []string {
 		reasons = append(reasons, "the log holds messages whose order could not be read: "+ix.unread[0].Unread)
 	}
 	for _, consumer := range ix.trial.Consumers {
-		if !slices.ContainsFunc(ix.final[LedgerApplied].Ledger.Applied, func(a Effect) bool {
+		// A log without events is a reason already, and has left a consumer nothing to apply.
+		if events > 0 && !slices.ContainsFunc(ix.final[LedgerApplied].Ledger.Applied, func(a Effect) bool {
 			return a.Consumer == consumer && a.Count > 0
 		}) {
 			why := "the links show that it committed no effect"
-			if ix.overlooked() || !ix.carried("consumer", "postgres") {
+			if !slices.Contains(ix.trial.Roles, "consumer") {
+				why = "it is the harness's own consumer, since the manifest has none"
+			} else if ix.overlooked() || !ix.carried("consumer", "postgres") {
 				why = "it did not run, or the applied query does not find its effects"
 			}
 			reasons = append(reasons, consumer+" applied nothing: "+why)
@@ -175,7 +179,12 @@ func (ix *index) unproxied() []string {
 		expected = append(expected, [2]string{"consumer", "broker"})
 	}
 	for _, e := range expected {
-		if !ix.carried(e[0], e[1]) {
+		switch {
+		case ix.carried(e[0], e[1]):
+		case e[0] == ix.publisher() && ix.carried(e[0], "postgres") && len(ix.log)+ix.others == 0:
+			// A client may connect at its first publish, and nothing in the log came another way.
+			reasons = append(reasons, "the "+e[0]+" talked to Postgres and never to the broker: it found nothing to publish, or it publishes to another broker")
+		default:
 			reasons = append(reasons, fmt.Sprintf("nothing passed between the %s and the %s proxy: it did not run, or it uses another address", e[0], e[1]))
 		}
 	}

@@ -119,6 +119,30 @@ func TestFailBeatsUnearned(t *testing.T) {
 	}
 }
 
+// An empty log explains a silent link to the broker and a consumer without effects; a log with events does not.
+func TestHintsBesideALoss(t *testing.T) {
+	lost := func() []Event { return begin("o1").place("o1").relay().drain(BasisPendingZero).end() }
+	unapplied := func(roles ...string) []Event {
+		return bend(complete("o1"), func(b *builder) { b.applied, b.trial.Roles = nil, roles }).end()
+	}
+	for _, test := range []struct {
+		name      string
+		h         []Event
+		says, not string
+	}{
+		{"nothing to apply", lost(), "the broker's log is empty", "applied nothing"},
+		{"something to apply", unapplied("app", "relay", "consumer"), "kitchen applied nothing", "harness's own"},
+		{"no consumer in the manifest", unapplied("app", "relay"), "the harness's own consumer", "applied query"},
+		{"a relay that ran", without(lost(), onLink("relay", "broker")), "the relay talked to Postgres and never to the broker", "between the relay"},
+		{"a relay that did not", without(without(lost(), onLink("relay", "broker")), onLink("relay", "postgres")), "between the relay and the broker proxy: it did not run", "talked to"},
+		{"a relay whose events came", without(complete("o1").end(), onLink("relay", "broker")), "between the relay and the broker proxy", "talked to"},
+	} {
+		if why := Earned(test.h); !has(why, test.says) || has(why, test.not) {
+			t.Errorf("%s: %q; want %q without %q", test.name, why, test.says, test.not)
+		}
+	}
+}
+
 // With faults what the ledgers hold depends on them. That the trial was carried out
 // does not.
 func TestUnearnedWithFaults(t *testing.T) {
