@@ -270,8 +270,15 @@ func (ix *index) committedFact(order string) string {
 // logFact tells what the final log holds.
 func (ix *index) logFact() string {
 	messages := ix.final[LedgerLog].Ledger.Log
-	if len(messages) == 0 {
+	var rest string
+	if n := ix.final[LedgerLog].Ledger.Other; n > 0 {
+		rest = fmt.Sprintf("; the when rule of the manifest leaves out %d of the log's messages", n)
+	}
+	if len(messages) == 0 && rest == "" {
 		return "the final log is empty"
+	}
+	if len(messages) == 0 {
+		return "the final log holds no event" + rest
 	}
 	var held []string
 	for i, m := range messages {
@@ -282,7 +289,7 @@ func (ix *index) logFact() string {
 		held = append(held, fmt.Sprintf("%s at position %d", ix.orderOf(m.Order), m.Position))
 	}
 	if len(messages) == 1 {
-		return "the final log holds 1 event: " + held[0]
+		return "the final log holds 1 event: " + held[0] + rest
 	}
-	return fmt.Sprintf("the final log holds %d events: %s", len(messages), strings.Join(held, ", "))
+	return fmt.Sprintf("the final log holds %d events: %s", len(messages), strings.Join(held, ", ")) + rest
 }

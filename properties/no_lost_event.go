@@ -153,7 +153,11 @@ func (ix *index) lostFacts(order string) []string {
 		facts = append(facts, "the broker took an event of "+order+" and had no queue for it: it confirms such a message and forgets it")
 	}
 	if len(publishes) == 0 {
-		facts = append(facts, "no publish of "+order+" was seen on any link")
+		fact := "no publish of " + order + " was seen on any link"
+		if ix.others > 0 { // such a message may name the order too
+			fact += ", not counting the messages that the when rule leaves out"
+		}
+		facts = append(facts, fact)
 	}
 	return facts
 }
