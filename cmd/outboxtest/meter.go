@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/report"
 )
 
 const (
@@ -115,7 +116,7 @@ func progressText(target string, p harness.Progress, trials int, took time.Durat
 		fmt.Fprintf(&b, ", %d without a verdict", p.Undecided)
 	}
 	if took >= time.Second && trials > 0 {
-		fmt.Fprintf(&b, ", %.1f trials/s", float64(trials)/took.Seconds())
+		b.WriteString(", " + report.Pace(float64(trials)/took.Seconds()))
 	}
 	return b.String()
 }

@@ -87,6 +87,14 @@ func TestHeadline(t *testing.T) {
 	}
 }
 
+func TestPace(t *testing.T) {
+	for rate, want := range map[float64]string{14.12: "14.1 trials/s", 1: "1.0 trials/s", 0.999: "60 trials/min", 0.0467: "2.8 trials/min", 0.0005: "0.03 trials/min"} {
+		if got := Pace(rate); got != want {
+			t.Errorf("%v a second is told as %q, want %q", rate, got, want)
+		}
+	}
+}
+
 func TestWriteJudgement(t *testing.T) {
 	j := properties.Judgement{
 		Verdict: properties.Fail,

@@ -122,6 +122,14 @@ func recovered(p Points) string {
 	return text + "; they are not in the total above"
 }
 
+// Pace tells a rate of trials, a slow one by the minute, so that it does not round to nothing.
+func Pace(perSecond float64) string {
+	if perSecond < 1 {
+		return fmt.Sprintf("%.2g trials/min", 60*perSecond)
+	}
+	return fmt.Sprintf("%.1f trials/s", perSecond)
+}
+
 // ground tells what the run stood on.
 func ground(r Result) string {
 	e := r.Environment
@@ -130,7 +138,7 @@ func ground(r Result) string {
 		parts = append(parts, fmt.Sprintf("seed %d", r.Seed))
 	}
 	if r.TrialsPerSecond > 0 {
-		parts = append(parts, fmt.Sprintf("%.1f trials/s", r.TrialsPerSecond))
+		parts = append(parts, Pace(r.TrialsPerSecond))
 	}
 	for _, server := range []struct{ name, version string }{{"PostgreSQL", e.Postgres}, {"", e.Broker}, {"outboxtest", e.Harness}} {
 		if server.version != "" {
