@@ -119,7 +119,7 @@ func TestAnAppThatDoesNotMakeTheSchema(t *testing.T) {
 	target.App.Ready, target.App.ReadyWithin = targets.Ready{Port: true}, 0
 	target.App.Env = map[string]string{targets.EnvPostgresURL: "{{.Postgres.URL}}&no_such_setting=1"}
 	_, err = s.jobs(t.Context(), target)
-	blames(t, err, "app.0, to make the schema, exited with status 1 before it was ready", "its port", "no_such_setting")
+	blames(t, err, "app.0, to make the schema, exited with status 1 before it was ready", "the harness waited for its port", "no_such_setting")
 }
 
 func TestMigrationCommand(t *testing.T) {

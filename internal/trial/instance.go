@@ -143,7 +143,7 @@ func (in *instance) watch(p process, probe *probe, dead chan struct{}) {
 	in.process = nil
 	in.ending = p.State().String()
 	if !in.isUp && probe != nil {
-		in.ending += ", before it was ready: it was waited for " + in.hide(waitedFor(probe))
+		in.ending += ", before it was ready: the harness waited for " + in.hide(waitedFor(probe))
 	}
 	if in.isUp {
 		in.up = make(chan struct{})

@@ -175,7 +175,7 @@ func startedOnce(ctx context.Context, in *instance) error {
 	case exited && in.port != nil && in.port.stranger() != nil:
 		return &PortError{Instance: s.Name, Port: in.port.number}
 	case exited:
-		return &TargetError{Stage: StageSchema, Instance: s.Name + doing, What: fmt.Sprintf("%s before it was ready: it was waited for %s", process.State(), why), Log: logTail(s.Log)}
+		return &TargetError{Stage: StageSchema, Instance: s.Name + doing, What: fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), why), Log: logTail(s.Log)}
 	}
 	return &TargetError{Stage: StageSchema, Instance: s.Name + doing, What: fmt.Sprintf("was not ready within %v: waited for %s", in.within, why),
 		Mend: "see that it comes up and that app.ready in the manifest says how that shows, or raise app.ready-within", Log: logTail(s.Log)}

@@ -259,7 +259,7 @@ func TestWhy(t *testing.T) {
 	tr.until("the silent request", func() bool { return tr.State(relay0).InFlight == 1 })
 	for i, want := range []string{
 		`"insert" was seen 2 times on relay.0/postgres, and #3 never came`,
-		`"update" was not seen on relay.0/postgres, where there were "insert" 2 times, "silent" 1 times`,
+		`"update" was not seen on relay.0/postgres, where there were "insert" 2 times, "silent" once`,
 		`there is no link relay.7/postgres`,
 		`"silent" #1 came on relay.0/postgres, and its moment unanswered did not`,
 		`the clock did not come to 277h46m40s`,

@@ -67,7 +67,7 @@ func TestNextForgets(t *testing.T) {
 	if all[0].Fired() || all[0].State != StateDisarmed || all[1].Fired() {
 		t.Errorf("faults: %+v", all)
 	}
-	for i, want := range []string{`"update" was seen 1 times`, `"delete" was seen on relay.0/postgres only before the fault's turn, 1 times`} {
+	for i, want := range []string{`"update" was seen once`, `"delete" was seen on relay.0/postgres only before the fault's turn, once`} {
 		if got := all[1+i].Why; !strings.Contains(got, want) {
 			t.Errorf("why: %s, want %s", got, want)
 		}

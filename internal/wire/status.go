@@ -76,9 +76,9 @@ func (b *Board) why(f *armed) string {
 	case c == nil || c.used() == 0:
 		text = fmt.Sprintf("%q was not seen on %s, where there were %s", p.Label, p.Link, s)
 	case c.used() <= f.from:
-		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %d times", p.Label, p.Link, c.used())
+		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, times(c.used()))
 	case c.used()-f.from < p.N:
-		text = fmt.Sprintf("%q was seen %d times on %s, and #%d never came", p.Label, c.used()-f.from, p.Link, p.N)
+		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, times(c.used()-f.from), p.Link, p.N)
 	case idle && p.Moment == faults.Before && plain != "commit" && plain != "rollback" && plain != "sync":
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", plain)
 	default:
@@ -88,6 +88,13 @@ func (b *Board) why(f *armed) string {
 		text += fmt.Sprintf(" (%d connections of it could not be read)", opaque)
 	}
 	return text
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
 }
 
 // seen returns the scope that a point counts in.
@@ -109,7 +116,7 @@ func (s scope) String() string {
 	var all []string
 	for label, c := range s {
 		if c.used() > 0 {
-			all = append(all, fmt.Sprintf("%q %d times", label, c.used()))
+			all = append(all, fmt.Sprintf("%q %s", label, times(c.used())))
 		}
 	}
 	if len(all) == 0 {
