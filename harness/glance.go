@@ -25,7 +25,9 @@ func (r *run) glance(ctx context.Context) error {
 	}
 	cells := r.share(all)
 	cells = cells[:min(len(cells), glanced)]
-	if err := r.newWalk(search.Alone(cells...), &seconds{}).visit(ctx); err != nil || r.stopped() {
+	w := r.newWalk(search.Alone(cells...), &seconds{})
+	w.sweep.Phase = "first look" // the result counts these cells only where they convict or a sweep follows
+	if err := w.visit(ctx); err != nil || r.stopped() {
 		return err
 	}
 	for _, c := range cells {

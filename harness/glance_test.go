@@ -23,8 +23,10 @@ func TestALikelyCellConvictsBeforeTheOtherRunsAreRecorded(t *testing.T) {
 	} {
 		t.Run(c.target, func(t *testing.T) {
 			s := borrow(t)
+			phases := map[string]bool{}
 			result, err := s.Run(t.Context(), find(t, c.target).Target, Options{
 				Out: t.TempDir(), Orders: 1, Points: c.points, Depth: DepthSingle, StopAtFirst: true,
+				Progress: func(p Progress) { phases[p.Phase] = true },
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -36,6 +38,9 @@ func TestALikelyCellConvictsBeforeTheOtherRunsAreRecorded(t *testing.T) {
 			runs = slices.Compact(runs)
 			if result.Verdict != c.verdict || !slices.Contains(runs, search.RunStepwise) || (len(runs) > 1) != c.others {
 				t.Errorf("%s with the cells of %q, want %s, and others than those of the first run: %t", result.Verdict, runs, c.verdict, c.others)
+			}
+			if phases["sweep"] != c.others || c.others && !phases["first look"] {
+				t.Errorf("the progress showed %v; want a sweep, behind a first look: %t", phases, c.others)
 			}
 			if c.others && result.Points.Exercised+result.Points.NotApplicable != result.Points.Total {
 				t.Errorf("the glance has left cells out: %+v", result.Points)

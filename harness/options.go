@@ -90,7 +90,7 @@ type Options struct {
 
 // Progress is how far a run has come.
 type Progress struct {
-	// Phase is what is being done: build, recording, sweep, recovery, explore.
+	// Phase is what is being done: build, recording, first look (with StopAtFirst), sweep, recovery, explore.
 	Phase string
 	// Done and Total count the phase's cells, or its trials where it has none; Total is 0
 	// when it is not known.
