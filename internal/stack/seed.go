@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
@@ -91,7 +92,10 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 		"--locale", "C", "--no-sync")
 }
 
-// run runs a program as the server's user, to its end or until the context's.
+// lastSteps is how long a program that is no longer wanted has to end by itself.
+const lastSteps = 5 * time.Second
+
+// run runs a program as the server's user, to its end or until lastSteps after the context's.
 func (c *cluster) run(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	p, err := proc.Start(ctx, proc.Spec{
@@ -104,6 +108,11 @@ func (c *cluster) run(ctx context.Context, argv ...string) error {
 	select {
 	case <-p.Done():
 	case <-ctx.Done():
+		// A backend of initdb that dies of a signal, SIGTERM too, leaves its files in /dev/shm.
+		select {
+		case <-p.Done():
+		case <-time.After(lastSteps):
+		}
 		return errors.Join(fmt.Errorf("run %s: %w", name, ctx.Err()), p.Kill())
 	}
 	if state := p.State(); state.Code != 0 {
