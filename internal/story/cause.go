@@ -24,7 +24,7 @@ func signs() []sign {
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const together = "Write the order and its outbox row in one transaction, and publish from that row."
 	const record = "Insert the event's own id and the consumer's name under a unique key, in the transaction of the effect."
-	timeout := Cause{"no-timeout", "A call waits for ever on a connection that has fallen silent.", "Give every call a deadline on the client's side, and connect anew when it passes."}
+	timeout := Cause{"no-timeout", "A call waits for ever on a connection that has fallen silent, or its timeout ends the loop.", "Give every call a deadline on the client's side, and connect anew when it passes."}
 	position := Cause{"position-before-publish", "The slot's position is confirmed before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
 	loop := Cause{"crash-loop", "Every new process ends at what the fault has left behind.", "Let a start cope with half-done work, and take a repeat for no error. The process's log says where it ends."}
 	return []sign{
@@ -35,7 +35,7 @@ func signs() []sign {
 		{lost, (*trace).markedFirst, Cause{"marked-before-publish", "The row is marked before the broker has the event.", "Publish first, wait for the acknowledgement, then mark. A claim needs an expiry."}},
 		{lost, (*trace).markedUncommitted, Cause{"marked-before-broker-commit", "The row is marked while its event is in an open transaction of the broker.", "Commit the broker's transaction first, then mark."}},
 		{lost, (*trace).markedUnanswered, Cause{"marked-without-ack", "The row is marked though the broker never acknowledged the event.", "Mark only what the broker has acknowledged, and keep trying the rest."}},
-		{lost, (*trace).claimed, Cause{"claim-never-ends", "No relay takes up a row that was claimed before the fault.", "Let claims expire within drain.seconds, by a loop that outlives errors."}},
+		{lost, (*trace).claimed, Cause{"claim-never-ends", "No relay takes up a row that was claimed before the fault.", "Let claims expire within drain.seconds, by a loop that outlives errors, and let no crash use up the last attempt."}},
 		{lost, (*trace).passedOver, Cause{"late-commit-skipped", "The relay passes over a row that commits after a younger one.", "Select the rows that are not marked: ids and times are not in the order of commits."}},
 		{lost, (*trace).confirmed, position},
 		{lost, (*trace).readsBehind, Cause{"slot-made-too-late", "The replication slot is made after the order's commit, and begins behind it.", "Make one lasting slot before the first order, and never make it anew."}},
@@ -45,7 +45,8 @@ func signs() []sign {
 		{ghost, (*trace).sentByApp, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", together}},
 		{once, (*trace).loops, loop},
 		{once, (*trace).writtenTwice, Cause{"row-written-twice", "The app repeats a transaction that had committed, and adds a second row for the order.", "Add the event's row only where the order's row is new, or make the event's id of the order."}},
-		{once, (*trace).newID, Cause{"new-id-for-a-repeat", "A repeated event gets a new id, so no consumer can know it.", "Make the id when the row is written, and send that one every time."}},
+		{once, (*trace).newID, Cause{"new-id-for-a-repeat", "A repeated event gets a new id, so no consumer can know it.", "Make the id when the row is written, and send that one every time, also from a copy of the row."}},
+		{once, (*trace).recordDeleted, Cause{"record-deleted", "The consumer deletes its record of an event, and the event comes again.", "Keep the record for as long as an event can come again, also at a start and after an error."}},
 		{once, (*trace).repeated, Cause{"repeat-applied", "The consumer does not know an event that comes again.", record}},
 		{once, (*trace).recordShared, Cause{"record-shared", "The consumer takes another consumer's record of the event for its own.", record}},
 		{once, (*trace).recordedFirst, Cause{"recorded-before-effect", "The event is recorded as seen in another transaction than its effect.", record}},

@@ -70,9 +70,19 @@ func (t *trace) markedFirst() bool {
 }
 
 // markedUnanswered: a publish was tried, or the fault may have kept one in the client. Where Postgres
-// failed before any publish, the row may have gone by a torn transaction.
+// failed before any publish, the row may have gone by a torn transaction. What takes a dead relay's
+// row away without a publish is a clean-up, and no mark.
 func (t *trace) markedUnanswered() bool {
-	return t.marked() && (len(t.publishes) > 0 || history.ServerOf(t.struck(t.publisher).Fault.On) != "postgres")
+	if !t.marked() {
+		return false
+	}
+	if kill, touches := t.struck(t.publisher, faults.Kill), t.touches(); kill != nil {
+		dead := kill.At + planned(kill.Fault).Later
+		if last := touches[len(touches)-1]; last.by.Request.At > dead && !slices.ContainsFunc(t.publishes, func(x exchange) bool { return x.at > dead }) {
+			return false
+		}
+	}
+	return len(t.publishes) > 0 || history.ServerOf(t.struck(t.publisher).Fault.On) != "postgres"
 }
 
 // markedUncommitted: the broker had taken the event into a transaction, and the mark came before the fault.
@@ -203,6 +213,18 @@ func (t *trace) newID() bool {
 }
 
 func (t *trace) repeated() bool { return t.effects() > 1 && len(t.deliveries) > 1 }
+
+// recordDeleted: between the deliveries the consumer added to a table and then deleted from it.
+func (t *trace) recordDeleted() bool {
+	added := map[string]bool{}
+	return t.repeated() && slices.ContainsFunc(t.commits, func(c commit) bool {
+		return c.by.Of("consumer") && c.At > t.deliveries[0].at && c.At < t.deliveries[len(t.deliveries)-1].at &&
+			slices.ContainsFunc(c.rows(), func(r history.Changed) bool {
+				added[r.Table] = added[r.Table] || r.Adds()
+				return added[r.Table] && r.Kind == "delete"
+			})
+	})
+}
 
 // givenAway: the consumer acknowledged the event without an effect, and does not apply from a table of its own.
 func (t *trace) givenAway() bool {

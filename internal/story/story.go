@@ -151,7 +151,7 @@ func (t *trace) end() string {
 	case t.property == properties.NoGhostEvent:
 		return t.Order + "'s event is in the broker's log all the same."
 	case t.property == properties.AppliedOnce && t.Consumer != "" && len(t.deliveries) > 0:
-		applied := "never applied it"
+		applied := "has no effect of it"
 		if t.effects() > 0 {
 			applied = "applied it " + times(t.effects())
 		}

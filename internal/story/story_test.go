@@ -95,6 +95,8 @@ func TestCauses(t *testing.T) {
 		"row-left-out":                      {"row-left-out", label("update outbox")},
 		"confirms-one-byte-more":            {"position-before-publish", label("status")},
 		"listener-skips-a-late-commit":      {"late-commit-skipped", ledger(properties.LedgerLog)},
+		"purges-at-its-start":               {"", fault},
+		"forgets-at-its-start":              {"record-deleted", label("deliver")},
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)
