@@ -291,6 +291,9 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 	if d.taken() > budget && (d.stuckSince.IsZero() || d.since(d.stuckSince) > budget || d.taken() > 2*budget) {
 		out.Basis = properties.BasisNone
 		out.Why = fmt.Sprintf("after %v %d orders had no event and %d effects were missing, without evidence why", budget, missing, unapplied) + d.t.late()
+		if asked := promiseTimes * d.t.promise().Polls; missing > 0 && out.Polls > 1 && out.Polls < asked {
+			out.Why += fmt.Sprintf("; the relay looked %d times and a loss takes %d: shorten its interval, or lower drain.polls", out.Polls, asked)
+		}
 		out.Grace = d.ledgers.held()
 		return true, nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -141,6 +142,23 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 		drained, _ := ended(t, d.rec)
 		if drained.Basis != properties.BasisNone || drained.Why == "" {
 			t.Errorf("standing still every %d readings: %s: %s", every, drained.Basis, drained.Why)
+		}
+	}
+}
+
+// A relay that polls too seldom to be convicted within the budget is told what would decide.
+func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
+	for polls, want := range map[int]string{1000: "lower drain.polls", 1: ""} {
+		c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
+		d := waiting(t, c, &ledgers{committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
+		d.refresh = func(context.Context) error {
+			relay := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
+			d.rec.observe(wire.Observation{Link: relay, What: properties.WireReply, Label: "select outbox idle", Event: frame.Event{Idle: true}})
+			return nil
+		}
+		drained, _, err := d.settle(t.Context())
+		if err != nil || !strings.HasSuffix(drained.Why, want) || (drained.Basis == properties.BasisPromise) != (want == "") {
+			t.Errorf("with %d polls promised the wait ends on %q: %q, %v", polls, drained.Basis, drained.Why, err)
 		}
 	}
 }
