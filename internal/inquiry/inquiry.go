@@ -61,9 +61,12 @@ func (q *Inquiry) Take(ctx context.Context, v Visit, where string) error {
 	// All are written down before the first is replayed: the next trial of the job takes the logs away.
 	var news []*finding
 	for _, p := range v.Judgement.Results {
-		for _, violation := range p.Violations {
+		for i, violation := range p.Violations {
 			seen := sight(v, p.Property, violation)
 			f.lock(func() { f.seen[p.Property] = report.See(f.seen[p.Property], seen) })
+			if i > 0 {
+				continue // a cell counts once, however many orders it has cost
+			}
 			if into := q.open(p.Property, v); into != nil {
 				into.Sighting = seen
 				news = append(news, q.writeDown(v, p.Property, violation, into))

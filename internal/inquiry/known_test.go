@@ -51,6 +51,9 @@ func TestAViolationThatTakesNoFaultIsShownOnce(t *testing.T) {
 	q, v := scripted(t), lost(t, `app.0/postgres "commit" #1 after`)
 	shown := &report.Violation{Cells: 1, Reproduced: report.Reproduced{Failed: 1, Runs: 1}}
 	q.Findings.found["no-lost-event "+noFault] = shown
+	for i, r := range v.Judgement.Results { // two lost orders are one cell
+		v.Judgement.Results[i].Violations = append(r.Violations, r.Violations...)
+	}
 	if err := q.Take(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
