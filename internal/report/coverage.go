@@ -82,15 +82,16 @@ func columnOrder(name string) string { return strings.Replace(name, "kill", "", 
 func (t *table) column(c Cell) *column {
 	text, _, _ := strings.Cut(c.Fault, " until ")
 	kind, variant, varies := strings.Cut(text, ", ")
-	if varies {
-		word, _, _ := strings.Cut(variant, " ")
-		if strings.HasSuffix(variant, " linger") {
-			word = "lingers"
-		}
-		kind += " " + word
-	}
-	if strings.HasPrefix(kind, "silence ") { // a column for each link would be wider than a screen
+	word, _, _ := strings.Cut(variant, " ")
+	switch { // a column for each link would be wider than a screen
+	case strings.HasPrefix(kind, "silence "):
 		kind, varies = "silence at rest", true
+	case strings.HasPrefix(kind, "cut") && word == "for":
+		kind = "outage"
+	case strings.HasSuffix(variant, " linger"):
+		kind += " lingers"
+	case varies && word != "for":
+		kind += " " + word
 	}
 	for _, col := range t.columns {
 		if col.name == kind {

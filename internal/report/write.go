@@ -67,8 +67,8 @@ func Write(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// partly reports whether cells of the run are missing, for whatever reason.
-func partly(r Result) bool { return len(r.Unreached)+len(r.NotTried) > 0 }
+// partly reports whether cells of the run are missing, for whatever reason, or it swept a part only.
+func partly(r Result) bool { return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" }
 
 func writeProperty(b *bytes.Buffer, property Property, width int, partly, color bool) {
 	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)

@@ -39,6 +39,8 @@ const stepsMost = 14
 // unheard ends the text of a step whose answer never reached the client.
 const unheard = ", answer lost"
 
+const startedAgain = "was started again"
+
 // exitsShown is how much of a crash loop a picture has.
 const exitsShown = 3
 
@@ -57,6 +59,9 @@ func (t *trace) steps() (list []Step) {
 	anchors := []time.Duration{t.asked}
 	for _, e := range t.blows {
 		anchors = append(anchors, e.At)
+	}
+	if len(t.deliveries) > 0 {
+		anchors = append(anchors, t.deliveries[len(t.deliveries)-1].at) // what the consumer made of it decides
 	}
 	distance := func(d deed) time.Duration {
 		nearest := t.ended
@@ -128,7 +133,7 @@ func (t *trace) happenings() (list []deed) {
 			add(e.Process.Instance, "exited", "", true)
 		case e.Process != nil && e.Process.What == "started":
 			if started[e.Process.Instance] {
-				add(e.Process.Instance, "was started again", "", true)
+				add(e.Process.Instance, startedAgain, "", true)
 			}
 			started[e.Process.Instance] = true
 		}
@@ -162,7 +167,8 @@ func of(orders []string) string {
 
 func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
 	d.Step = Step{At: x.at, Who: x.Instance(), From: x.Role(), To: x.Server()}
-	d.own = slices.Contains(x.orders(), t.Order) || t.acknowledges(x, t.anyones...)
+	others := t.Consumer != "" && x.sent.Consumer != t.Consumer && slices.Contains(t.trial.Consumers, x.sent.Consumer)
+	d.own = slices.Contains(x.orders(), t.Order) && !others || t.acknowledges(x, t.anyones...)
 	d.done = t.done(x)
 	d.Text, worth = cmp.Or(d.done, "sent "+strconv.Quote(x.sent.Label)), d.done != ""
 	if x.sent.Label == "deliver" || x.sent.Label == "xlogdata" || x.sent.What == properties.WirePush {

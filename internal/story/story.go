@@ -64,6 +64,9 @@ func (t *trace) beginning() string {
 func (t *trace) blow() string {
 	if len(t.blows) == 0 {
 		text := "Nothing crashed and no connection broke"
+		if i := slices.IndexFunc(t.happenings(), func(d deed) bool { return d.Text == startedAgain }); i >= 0 {
+			text = "No fault struck, but " + t.happenings()[i].Who + " " + startedAgain
+		}
 		if other := t.overtaker(); other != "" {
 			text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.Order)
 		}
@@ -82,7 +85,7 @@ func (t *trace) blow() string {
 		}
 	}
 	text := fmt.Sprintf("At %s %s %s", since(first.At), who, suffered(first.Fault))
-	if first.At < t.placed.At {
+	if t.committed[t.Order] && first.At < t.placed.At {
 		text = "Before that, a" + text[1:]
 	}
 	if last != "" {

@@ -192,10 +192,11 @@ func TestAnUpsertAsksForAnUpdate(t *testing.T) {
 
 func TestTheStepsThatDecideAreTold(t *testing.T) {
 	for name, c := range map[string]struct{ told, untold string }{
-		"inner-rollback":         {"rolled back to a savepoint", "deallocate"},
-		"lock-timeout-as-repeat": {"Postgres kept its sessions and locks", "before it heard so"},
-		"reaper-ends":            {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
-		"rejects-then-dies":      {"consumer.0 broker consumer received o1 }", "pending"},
+		"inner-rollback":          {"rolled back to a savepoint", "deallocate"},
+		"lock-timeout-as-repeat":  {"Postgres kept its sessions and locks", "before it heard so"},
+		"reaper-ends":             {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
+		"send-inside-transaction": {"o1 was never committed", "Before that"},
+		"rejects-then-dies":       {"consumer.0 broker consumer received o1 }", "pending"},
 	} {
 		if text := fmt.Sprint(*Tell(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
 			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)
