@@ -126,9 +126,12 @@ func timeLeft(p harness.Progress, took time.Duration) string {
 	if took < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
 		return ""
 	}
-	left := took / time.Duration(p.Done) * time.Duration(p.Total-p.Done)
-	if left > 90*time.Second {
-		return fmt.Sprintf(", about %.0f min left", left.Minutes())
+	left, guess := took/time.Duration(p.Done)*time.Duration(p.Total-p.Done), "about"
+	if p.Violations > 0 { // their replays are no cells, and may take longer than all of them
+		guess = "over"
 	}
-	return fmt.Sprintf(", about %.0f s left", max(5, left.Round(5*time.Second).Seconds()))
+	if left > 90*time.Second {
+		return fmt.Sprintf(", %s %.0f min left", guess, left.Minutes())
+	}
+	return fmt.Sprintf(", %s %.0f s left", guess, max(5, left.Round(5*time.Second).Seconds()))
 }

@@ -27,7 +27,7 @@ func TestPlainLinesComeNowAndThen(t *testing.T) {
 		pass(100 * time.Millisecond)
 	}
 	m.clear()
-	want := "polling: sweep 50/400, 10.0 trials/s\npolling: sweep 150/400, about 25 s left, 1 violation, 10.0 trials/s; leases\n"
+	want := "polling: sweep 50/400, 10.0 trials/s\npolling: sweep 150/400, over 25 s left, 1 violation, 10.0 trials/s; leases\n"
 	if said.String() != want {
 		t.Errorf("got:\n%swant:\n%s", said, want)
 	}
