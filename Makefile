@@ -54,7 +54,7 @@ test: ## vet, and all tests with the race detector, on real servers; installs wh
 	@# The package that takes as long as all others together begins first.
 	@# Compiler, linker and tests take less processor time when they collect less garbage.
 	GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -timeout 40m \
-		-parallel $$((3 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
+		-parallel $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
 
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers

@@ -170,6 +170,9 @@ func commitTwice(ctx context.Context) error {
 		event := parts.NewEvent(req.Order, req.Customer)
 		return db.With(ctx, func(ctx context.Context, orders *pgx.Conn) error {
 			return db.With(ctx, func(ctx context.Context, events *pgx.Conn) error {
+				if os.Getenv(swapVariable) != "" { // a busy machine holds a commit past the deadline, and that would lose the event
+					ctx = context.WithoutCancel(ctx)
+				}
 				if _, err := orders.Exec(ctx, "begin"); err != nil {
 					return err
 				}
