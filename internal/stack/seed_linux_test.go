@@ -44,7 +44,7 @@ func TestAStartThatIsGivenUpLeavesNoSharedMemory(t *testing.T) {
 	giveUp()
 	files := <-found
 	if len(files) == 0 {
-		t.Skip("no backend of initdb was seen with shared memory")
+		t.Fatal("no backend of initdb was seen with shared memory")
 	}
 	slow := time.Since(gaveUp) >= lastSteps
 	for _, file := range files {

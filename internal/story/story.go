@@ -64,8 +64,9 @@ func (t *trace) beginning() string {
 func (t *trace) blow() string {
 	if len(t.blows) == 0 {
 		text := "Nothing crashed and no connection broke"
-		if i := slices.IndexFunc(t.happenings(), func(d deed) bool { return d.Text == startedAgain }); i >= 0 {
-			text = "No fault struck, but " + t.happenings()[i].Who + " " + startedAgain
+		happened := t.happenings()
+		if i := slices.IndexFunc(happened, func(d deed) bool { return d.Text == startedAgain }); i >= 0 {
+			text = "No fault struck, but " + happened[i].Who + " " + startedAgain
 		}
 		if other := t.overtaker(); other != "" {
 			text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.Order)
