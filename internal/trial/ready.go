@@ -108,22 +108,26 @@ func (in *instance) await(p process, probe *probe) {
 // there is nothing to learn from such a target.
 func (in *instance) overdue(p process, probe *probe) {
 	text := fmt.Sprintf("was not ready within %v: waited for %s", in.within, in.hide(waitedFor(probe)))
+	current := func() bool { return in.process == p && !in.condemned }
 	in.mu.Lock()
-	current := in.process == p && !in.condemned
-	if current {
-		in.late = text
-	}
+	over := !current()
 	in.mu.Unlock()
-	if !current {
+	if over {
 		return
 	}
-	if !in.t.faulted() {
+	// The warden learns it first: a wait that ends on a late instance must find the failure, too.
+	if in.t.faulted() {
+		in.t.job.Log.Info("an instance is not ready in time", "instance", in.id, "why", text)
+		in.t.warden.hurt()
+	} else {
 		in.t.warden.fail(&TargetError{Stage: StageReady, Instance: in.id.String(), What: text, Mend: fmt.Sprintf(
 			"see that it comes up and that %s.ready in the manifest says how that shows, or raise %s.ready-within", in.id.Role, in.id.Role), Log: in.tail()})
-		return
 	}
-	in.t.job.Log.Info("an instance is not ready in time", "instance", in.id, "why", text)
-	in.t.warden.hurt()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if current() {
+		in.late = text
+	}
 }
 
 // hide leaves out what an answer may tell of the passwords.
