@@ -154,7 +154,7 @@ func propertyCases(r Result, p Property) []junitCase {
 // violationLines are what a person needs to believe a violation and to see it again. The
 // evidence is as it was observed.
 func violationLines(v Violation) []string {
-	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story), []string{"  fault: " + faultText(v)})
+	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayIt(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}

@@ -8,16 +8,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/story"
 )
 
-// storyLines are a story's sentences, its cause and its lanes.
-func storyLines(indent string, s *story.Story) []string {
+// storyLines are a story's sentences, its cause, the lines that replay it, and its lanes: those come last,
+// because they may fill a screen.
+func storyLines(indent string, s *story.Story, replay ...string) []string {
 	if s == nil {
-		return nil
+		return replay
 	}
 	lines := foldNested(indent, s.Sentences...)
 	if c := s.Cause; c != nil {
 		lines = append(lines, foldNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "mend: "+c.Mend)...)
 	}
-	if len(s.Steps) > 0 {
+	if lines = append(lines, replay...); len(s.Steps) > 0 {
 		lines = append(lines, indent+"       app Postgres relay broker consumer")
 	}
 	for _, step := range s.Steps {

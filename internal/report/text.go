@@ -64,11 +64,10 @@ func counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// Details are the lines below a violation's summary, indented by two: the story, the
-// fault and its point, the evidence, how many replays failed again, and the
-// line that replays it.
+// Details are the lines below a violation's summary, indented by two: the story with the line that
+// replays it, the fault and its point, the evidence, and how many replays failed again.
 func Details(v Violation) []string {
-	lines := append(storyLines("  ", v.Story), Fold("  ", "fault: "+faultText(v))...)
+	lines := append(storyLines("  ", v.Story, replayIt(v)...), Fold("  ", "fault: "+faultText(v))...)
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 		lines = append(lines, foldEach("    ", v.Evidence...)...)
@@ -82,9 +81,6 @@ func closing(v Violation) []string {
 	if v.Unkept != "" {
 		lines = append(lines, Fold("  ", "not kept: "+v.Unkept)...)
 	}
-	if line := ReplayLine(v); line != "" {
-		lines = append(lines, "  replay it: "+line)
-	}
 	if v.History != "" {
 		lines = append(lines, "  judge its history again: outboxtest check "+shellWord(v.History))
 	}
@@ -92,6 +88,13 @@ func closing(v Violation) []string {
 		lines = append(lines, "  what its processes wrote: "+shellWord(v.Logs))
 	}
 	return lines
+}
+
+func replayIt(v Violation) []string {
+	if line := ReplayLine(v); line != "" {
+		return []string{"  replay it: " + line}
+	}
+	return nil
 }
 
 // ReplayLine is the command that replays a violation, for a shell; empty where

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
@@ -86,7 +87,7 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partly, color 
 		}
 		lines := Details(v)
 		if told++; told > mostEvidence {
-			lines = append(Fold("  ", "fault: "+faultText(v)), closing(v)...)
+			lines = slices.Concat(replayIt(v), Fold("  ", "fault: "+faultText(v)), closing(v))
 		}
 		for _, line := range lines {
 			b.WriteString("  " + line + "\n")

@@ -94,9 +94,9 @@ func (t *trace) deeds() []deed {
 			list = append(list, d)
 		}
 	}
-	from := t.asked // or from the earlier order on that the fault met
+	from := t.asked // or from the earlier order on that the first fault met
 	for _, e := range t.h {
-		if e.Call != nil && len(t.blows) > 0 && e.At < t.blows[0].At {
+		if e.Call != nil && t.firstFault != nil && e.At < t.firstFault.At {
 			from = min(t.asked, e.At)
 		}
 	}

@@ -71,7 +71,7 @@ func (t *trace) blow() string {
 		if other := t.overtaker(); other != "" {
 			text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.Order)
 		}
-		if len(t.trial.Faults) > 0 && !slices.ContainsFunc(t.h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == "fired" }) {
+		if len(t.trial.Faults) > 0 && t.firstFault == nil {
 			text += "; the planned fault never struck, so a timeout or a race of the target's own is enough"
 		}
 		return text + "."
@@ -95,6 +95,9 @@ func (t *trace) blow() string {
 	if len(t.blows) > 1 {
 		next := t.blows[len(t.blows)-1]
 		text += fmt.Sprintf("; at %s %s %s", since(next.At), history.InstanceOf(next.Fault.On), suffered(next.Fault))
+	}
+	if e := t.firstFault; e.At < min(first.At, t.asked) {
+		text += fmt.Sprintf("; earlier, at %s, %s %s", since(e.At), history.InstanceOf(e.Fault.On), suffered(e.Fault))
 	}
 	return text + "."
 }

@@ -196,11 +196,28 @@ func TestTheStepsThatDecideAreTold(t *testing.T) {
 		"lock-timeout-as-repeat":  {"Postgres kept its sessions and locks", "before it heard so"},
 		"reaper-ends":             {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
 		"send-inside-transaction": {"o1 was never committed", "Before that"},
+		"late-confirm":            {"ms, relay.0 was kept waiting for the broker.", "Before that"},
+		"mark-before-publish":     {"was killed, after it had committed update outbox (o1).", "earlier"},
 		"rejects-then-dies":       {"consumer.0 broker consumer received o1 }", "pending"},
 	} {
 		if text := fmt.Sprint(*Tell(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
 			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)
 		}
+	}
+}
+
+// What a hold did to o1 makes the loss of o2.
+func TestAnEarlierOrderThatAHoldMetIsDrawn(t *testing.T) {
+	h, property, v := recorded(t, "late-confirm")
+	drawn := func() bool {
+		return slices.ContainsFunc(Tell(h, property, v).Steps, func(s Step) bool { return s.Text == "published o1" })
+	}
+	if !drawn() {
+		t.Error("o1 is left out")
+	}
+	h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.Do == "hold" })
+	if drawn() {
+		t.Error("o1 is drawn, and nothing struck it")
 	}
 }
 

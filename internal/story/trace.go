@@ -24,6 +24,8 @@ type trace struct {
 	blows   []properties.Event // the faults that struck from the order's segment on, but for holds
 	drain   properties.Drain
 	ended   time.Duration // the wait for the outbox
+	// firstFault is the first that struck, of any kind and segment; nil if none did.
+	firstFault *properties.Event
 
 	committed map[string]bool
 	log       []properties.Message
@@ -112,6 +114,9 @@ func newTrace(h []properties.Event, property string, v properties.Violation) *tr
 }
 
 func (t *trace) see(e properties.Event) {
+	if t.firstFault == nil && e.Fault != nil && e.Fault.What == "fired" {
+		t.firstFault = &e
+	}
 	switch {
 	case e.Call != nil && e.Call.Order == t.Order:
 		t.asked = e.At
