@@ -56,6 +56,10 @@ test: ## vet, and all tests with the race detector, on real servers; installs wh
 	GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -timeout 40m \
 		-parallel $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
 
+.PHONY: whole
+whole: ## what make test leaves out for its minutes: the lengthy commands of the pages, and sweeps with all other faults
+	OUTBOXTEST_WHOLE=1 go test -count=1 -timeout 2h -run '^(TestTheCommandsOfThePages|TestFaultsAtWork)$$' $(TESTFLAGS) ./cmd/outboxtest ./harness
+
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers
 	go vet -tags containers $(CONTAINERS) ./cmd/outboxtest

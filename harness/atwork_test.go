@@ -14,7 +14,7 @@ import (
 )
 
 // Silence, pause and stop each have a cell in the sweep that convicts a mutant and acquits its twin. A
-// kill at the same point convicts neither; with OUTBOXTEST_WHOLE=1, which takes minutes, no cell of any other fault does.
+// kill at the same point convicts neither; in make whole, which takes minutes, no cell of any other fault does.
 func TestFaultsAtWork(t *testing.T) {
 	t.Parallel()
 	twoConsumers := func(target *targets.Target) {

@@ -35,10 +35,10 @@ event: {order: 'body:$.order', id: 'header:Event-Id'}
 var (
 	// shown is a command on a line of its own, or between backticks with more than its name.
 	shown = regexp.MustCompile("(?m)^ *(?:[-$] |\\./)?((?:outboxtest (?:run|replay|merge|demo|doctor|init|check|list)\\b|make [a-z-]+(?:$|  )).*)|`(outboxtest [a-z]+ [^`]+|make [^`]+)`")
-	// elsewhere are commands with a placeholder, those that testdata has with their answers, and those that
-	// make test-containers and make findings execute. They are only parsed here.
-	elsewhere = regexp.MustCompile(`FILE|TARGET| init\b|--clean|container|thirdparty`)
-	// lengthy commands take minutes, and are executed where OUTBOXTEST_WHOLE is set.
+	// elsewhere are executed where what they need is at hand, and only parsed here: init by testdata/init_python.txtar,
+	// --clean and containers by make test-containers, the replays of libraries by make findings.
+	elsewhere = regexp.MustCompile(` init *$|--clean|--broker container|targets/thirdparty`)
+	// lengthy commands take minutes, and are executed by make whole.
 	lengthy = regexp.MustCompile(` demo |for 60s`)
 	broken  = regexp.MustCompile(`save-then-send|mark-before-publish|late-commit`)
 )
@@ -140,10 +140,10 @@ func textOf(t *testing.T, path string) string {
 
 func usersFolder(t *testing.T) string {
 	t.Helper()
-	dir := t.TempDir()
+	dir, history := t.TempDir(), textOf(t, "../../properties/testdata/complete.jsonl")
 	for name, text := range map[string]string{
 		"outbox.yaml": pagesManifest, "my-outbox.yaml": pagesManifest, "schema.sql": textOf(t, pollingSchema(t)),
-		"late-commit.yaml": textOf(t, "../../docs/examples/late-commit.yaml"),
+		"late-commit.yaml": textOf(t, "../../docs/examples/late-commit.yaml"), "FILE": history, "FILE.jsonl": history,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
