@@ -45,25 +45,52 @@ jobs:
           go-version-file: go.mod
       - run: make busy
 
-  third-party:
+  third-party-names:
     runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - id: list
+        run: echo "names=$(jq -cn '$ARGS.positional | map(split("/")[2])' --args targets/thirdparty/*/outbox.yaml)" >>"$GITHUB_OUTPUT"
+
+  third-party:
+    needs: third-party-names
+    strategy:
+      fail-fast: false
+      matrix:
+        name: ${{ fromJSON(needs.third-party-names.outputs.names) }}
+    runs-on: ubuntu-24.04
+    # Debian 12: the findings in Perl, PHP and Ruby are of its versions.
+    container:
+      image: rust:1.95-bookworm
+      options: --init
     timeout-minutes: 240
+    env:
+      NAME: ${{ matrix.name }}
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
-      - uses: actions/setup-java@v5.0.0
-        with:
-          distribution: temurin
-          java-version: "17"
       - uses: actions/setup-node@v5.0.0
         with:
-          node-version: "20"
-      - run: make third-party
-      # The table as it is today, beside the one that is committed.
+          node-version: "22"
+      # The checkout is another user's, and go build asks git for the version.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install the servers, Java, Python, and what the target's check-packages names
+        run: |
+          apt-get update -q
+          find "targets/thirdparty/$NAME" -name check-packages -exec sed -n "s/.*apt-get install \(.*\)'.*/\1/p" {} + |
+            DEBIAN_FRONTEND=noninteractive xargs apt-get install -q -y postgresql rabbitmq-server default-jdk-headless maven python3-venv
+      # Before the sweep, which rewrites scenarios in found/.
+      - run: make findings NAME="$NAME"
+      - if: ${{ !cancelled() }}
+        run: make third-party-one NAME="$NAME" THIRDPARTY='--orders 1 --budget 2h'
+      # The target's findings and row as they are today, beside those that are committed.
       - if: always()
-        run: git diff targets/thirdparty/README.md | tee "$GITHUB_STEP_SUMMARY"
+        run: git diff docs/findings.md targets/thirdparty/README.md | tee "$GITHUB_STEP_SUMMARY"
 
   clients:
     runs-on: ubuntu-24.04
