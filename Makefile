@@ -72,7 +72,7 @@ test-container-servers: ## of those, the ones with Postgres, NATS and RabbitMQ i
 	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/stack ./internal/stack/natsbroker ./internal/stack/rabbitbroker
 
 .PHONY: test-browser
-test-browser: ## the HTML report in headless Chromium, which is on the PATH or named by CHROMIUM
+test-browser: ## the HTML report in headless Chrome or Chromium, which is on the PATH or named by CHROMIUM
 	go test -tags browser -count=1 -v -run Browser ./internal/report
 
 .PHONY: api

@@ -65,7 +65,7 @@ func standIn(t *testing.T, path, does string) {
 }
 
 // needs runs the script, and returns its exit status and all that it said.
-func (m machine) needs(t *testing.T) (status int, said string) {
+func (m machine) needs(t *testing.T, env ...string) (status int, said string) {
 	t.Helper()
 	const script = ".ci/needs"
 	// With this go test knows that its result depends on the script.
@@ -73,7 +73,7 @@ func (m machine) needs(t *testing.T) (status int, said string) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(script, m.root)
-	cmd.Env = []string{"PATH=" + m.path, "HIDDEN=" + m.hidden}
+	cmd.Env = append(env, "PATH="+m.path, "HIDDEN="+m.hidden)
 	out, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
@@ -87,6 +87,7 @@ func TestWhatTheTestsNeed(t *testing.T) {
 	for name, c := range map[string]struct {
 		programs map[string]string
 		lacks    []string
+		env      string
 		status   int
 		says     string // among the rest; nothing at all if empty
 		never    string
@@ -97,6 +98,13 @@ func TestWhatTheTestsNeed(t *testing.T) {
 		"root on Debian": {
 			programs: map[string]string{"id": root, "apt-get": installs, "apt-cache": knows17}, lacks: everything,
 			says: "--force-confold " + debian + "\n",
+		},
+		"CI needs a browser, too": {
+			programs: map[string]string{"id": root, "apt-get": refuses, "apt-cache": knows17}, env: "CI=true",
+			status: 4, says: "--force-confold chromium\n",
+		},
+		"CI has Chrome": {
+			programs: map[string]string{"id": root, "apt-get": refuses, "google-chrome": ""}, env: "CI=true",
 		},
 		"sudo asks for no password": {
 			programs: map[string]string{"id": someone, "sudo": sudo, "apt-get": installs, "apt-cache": knows17}, lacks: everything,
@@ -132,7 +140,7 @@ func TestWhatTheTestsNeed(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			status, said := newMachine(t, c.programs, c.lacks).needs(t)
+			status, said := newMachine(t, c.programs, c.lacks).needs(t, c.env)
 			if status != c.status || !strings.Contains(said, c.says) || c.says == "" && said != "" || c.never != "" && strings.Contains(said, c.never) {
 				t.Errorf("exit status %d, want %d; it has to say %q and not %q, and said:\n%s", status, c.status, c.says, c.never, said)
 			}

@@ -36,14 +36,3 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/containers
-
-  # The HTML report, in the Chrome that the runner has.
-  browser:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    steps:
-      - uses: actions/checkout@v5.0.0
-      - uses: actions/setup-go@v6.0.0
-        with:
-          go-version-file: go.mod
-      - run: CHROMIUM=google-chrome make test-browser

@@ -45,6 +45,18 @@ jobs:
           go-version-file: go.mod
       - run: make busy
 
+  # The commands of the pages that take minutes.
+  pages:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version-file: go.mod
+      - run: .ci/needs
+      - run: make -k run whole
+
   third-party-names:
     runs-on: ubuntu-24.04
     timeout-minutes: 5

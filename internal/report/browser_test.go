@@ -28,7 +28,8 @@ func TestThePageInABrowser(t *testing.T) {
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--no-sandbox")
 	}
-	out, err := exec.CommandContext(t.Context(), cmp.Or(os.Getenv("CHROMIUM"), "chromium"), flags...).Output()
+	chrome, _ := exec.LookPath("google-chrome") // GitHub's runners have that one
+	out, err := exec.CommandContext(t.Context(), cmp.Or(os.Getenv("CHROMIUM"), chrome, "chromium"), flags...).Output()
 	said := regexp.MustCompile(`<output>.*`).Find(out)
 	if t.Logf("%d bytes: %s", len(page), said); err != nil || !bytes.Contains(said, []byte("wrong: []")) {
 		t.Errorf("the page does not work: %v", err)
