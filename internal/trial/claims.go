@@ -13,7 +13,8 @@ import (
 type claims struct {
 	// taking are the statements behind which a relay has published.
 	taking map[string]bool
-	// cold is when a relay that has not published yet last found rows, by statement; last is that statement.
+	// cold is when a relay that has not published yet first found rows, by statement; last is the latest of those
+	// statements. What finds rows again takes none: a pool's ping or reset always has one.
 	cold map[faults.Instance]map[string]time.Time
 	last map[faults.Instance]string
 	warm map[faults.Instance]bool
@@ -34,7 +35,9 @@ func (c claims) observe(o wire.Observation, now time.Time) {
 		if c.cold[relay] == nil {
 			c.cold[relay] = map[string]time.Time{}
 		}
-		c.cold[relay][o.Label], c.last[relay] = now, o.Label
+		if c.cold[relay][o.Label].IsZero() {
+			c.cold[relay][o.Label], c.last[relay] = now, o.Label
+		}
 	}
 }
 

@@ -149,7 +149,7 @@ func (d *drain) settle(ctx context.Context) (drained properties.Drain, complete 
 		}
 		if err != nil || done {
 			missing, unapplied := t.ledgers.outstanding(t.job.consumers())
-			return out, done && missing == 0 && unapplied == 0, err
+			return out, done && out.Basis != properties.BasisNone && missing == 0 && unapplied == 0, err
 		}
 		if healthy {
 			hurt = time.Time{}
@@ -256,10 +256,16 @@ func (d *drain) decide(ctx context.Context, out *properties.Drain, healthy bool)
 			return false, sleep(ctx, again)
 		}
 		if unapplied == 0 {
-			if !d.complete(out, healthy) {
+			if d.complete(out, healthy) {
+				return d.certain(ctx, budget)
+			}
+			if out.Time <= 2*budget {
 				return false, nil
 			}
-			return d.certain(ctx, budget)
+			out.Basis = properties.BasisNone
+			out.Why = fmt.Sprintf("every event and effect was there, and in %v the relays and consumers did not come to rest: a repeat may have been due", 2*budget)
+			d.rec.problem(out.Why) // the ledgers alone would pass
+			return true, nil
 		}
 		if d.stuck(unapplied) {
 			out.Basis, out.Stuck, out.Grace = properties.BasisComplete, d.since(d.stuckSince), d.ledgers.held()
