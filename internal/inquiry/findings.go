@@ -52,6 +52,17 @@ func (x *finding) always() bool {
 	return x.replayed && r.Failed > 0 && r.Failed == r.Runs
 }
 
+// compare puts a finding whose replays were cut short behind those that had all of theirs.
+func (x *finding) compare(other *finding) int {
+	switch {
+	case x.replayed == other.replayed:
+		return x.violation.Compare(*other.violation)
+	case x.replayed:
+		return -1
+	}
+	return 1
+}
+
 // NewFindings returns those of a run without a trial.
 func NewFindings() *Findings {
 	return &Findings{claimed: map[string]bool{}, verdict: map[string]properties.Verdict{}, why: map[string]*Reasons{},
@@ -126,7 +137,7 @@ func (f *Findings) Result(ended string) report.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Why: f.other.Told(), Doubts: f.doubts.Told(), Look: f.look, Wrong: f.wrong, Blame: f.blame}
-	sorted := slices.SortedStableFunc(slices.Values(f.list), func(a, b *finding) int { return a.violation.Compare(*b.violation) })
+	sorted := slices.SortedStableFunc(slices.Values(f.list), (*finding).compare)
 	for _, name := range f.order {
 		p := report.Property{Name: name, Claimed: f.claimed[name], Verdict: f.verdict[name], Why: f.why[name].Told(), Violations: []report.Violation{}, Seen: slices.Clone(f.seen[name])}
 		for _, x := range sorted {

@@ -126,6 +126,9 @@ func (q *Inquiry) confirm(ctx context.Context, v Visit, x *finding) error {
 	if err := q.again(ctx, x, v.Scenario, q.replays(x.property)); err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
+	if ctx.Err() != nil {
+		return nil // the run has ended at another violation, and cut these replays short
+	}
 	q.Findings.lock(func() {
 		x.replayed = true
 		q.Findings.note(x)

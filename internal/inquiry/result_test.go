@@ -1,6 +1,7 @@
 package inquiry
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -24,5 +25,38 @@ func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
 	}
 	if want := []string{"4", "3", "5", "1", "2"}; !slices.Equal(got, want) {
 		t.Errorf("told in the order %v, want %v", got, want)
+	}
+}
+
+// ending is a job whose run ends after one replay.
+type ending struct {
+	loser
+	end func()
+}
+
+func (j ending) SideBySide(ctx context.Context, _ int, do func(context.Context, Job) error) error {
+	defer j.end()
+	return do(ctx, j)
+}
+
+// One lucky replay does not put a race before the violation that was looked into.
+func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
+	for ends, first := range map[bool]string{true: "looked into", false: "lost"} {
+		q := scripted(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		job := ending{end: func() {}}
+		if q.StopAtFirst = true; ends {
+			job.end = cancel
+		}
+		q.Job = job
+		looked := &report.Violation{Summary: "looked into", Reproduced: report.Reproduced{Failed: 1, Runs: 3}}
+		q.Findings.list = []*finding{{property: properties.NoLostEvent, replayed: true, violation: looked}}
+		if err := q.Take(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
+			t.Fatal(err)
+		}
+		if got := q.Findings.Result("").Properties[0].Violations[0].Summary; got != first {
+			t.Errorf("the run ends: %t, and %q is told first", ends, got)
+		}
+		cancel()
 	}
 }
