@@ -22,6 +22,8 @@ type Changed struct {
 	Table  string   `json:"table"`
 	Kind   string   `json:"kind"` // insert, update, delete, truncate, or message: one of logical decoding, without a table
 	Orders []string `json:"orders,omitempty"`
+	// Consumer is the one of several whose name is a value of the row. It is for people, and decides no verdict.
+	Consumer string `json:"consumer,omitempty"`
 }
 
 // Adds reports whether the row is a new one.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -39,7 +40,10 @@ const stepsMost = 14
 // unheard ends the text of a step whose answer never reached the client.
 const unheard = ", answer lost"
 
-const startedAgain = "was started again"
+const (
+	startedAgain = "was started again"
+	takenDown    = "was taken down by the harness, so that orders pile up"
+)
 
 // exitsShown is how much of a crash loop a picture has.
 const exitsShown = 3
@@ -110,8 +114,8 @@ func (t *trace) deeds() []deed {
 
 // happenings are the calls, the faults, and the lives of the processes.
 func (t *trace) happenings() (list []deed) {
-	started, exits := map[string]bool{}, map[string]int{}
-	for _, e := range t.h {
+	started, doomed, exits := map[string]bool{}, map[string]bool{}, map[string]int{}
+	for i, e := range t.h {
 		add := func(who, text, mark string, own bool) {
 			role := history.RoleOf(who)
 			list = append(list, deed{Step: Step{e.At, history.InstanceOf(who), role, role, text, mark}, own: own})
@@ -120,6 +124,9 @@ func (t *trace) happenings() (list []deed) {
 		case e.Call != nil && (e.Call.Op == "place" || t.property == properties.NoGhostEvent):
 			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == t.Order)
 		case e.Fault != nil && e.Fault.What == "fired":
+			if do := faults.Kind(e.Fault.Do); do == faults.Kill || do == faults.Stop {
+				doomed[history.InstanceOf(e.Fault.On)] = true
+			}
 			if later := planned(e.Fault).Later; later > 0 {
 				add(e.Fault.On, "was kept waiting", Fault, true)
 				add(e.Fault.On, "was killed", Fault, true)
@@ -127,6 +134,8 @@ func (t *trace) happenings() (list []deed) {
 				continue
 			}
 			add(e.Fault.On, suffered(e.Fault), Fault, true)
+		case e.Process != nil && e.Process.What == "killed" && !doomed[e.Process.Instance] && t.segmentFollows(i):
+			add(e.Process.Instance, takenDown, "", true)
 		case e.Process != nil && exits[e.Process.Instance] == exitsShown:
 		case e.Process != nil && e.Process.What == "exited":
 			exits[e.Process.Instance]++
@@ -135,10 +144,16 @@ func (t *trace) happenings() (list []deed) {
 			if started[e.Process.Instance] {
 				add(e.Process.Instance, startedAgain, "", true)
 			}
-			started[e.Process.Instance] = true
+			started[e.Process.Instance], doomed[e.Process.Instance] = true, false
 		}
 	}
 	return list
+}
+
+// segmentFollows reports whether a segment is the next thing to begin from that place of the history on.
+func (t *trace) segmentFollows(from int) bool {
+	next := slices.IndexFunc(t.h[from:], func(e properties.Event) bool { return e.Kind == properties.KindSegment || e.Call != nil })
+	return next >= 0 && t.h[from+next].Kind == properties.KindSegment
 }
 
 func (t *trace) commitDeed(c commit) deed {
@@ -148,10 +163,14 @@ func (t *trace) commitDeed(c commit) deed {
 	}
 	slices.Sort(orders)
 	done := "committed " + c.changes() + of(slices.Compact(orders))
+	own := c.Names(t.Order)
+	if name := c.consumer(); name != "" {
+		done, own = done+" as "+name, name == t.Consumer && (own || len(orders) == 0)
+	}
 	if c.by.CommitsPrepared() {
 		done += " by COMMIT PREPARED" // somebody else may have written it
 	}
-	d := deed{Step{At: c.At, Who: c.by.Instance(), From: c.by.Role(), To: "postgres", Text: done}, done, c.Names(t.Order)}
+	d := deed{Step{At: c.At, Who: c.by.Instance(), From: c.by.Role(), To: "postgres", Text: done}, done, own}
 	if !c.by.Heard() {
 		d.Text += unheard
 	}
@@ -219,6 +238,8 @@ func (t *trace) done(x exchange) string {
 		return "received " + orders + " as " + x.sent.Consumer
 	case orders != "" && label == "deliver":
 		return "received " + orders
+	case len(t.trial.Consumers) > 1 && t.acknowledges(x):
+		return "acknowledged " + t.Order + " as " + t.Consumer
 	case t.acknowledges(x, t.anyones...):
 		return "acknowledged " + t.Order
 	case label == "select pg_drop_replication_slot()", label == "drop_replication_slot":

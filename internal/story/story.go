@@ -65,8 +65,8 @@ func (t *trace) blow() string {
 	if len(t.blows) == 0 {
 		text := "Nothing crashed and no connection broke"
 		happened := t.happenings()
-		if i := slices.IndexFunc(happened, func(d deed) bool { return d.Text == startedAgain }); i >= 0 {
-			text = "No fault struck, but " + happened[i].Who + " " + startedAgain
+		if i := slices.IndexFunc(happened, func(d deed) bool { return d.Text == startedAgain || d.Text == takenDown }); i >= 0 {
+			text = "No fault struck, but " + happened[i].Who + " " + happened[i].Text
 		}
 		if other := t.overtaker(); other != "" {
 			text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.Order)
@@ -146,7 +146,7 @@ func (t *trace) end() string {
 		return fmt.Sprintf("%s's event was published, and the broker dropped it as a repeat of another.", t.Order)
 	case t.property == properties.NoLostEvent && t.account(t.Order).Events == 0:
 		text := fmt.Sprintf("%s's event never came, in %v with everything up", t.Order, t.drain.Time.Round(100*time.Millisecond))
-		if t.drain.Polls > 1 {
+		if t.drain.Polls > 1 && !t.streams() {
 			text += fmt.Sprintf(" and %d polls that found nothing to do", t.drain.Polls)
 		}
 		if t.drained() {

@@ -192,13 +192,16 @@ func TestAnUpsertAsksForAnUpdate(t *testing.T) {
 
 func TestTheStepsThatDecideAreTold(t *testing.T) {
 	for name, c := range map[string]struct{ told, untold string }{
-		"inner-rollback":          {"rolled back to a savepoint", "deallocate"},
-		"lock-timeout-as-repeat":  {"Postgres kept its sessions and locks", "before it heard so"},
-		"reaper-ends":             {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
-		"send-inside-transaction": {"o1 was never committed", "Before that"},
-		"late-confirm":            {"ms, relay.0 was kept waiting for the broker.", "Before that"},
-		"mark-before-publish":     {"was killed, after it had committed update outbox (o1).", "earlier"},
-		"rejects-then-dies":       {"consumer.0 broker consumer received o1 }", "pending"},
+		"inner-rollback":             {"rolled back to a savepoint", "deallocate"},
+		"lock-timeout-as-repeat":     {"Postgres kept its sessions and locks", "before it heard so"},
+		"reaper-ends":                {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
+		"send-inside-transaction":    {"o1 was never committed", "Before that"},
+		"two-consumers-in-a-process": {"after it had committed insert effects (o1) as kitchen.", "effects (o1) as billing"},
+		"slot-made-after-a-batch":    {"No fault struck, but relay.0 was taken down by the harness", "polls"},
+		"flush-cut-short":            {"was killed", "taken down"},
+		"late-confirm":               {"ms, relay.0 was kept waiting for the broker.", "Before that"},
+		"mark-before-publish":        {"was killed, after it had committed update outbox (o1).", "earlier"},
+		"rejects-then-dies":          {"consumer.0 broker consumer received o1 }", "pending"},
 	} {
 		if text := fmt.Sprint(*Tell(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
 			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -68,6 +69,17 @@ type commit struct {
 func (c commit) rows() []history.Changed { return slices.Concat(c.Rows, c.Others) }
 
 func (c commit) changes() string { return history.ChangesOf(c.Commit) }
+
+// consumer is the one for which a consumer's process made the commit; empty where its rows name none, or several.
+func (c commit) consumer() (name string) {
+	for _, r := range c.rows() {
+		if name != "" && r.Consumer != "" && r.Consumer != name || !c.by.Of("consumer") {
+			return ""
+		}
+		name = cmp.Or(name, r.Consumer)
+	}
+	return name
+}
 
 func (c commit) addsTo(table string) bool {
 	return slices.ContainsFunc(c.rows(), func(r history.Changed) bool { return r.Adds() && r.Table == table })

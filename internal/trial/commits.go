@@ -34,20 +34,31 @@ func (t *trial) commits(ctx context.Context) ([]properties.Commit, error) {
 	for _, c := range seen {
 		commit := properties.Commit{Position: uint64(c.Position), At: t.rec.timeOf(c.At)}
 		for _, change := range c.Changes {
-			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: t.rec.named(change.Row)}
+			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: t.rec.named(change.Row), Consumer: consumerIn(change.Row, t.job.consumers())}
 			if slices.Contains(family, row.Table) {
 				row.Table = orders
 			}
 			switch {
 			case len(row.Orders) > 0:
 				commit.Rows = append(commit.Rows, row)
-			case !slices.ContainsFunc(commit.Others, func(r properties.Changed) bool { return r.Table == row.Table && r.Kind == row.Kind }):
+			case !slices.ContainsFunc(commit.Others, func(r properties.Changed) bool {
+				return r.Table == row.Table && r.Kind == row.Kind && r.Consumer == row.Consumer
+			}):
 				commit.Others = append(commit.Others, row)
 			}
 		}
 		list = append(list, commit)
 	}
 	return list, nil
+}
+
+// consumerIn is the only one of several consumers whose name is a value of a row; empty where there is none.
+func consumerIn(row string, consumers []string) string {
+	named := slices.DeleteFunc(slices.Clone(consumers), func(name string) bool { return !strings.Contains(row, ":'"+name+"'") })
+	if len(consumers) < 2 || len(named) != 1 {
+		return ""
+	}
+	return named[0]
 }
 
 // recordCommits adds them to the history, or that the server does not tell them.
