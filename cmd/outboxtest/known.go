@@ -58,7 +58,7 @@ func (k *knownFailures) hold(r *report.Result) (lines []string, err error) {
 			if err := k.list.Save(k.file); err != nil {
 				return nil, fmt.Errorf("write the known failures: %w", err)
 			}
-			lines = append(lines, fmt.Sprintf("accepted into %s: %d new of %d entries", report.Path(k.file), n, len(k.list.Known)))
+			lines = append(lines, fmt.Sprintf("accepted into %s: %d new, %d in all", report.Path(k.file), n, len(k.list.Known)))
 		}
 	}
 	k.list.Mark(r)

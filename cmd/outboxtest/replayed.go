@@ -58,6 +58,9 @@ func tellReplayed(b *bytes.Buffer, r keptReplay, e evidence) {
 			fmt.Fprintf(b, "survived: %s\n", f.Text)
 		}
 	}
+	if r.Runs == 1 && r.Judgement.Verdict == properties.Pass {
+		b.WriteString("a race may pass once by luck: --times 10 tries it more often\n")
+	}
 	if r.Replayed.Unknown > 1 || r.Unknown != "" {
 		printLines(b, report.Unknown(r.Replayed.Unknown, r.Runs, r.Why))
 	}

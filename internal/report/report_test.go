@@ -234,3 +234,11 @@ func TestAViolationSaysWhyItIsNotShrunk(t *testing.T) {
 		}
 	}
 }
+
+func TestARaceIsReplayedTenTimes(t *testing.T) {
+	for want, r := range map[string]Reproduced{"outboxtest replay a.yaml": {Failed: 3, Runs: 3}, "outboxtest replay a.yaml --times 10": {Failed: 2, Runs: 3}} {
+		if got, none := ReplayLine(Violation{Scenario: "a.yaml", Reproduced: r}), ReplayLine(Violation{Reproduced: r}); got != want || none != "" {
+			t.Errorf("got %q, want %q; and %q without a scenario", got, want, none)
+		}
+	}
+}

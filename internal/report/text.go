@@ -97,13 +97,17 @@ func replayIt(v Violation) []string {
 	return nil
 }
 
-// ReplayLine is the command that replays a violation, for a shell; empty where
-// there is none.
+// ReplayLine is the command that replays a violation, for a shell; empty where there is none. One that
+// did not come back every time is replayed ten times: a single pass would look like a mend.
 func ReplayLine(v Violation) string {
-	if v.Scenario == "" {
-		return printable(v.Command)
+	line := printable(v.Command)
+	if v.Scenario != "" {
+		line = "outboxtest replay " + shellWord(v.Scenario)
 	}
-	return "outboxtest replay " + shellWord(v.Scenario)
+	if line != "" && v.Reproduced.Failed < v.Reproduced.Runs {
+		line += " --times 10"
+	}
+	return line
 }
 
 // Command is the command of these words, for a shell.
@@ -142,7 +146,9 @@ func reproduced(v Violation) string {
 	default:
 		text = fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, counted(v.Reproduced.Runs, "replay"))
 	}
-	if v.Cells > 1 {
+	if v.Cells > 1 && v.Fault == "" && v.Others == 0 {
+		text += fmt.Sprintf("; seen in %d trials", v.Cells)
+	} else if v.Cells > 1 {
 		text += fmt.Sprintf("; seen in %d cells", v.Cells)
 	}
 	return text

@@ -68,8 +68,10 @@ func Write(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// partly reports whether cells of the run are missing, for whatever reason, or it swept a part only.
-func partly(r Result) bool { return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" }
+// partly reports whether cells of the run are missing, for whatever reason, or it swept a part only, or nothing.
+func partly(r Result) bool {
+	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
+}
 
 func writeProperty(b *bytes.Buffer, property Property, width int, partly, color bool) {
 	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)
@@ -81,7 +83,7 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partly, color 
 	for _, v := range property.Violations {
 		paragraph(b, "  ", v.Summary)
 		if reason := property.known(v); reason != "" {
-			put(b, Fold("    ", "known: "+reason))
+			put(b, foldEach("    ", "known: "+reason, "fault: "+faultText(v)))
 			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
 			continue
 		}
