@@ -22,10 +22,10 @@ func (r *run) baseline(s scenario.Scenario) (b *properties.Baseline) {
 	}
 	r.lock(func() {
 		b = r.baselines[workloadOf(s)]
-		if each := r.events.each(); b != nil && each > 0 && !strikesApp(s) {
-			whole := *b
-			whole.Each = each
-			b = &whole
+		if each := r.events.each(); b != nil && each > 0 && (!r.events.parted || !strikesApp(s)) {
+			all := *b
+			all.Each, all.Whole = each, !r.events.parted
+			b = &all
 		}
 	})
 	return b
@@ -67,6 +67,8 @@ type perOrder struct {
 	// batch: the orders of a customer were there at once in one of the runs, and what
 	// follows from each might have been joined.
 	batch bool
+	// parted: in one of the runs not all events of an order came of its own commit.
+	parted bool
 }
 
 func (p *perOrder) add(s scenario.Scenario, b *properties.Baseline) {
@@ -76,6 +78,7 @@ func (p *perOrder) add(s scenario.Scenario, b *properties.Baseline) {
 		}
 		p.least, p.most = min(p.least, n), max(p.most, n)
 	}
+	p.parted = p.parted || !b.Whole
 	p.batch = p.batch || s.Pace == scenario.Batch && len(b.Events) > 1
 }
 
@@ -88,13 +91,23 @@ func (p perOrder) each() int {
 	return p.most
 }
 
-// learnBatch makes the recorded batch run too, where an order of the only one that was made
-// has several events.
+// caveat says which of an order's several events a pass does not vouch for; empty where it does for all.
+func (p perOrder) caveat() string {
+	if p.each() == 0 || !p.parted {
+		return ""
+	}
+	return fmt.Sprintf("Every order has %d events here, and its own commit is not seen to make them all. One of them is enough where the app was struck, "+
+		"or wrote no row for each: to judge one kind at a time, give event.when in the manifest", p.most)
+}
+
+// learnBatch makes a batch run of two orders or more, where an order has several events and no such run was made.
 func (r *run) learnBatch(ctx context.Context) error {
 	if r.events.most < 2 || r.events.batch {
 		return nil
 	}
-	for _, one := range search.Runs(r.shape()) {
+	shape := r.shape()
+	shape.Orders = max(2, shape.Orders)
+	for _, one := range search.Runs(shape) {
 		if one.Name != search.RunBatch {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // markByOrder marks all events of an order when it has published one.
@@ -32,7 +33,46 @@ func markByOrder(ctx context.Context) error {
 	})
 }
 
-// Where every order has two events, one of them is not enough.
+// fanOut makes two events of each row. Unless it minds, it marks the row though the second has failed.
+func fanOut(minds bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		var broker parts.Broker
+		defer broker.Close()
+		return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+			batch, err := rowsOf(ctx, conn, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id LIMIT 1`)
+			if err != nil || len(batch) == 0 {
+				return false, err
+			}
+			row := batch[0]
+			if err := broker.Publish(ctx, row.EventID, row.Payload); err != nil {
+				return false, err
+			}
+			if err := broker.Publish(ctx, "00000000"+row.EventID[8:], row.Payload); err != nil && minds {
+				return false, err
+			}
+			_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = $1`, row.ID)
+			return true, err
+		})
+	}
+}
+
+// Both events are owed as soon as the order's one row is committed.
+func TestOneOfTheEventsOfARowIsLost(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]properties.Verdict{"relay-fans-out": properties.Pass, "relay-fans-out-carelessly": properties.Fail} {
+		t.Run(name, func(t *testing.T) {
+			target := variation(t, name)
+			target.Relay.Replicas = 1
+			sc := parse(t, faulted(oneOrder, `{at: 'relay.0/broker "publish" #2 before', do: cut}`))
+			got, err := borrow(t).Replay(t.Context(), target, sc, 1, Options{Out: t.TempDir()})
+			if err != nil || got.Judgement.Verdict != want {
+				t.Errorf("%+v, want %s: %v", got.Judgement, want, err)
+			}
+		})
+	}
+}
+
+// Where every order has two events, one of them is not enough, also in a sweep of one order.
 func TestOneOfTwoEventsIsLost(t *testing.T) {
 	for name, want := range map[string]properties.Verdict{"relay-marks-by-order": properties.Fail, "relay-doubles-its-pauses": properties.Pass} {
 		t.Run(name, func(t *testing.T) {
@@ -41,7 +81,7 @@ func TestOneOfTwoEventsIsLost(t *testing.T) {
 			const event = `INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid(), json_build_object('order', '{{.Order}}'))`
 			bySQL(&target, `INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')`, event, event)
 			schema(pausesSchema)(&target)
-			result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 2, Points: `relay.0/broker "publish" #2`, Depth: DepthSingle, StopAtFirst: true})
+			result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Points: `relay.0/broker "publish" #2`, Depth: DepthSingle, StopAtFirst: true})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,6 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -84,6 +87,55 @@ func TestAConsumerMeetsTheLocksOfItsPredecessor(t *testing.T) {
 			if v := attempt(t, borrow(t), variation(t, target), sc, 1)[0]; v.Judgement.Verdict != want {
 				t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, toldOf(v))
 			}
+		})
+	}
+}
+
+// lead publishes while its session has an advisory lock. Unless it asks again, it stays a standby where it is refused once.
+func lead(again bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		var broker parts.Broker
+		defer broker.Close()
+		var asked *pgx.Conn
+		var leads bool
+		return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+			if conn != asked || again && !leads {
+				if err := conn.QueryRow(ctx, `SELECT pg_try_advisory_lock(7)`).Scan(&leads); err != nil {
+					return false, err
+				}
+				asked = conn
+			}
+			batch, err := rowsOf(ctx, conn, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND $1 ORDER BY id LIMIT 1`, leads)
+			if err != nil || len(batch) == 0 {
+				return false, err
+			}
+			if err := broker.Publish(ctx, batch[0].EventID, batch[0].Payload); err != nil {
+				return false, err
+			}
+			_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = $1`, batch[0].ID)
+			return true, err
+		})
+	}
+}
+
+// A sweep lets a relay meet the lock that its predecessor's session holds outside any transaction.
+func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string][]string{"relay-asks-once-to-lead": {properties.NoLostEvent}, "relay-asks-again-to-lead": nil} {
+		t.Run(name, func(t *testing.T) {
+			target := variation(t, name)
+			target.Relay.Replicas = 1
+			r := prepared(t, borrow(t), target)
+			r.options.Orders = 1
+			if err := r.recordFirst(t.Context(), 1); err != nil {
+				t.Fatal(err)
+			}
+			cells := search.AtWork(r.recordings[0], search.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
+			if len(cells) != 1 {
+				t.Fatalf("the cells are %v", cells)
+			}
+			v, err := r.tryAgain(t.Context(), 0, cells[0].Scenario)
+			wantViolated(t, v, err, want...)
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"maps"
 	"runtime"
 	"runtime/debug"
@@ -16,6 +17,7 @@ func (r *run) result(took time.Duration) Result {
 	out.Target, out.Seed, out.Seconds, out.Trials = named(r.target), r.options.Seed, took.Seconds(), r.trials
 	out.Environment, out.Explored, out.PlanDigest, out.Only = r.environment(), r.explored, r.digest, r.options.Points
 	out.Time = maps.Clone(r.spent)
+	out.Caveat = cmp.Or(out.Caveat, r.events.caveat())
 	if r.events.most > 1 && r.events.each() == 0 {
 		out.Events = r.events.most
 	}

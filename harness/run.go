@@ -138,6 +138,9 @@ func (r *run) everything(ctx context.Context) (err error) {
 	if !r.earned {
 		return nil
 	}
+	if err := r.learnBatch(ctx); err != nil {
+		return err
+	}
 	if !r.options.SkipSweep {
 		if r.budget.spent() && len(r.glanced) == 0 {
 			r.findings.Doubt(r.budget.spentOnRecording(time.Since(r.begin)))

@@ -15,6 +15,7 @@ func BaselineOf(h []Event) *Baseline {
 	}
 	ix := newIndex(h)
 	b := &Baseline{Events: ix.idsOfOrders(), OrderWrites: ix.orderWrites, Told: ix.tells(), Later: appliedLater(h)}
+	b.Whole = ix.whole(b.Events)
 	b.Apart = len(b.Events) > 1 && !slices.ContainsFunc(ix.identified(&finding{}), func(i identified) bool { return len(i.orders) > 1 })
 	return b
 }

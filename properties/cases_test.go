@@ -297,6 +297,9 @@ func cases() []judgedCase {
 		{name: "one of two events lost", history: func() []Event { return ofEach(2, 3, BasisPendingZero).end() },
 			verdict: Fail, lost: Fail, summary: "o1 was committed and 1 of its 2 events never reached the broker's log"},
 		{name: "one of two states of an order passed over", history: func() []Event { return ofEach(2, 1, BasisPendingZero).end() }, verdict: Pass},
+		{name: "one of two events of one row lost", history: func() []Event {
+			return bend(ofEach(2, 1, BasisPendingZero), func(b *builder) { b.trial.Baseline.Whole = true }).end()
+		}, verdict: Fail, lost: Fail, summary: "o1 was committed and 1 of its 2 events never reached the broker's log"},
 		{name: "one of two events missing and the wait unproven", history: func() []Event { return ofEach(2, 3, BasisComplete).end() },
 			verdict: u, lost: u, why: "the wait for the outbox ended as complete"},
 		{name: "one event and more are not usual", history: func() []Event { return ofEach(0, 3, BasisPendingZero).end() }, verdict: Pass},

@@ -12,7 +12,7 @@ func noLostEvent() Rule {
 		Name:   NoLostEvent,
 		Always: true,
 		About: "Every committed order has at least one event in the broker's log, and all of them where every order has " +
-			"the same number without faults, and the app writes a row for each. An order counts as committed when any " +
+			"the same number without faults, and they all come of its one commit, or the app lives to write a row for each. An order counts as committed when any " +
 			"reading of the trial shows its row, and as published when any reading of the log shows its event. A missing " +
 			"event is a loss only when every fault was healed and either nothing was pending or ten times the promised " +
 			"drain was spent in good health, or in a crash loop of the relay. An event that the broker acknowledged and no longer holds is the broker's " +
@@ -54,16 +54,20 @@ func judgeLost(ix *index) finding {
 // had the same number of them without faults.
 func (ix *index) lacks(order string) int {
 	b := ix.trial.Baseline
-	if b == nil || b.Each == 0 || slices.ContainsFunc(ix.processes, func(e *Event) bool {
-		return history.RoleOf(e.Process.Instance) == "app" && e.Process.Ended() && !after(e, ix.drain)
-	}) {
-		return 0 // an app that died may have left a part of its work undone
-	}
-	ids := ix.idsOfOrders()[order]
-	if ids == 0 || ids >= b.Each || !ix.wroteEach(order) {
+	if b == nil || b.Each == 0 || !b.Whole && (ix.appEnded() || !ix.wroteEach(order)) {
 		return 0
 	}
-	return b.Each - ids
+	if ids := ix.idsOfOrders()[order]; ids > 0 {
+		return max(0, b.Each-ids)
+	}
+	return 0
+}
+
+// appEnded reports whether an app died, and may have left a part of its work undone.
+func (ix *index) appEnded() bool {
+	return slices.ContainsFunc(ix.processes, func(e *Event) bool {
+		return history.RoleOf(e.Process.Instance) == "app" && e.Process.Ended() && !after(e, ix.drain)
+	})
 }
 
 // wroteEach reports whether the app wrote a row for each event beside the order's own. Where it

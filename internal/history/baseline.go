@@ -12,6 +12,9 @@ type Baseline struct {
 	// differ, when it is one, or when a fault may have kept the app from a part of what
 	// it does for an order.
 	Each int `json:"each,omitempty"`
+	// Whole: all events of an order came of its own commit, and no later one gave it another state. So all are
+	// owed as soon as that commit is, whatever becomes of the app. It is measured only where an order has several.
+	Whole bool `json:"whole,omitempty"`
 	// OrderWrites: every order's row was written by a statement of the app on the
 	// table of the orders, in a transaction that was seen to commit.
 	OrderWrites bool `json:"order_writes,omitempty"`

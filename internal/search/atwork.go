@@ -18,7 +18,7 @@ const (
 	followedOrders = 3
 )
 
-// AtWork derives the cells of silence, pause and stop. Each takes seconds, so there are a few for each
+// AtWork derives the cells of silence, pause and stop, and a kill whose sessions outlive it. Each takes seconds, so there are a few for each
 // role and link, at its first order, and not one for each exchange.
 func AtWork(rec Recording, o Options) []Cell {
 	if rec.Run.Name != RunStepwise && rec.Run.Name != RunReplicas && rec.Run.Name != RunBatch {
@@ -30,7 +30,13 @@ func AtWork(rec Recording, o Options) []Cell {
 		d.rec.Run.Scenario.Workload = workload(Shape{Orders: followedOrders, Aborts: len(aborted) > 0})
 	}
 	stepwise := rec.Run.Name == RunStepwise
+	lingered := map[string]bool{}
 	for _, p := range d.holding() {
+		// A session may hold a lock or a slot outside any transaction, and the wire does not always show that.
+		if o.wants(faults.Kill) && stepwise && !lingered[p.Link.Role] {
+			lingered[p.Link.Role] = true
+			d.add(faults.Fault{At: p, Do: faults.Kill, Then: faults.Then{Restart: faults.BackendsLinger}}, rankLinger)
+		}
 		if o.wants(faults.Pause) && (stepwise || rec.Run.Name == RunReplicas && p.Link.Role == "relay") {
 			d.add(faults.Fault{At: p, Do: faults.Pause, For: min(o.Leases[p.Link.Role]+takeover, faults.ForMost)}, rankBetween)
 		}

@@ -21,6 +21,7 @@ func TestCellsAtWork(t *testing.T) {
 	h.add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{}})
 	want := map[string][]string{
 		RunStepwise: {
+			`kill at relay.0/broker "publish" #1 before, restart while backends linger`,
 			`pause at relay.0/broker "publish" #1 before, for 7s`,
 			`pause at relay.0/broker "publish" #1 unanswered, for 7s`,
 			`silence at relay.0/postgres "select outbox" #1 unanswered`,
