@@ -212,7 +212,25 @@ func (t *trace) newID() bool {
 	return t.Consumer == "" && t.trial.Baseline != nil && len(ids) > max(1, t.trial.Baseline.Events[t.Order]) && t.struck(t.publisher) != nil
 }
 
-func (t *trace) repeated() bool { return t.effects() > 1 && len(t.deliveries) > 1 }
+// repeated: the event came again, and the consumer then committed something for the order, as far as its rows name one.
+// A consumer that applies from a table of its own may have done so twice before.
+func (t *trace) repeated() bool {
+	if t.effects() < 2 || len(t.deliveries) < 2 {
+		return false
+	}
+	var before, after int
+	for _, c := range t.named {
+		if name := c.consumer(); !c.by.Of("consumer") || name != "" && name != t.Consumer {
+			continue
+		}
+		if c.At > t.deliveries[1].at {
+			after++
+		} else {
+			before++
+		}
+	}
+	return after > 0 || before == 0
+}
 
 // recordDeleted: between the deliveries the consumer added to a table and then deleted from it.
 func (t *trace) recordDeleted() bool {

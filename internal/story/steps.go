@@ -196,6 +196,8 @@ func (t *trace) exchangeDeed(x exchange) (d deed, worth bool) {
 	switch {
 	case x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAborted): // the error before it tells why
 		return d, false
+	case x.Refused() && t.abortsAnother(x):
+		return d, false
 	case x.sent.Label == "" || x.sent.Label == "pull", x.Heard() && strings.HasSuffix(x.sent.Label, " group"): // Kafka refuses every first join
 		return d, false
 	case x.Arrival() == nil:
@@ -262,6 +264,16 @@ func (t *trace) done(x exchange) string {
 		return "committed"
 	}
 	return ""
+}
+
+// abortsAnother reports whether the exchange is an app's that was last asked to roll another order back: it may do that by an error.
+func (t *trace) abortsAnother(x exchange) (aborts bool) {
+	for _, e := range t.h {
+		if e.Call != nil && e.At <= x.at && e.Call.Instance == x.Instance() {
+			aborts = e.Call.Op == "abort" && e.Call.Order != t.Order
+		}
+	}
+	return aborts && x.Server() == "postgres"
 }
 
 const transactionAborted = "25P02"

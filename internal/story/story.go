@@ -144,10 +144,14 @@ func (t *trace) end() string {
 		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, t.Summary)
 	case t.property == properties.NoLostEvent && t.takenForRepeat():
 		return fmt.Sprintf("%s's event was published, and the broker dropped it as a repeat of another.", t.Order)
-	case t.property == properties.NoLostEvent && t.account(t.Order).Events == 0:
-		text := fmt.Sprintf("%s's event never came, in %v with everything up", t.Order, t.drain.Time.Round(100*time.Millisecond))
+	case t.property == properties.NoLostEvent && (t.account(t.Order).Events == 0 || t.drain.Basis != properties.BasisComplete):
+		text := t.Order + "'s event never came"
+		if t.account(t.Order).Events > 0 {
+			text = "Not all of " + t.Order + "'s events came"
+		}
+		text += fmt.Sprintf(", in %v with everything up", t.drain.Time.Round(100*time.Millisecond))
 		if t.drain.Polls > 1 && !t.streams() {
-			text += fmt.Sprintf(" and %d polls that found nothing to do", t.drain.Polls)
+			text += fmt.Sprintf(" and %d polls that found nothing new", t.drain.Polls)
 		}
 		if t.drained() {
 			text += "; nothing is pending"

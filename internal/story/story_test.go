@@ -97,6 +97,7 @@ func TestCauses(t *testing.T) {
 		"listener-skips-a-late-commit":      {"late-commit-skipped", ledger(properties.LedgerLog)},
 		"purges-at-its-start":               {"", fault},
 		"forgets-at-its-start":              {"record-deleted", label("deliver")},
+		"applies-twice-from-its-inbox":      {"", fault},
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)
@@ -157,7 +158,7 @@ func TestAStory(t *testing.T) {
 		Sentences: []string{
 			"o1 was committed at +127 ms (insert orders, insert outbox).",
 			"At +278 ms relay.0 was killed, after it had committed update outbox (o1).",
-			"o1's event never came, in 2s with everything up and 153 polls that found nothing to do; nothing is pending.",
+			"o1's event never came, in 2s with everything up and 153 polls that found nothing new; nothing is pending.",
 		},
 		Cause: got.Cause,
 		Steps: []Step{
@@ -199,6 +200,7 @@ func TestTheStepsThatDecideAreTold(t *testing.T) {
 		"two-consumers-in-a-process": {"after it had committed insert effects (o1) as kitchen.", "effects (o1) as billing"},
 		"slot-made-after-a-batch":    {"No fault struck, but relay.0 was taken down by the harness", "polls"},
 		"flush-cut-short":            {"was killed", "taken down"},
+		"second-event-of-a-row":      {"Not all of o1's events came", "failed to insert orders"},
 		"late-confirm":               {"ms, relay.0 was kept waiting for the broker.", "Before that"},
 		"mark-before-publish":        {"was killed, after it had committed update outbox (o1).", "earlier"},
 		"rejects-then-dies":          {"consumer.0 broker consumer received o1 }", "pending"},
