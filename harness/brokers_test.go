@@ -80,7 +80,7 @@ func TestSQS(t *testing.T) {
 // on opens a session of one job on a broker.
 func on(t *testing.T, broker string) *Session {
 	t.Helper()
-	t.Parallel()
+	takeTurn(t)
 	s, err := begin(context.Background(), Options{Jobs: 1, Broker: broker})
 	if err != nil {
 		t.Fatal(err)

@@ -84,7 +84,7 @@ func TestAPreparedTransactionWaitsForRecovery(t *testing.T) {
 
 // Without the server's log an overlap takes place or is no pass, and the judgement says what it rests on.
 func TestAServerWithoutLogicalDecoding(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	s := openWith(t, map[string]string{"wal_level": "replica"})
 	for want, committed := range map[properties.Verdict]string{properties.Pass: "SELECT ref FROM orders", properties.UnknownResult: overlapped} {
 		target := scripted(t, `SELECT place('$order')`)

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	}
 	os.Setenv(mainVariable, "1")
 	code := 1
-	if err := sessions.prepare(); err != nil {
+	if err := errors.Join(widen(), sessions.prepare()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	} else {
 		code = m.Run()
@@ -97,7 +97,7 @@ func begin(ctx context.Context, o Options) (*Session, error) { return open(ctx, 
 // it ends.
 func borrow(t *testing.T) *Session {
 	t.Helper()
-	t.Parallel()
+	takeTurn(t)
 	select {
 	case s := <-sessions.free:
 		t.Cleanup(func() { sessions.free <- s })

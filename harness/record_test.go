@@ -64,7 +64,7 @@ func openWith(t *testing.T, settings map[string]string) *Session {
 // what the proxies saw: nothing that a role does escapes the record, and so no
 // cell escapes the sweep by not being seen.
 func TestTheRecordAgreesWithTheServers(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	s := openLogged(t)
 	for _, c := range []struct{ name, scenario string }{
 		{"stepwise", threeOrders + "  - abort: {order: x1, customer: c1}\n"},

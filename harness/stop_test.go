@@ -44,7 +44,7 @@ func TestWhatEndsTheRunIsShrunkAndTheOtherSaysThatItIsNot(t *testing.T) {
 
 // The other jobs leave the violation that ends the run the time to be shrunk.
 func TestJobsWaitUntilTheLastViolationIsShrunk(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	s, err := begin(t.Context(), Options{Jobs: 2})
 	if err != nil {
 		t.Fatal(err)

@@ -134,7 +134,7 @@ func TestAGoneEnvironmentEndsTheRun(t *testing.T) {
 
 // The same on a server that dies in the middle of a run.
 func TestADeadBrokerEndsTheRun(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	s, err := begin(t.Context(), Options{Jobs: 1})
 	if err != nil {
 		t.Fatal(err)
