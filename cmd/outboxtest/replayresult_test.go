@@ -30,8 +30,8 @@ func TestAReplayIsAResult(t *testing.T) {
 			t.Fatalf("%+v", r)
 		}
 		v := r.Properties[0].Violations[0]
-		if got := report.ReplayLine(v); got != want || v.Summary != "o1 was lost" || v.Reproduced != (report.Reproduced{Failed: 1, Runs: 3}) {
-			t.Errorf("%s in %+v, want %s", got, v, want)
+		if got := report.ReplayLine(v); got != want+" --times 10" || v.Summary != "o1 was lost" || v.Reproduced != (report.Reproduced{Failed: 1, Runs: 3}) {
+			t.Errorf("%s in %+v, want %s ten times", got, v, want)
 		}
 	}
 }
