@@ -96,8 +96,8 @@ func (p perOrder) caveat() string {
 	if p.each() == 0 || !p.parted {
 		return ""
 	}
-	return fmt.Sprintf("Every order has %d events here, and its own commit is not seen to make them all. One of them is enough where the app was struck, "+
-		"or wrote no row for each: to judge one kind at a time, give event.when in the manifest", p.most)
+	return fmt.Sprintf("Every order has %d events here, and its own commit is not seen to make them all. One whose row was never written is not missed, and "+
+		"one is enough where the app was killed or lost Postgres: to judge one kind at a time, give event.when in the manifest", p.most)
 }
 
 // learnBatch makes a batch run of two orders or more, where an order has several events and no such run was made.

@@ -116,6 +116,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 		return nil
 	})
 	out.without(calm)
+	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.events.caveat())
 	return out, cmp.Or(err, r.crew.dismiss())
 }
 

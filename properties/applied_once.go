@@ -47,7 +47,11 @@ func judgeApplied(ix *index) finding {
 			strange = true
 		}
 		if !slices.ContainsFunc(ids, func(i identified) bool { return i.id == a.EventID }) && !ix.logLost {
-			f.unknown("the applied ledger holds event ids that are not in the log: the manifest's id rule and its applied query do not agree")
+			why := "the applied ledger holds event ids that are not in the log: the manifest's id rule and its applied query do not agree"
+			if ix.others > 0 {
+				why += ", or the query has to leave out the effects of what event.when leaves out"
+			}
+			f.unknown(why)
 			strange = true
 		}
 	}

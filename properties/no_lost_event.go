@@ -3,16 +3,14 @@ package properties
 import (
 	"fmt"
 	"slices"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 func noLostEvent() Rule {
 	return Rule{
 		Name:   NoLostEvent,
 		Always: true,
-		About: "Every committed order has at least one event in the broker's log, and all of them where every order has " +
-			"the same number without faults, and they all come of its one commit, or the app lives to write a row for each. An order counts as committed when any " +
+		About: "Every committed order has at least one event in the broker's log. Where every order has the same number without " +
+			"faults, it has all that come of its one commit, or else one for each of its rows in the outbox. An order counts as committed when any " +
 			"reading of the trial shows its row, and as published when any reading of the log shows its event. A missing " +
 			"event is a loss only when every fault was healed and either nothing was pending or ten times the promised " +
 			"drain was spent in good health, or in a crash loop of the relay. An event that the broker acknowledged and no longer holds is the broker's " +
@@ -39,7 +37,7 @@ func judgeLost(ix *index) finding {
 		}
 		summary := order + " was committed and its event never reached the broker's log"
 		if lacks > 0 {
-			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the broker's log", order, lacks, ix.trial.Baseline.Each)
+			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the broker's log", order, lacks, ix.owedEvents(order))
 		}
 		f.violations = append(f.violations, Violation{
 			Summary:  summary,
@@ -48,39 +46,6 @@ func judgeLost(ix *index) finding {
 		})
 	}
 	return f
-}
-
-// lacks is how many of an order's events are not in the log, where some are and every order
-// had the same number of them without faults.
-func (ix *index) lacks(order string) int {
-	b := ix.trial.Baseline
-	if b == nil || b.Each == 0 || !b.Whole && (ix.appEnded() || !ix.wroteEach(order)) {
-		return 0
-	}
-	if ids := ix.idsOfOrders()[order]; ids > 0 {
-		return max(0, b.Each-ids)
-	}
-	return 0
-}
-
-// appEnded reports whether an app died, and may have left a part of its work undone.
-func (ix *index) appEnded() bool {
-	return slices.ContainsFunc(ix.processes, func(e *Event) bool {
-		return history.RoleOf(e.Process.Instance) == "app" && e.Process.Ended() && !after(e, ix.drain)
-	})
-}
-
-// wroteEach reports whether the app wrote a row for each event beside the order's own. Where it
-// did not, an event may stand for a state of the order, and a later one for those before it.
-func (ix *index) wroteEach(order string) bool {
-	w := ix.window(order)
-	var written int64
-	for _, x := range ix.exchanges {
-		if e := x.Answer; e != nil && e.Wire.Write && x.on("app", "postgres") && w.holds(x) {
-			written += e.Wire.Rows
-		}
-	}
-	return written > int64(ix.trial.Baseline.Each*(1+ix.besides(order)))
 }
 
 // holds reports whether the log holds the events of the order that a publish carries.
@@ -141,7 +106,8 @@ func (ix *index) brokerLost(order string) bool {
 func (ix *index) lostFacts(order string) []string {
 	facts := []string{ix.committedFact(order), ix.logFact()}
 	if lacks := ix.lacks(order); lacks > 0 {
-		facts = append(facts, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order", ix.trial.Baseline.Each-lacks, order, ix.trial.Baseline.Each))
+		facts = append(facts, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; where one may stand for another, event.when names those that are owed",
+			ix.idsOfOrders()[order], order, ix.trial.Baseline.Each))
 	}
 	publishes := ix.publishesOf(order)
 	for _, x := range publishes {

@@ -27,6 +27,9 @@ func TablesOf(h []Event, publisher, committed, pending string) Tables {
 // OfOrders reports whether the row is in a table of the orders.
 func (t Tables) OfOrders(r Changed) bool { return mentions(t.Committed, r.Table) }
 
+// AskedFor reports whether whoever publishes looks into the row's table.
+func (t Tables) AskedFor(r Changed) bool { return mentions(t.Asked, r.Table) }
+
 // OutboxRow finds the new row that stands for an order's event, and its place among the order's commits; -1 where
 // there is none. A table that is asked for comes first, then a row that names an order, then one in the order's own
 // transaction. The second sign alone is not sure: an audit trail has it too.
@@ -39,7 +42,7 @@ func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
 			if slices.ContainsFunc(c.Rows, t.OfOrders) {
 				signs += together
 			}
-			if r.Table == "" || mentions(t.Asked, r.Table) {
+			if r.Table == "" || t.AskedFor(r) {
 				signs += asked
 			}
 			if r.Adds() && !t.OfOrders(r) && signs > most {

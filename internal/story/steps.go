@@ -105,7 +105,7 @@ func (t *trace) deeds() []deed {
 		}
 	}
 	list = slices.DeleteFunc(list, func(d deed) bool {
-		aside := history.RoleOf(d.Who) == "consumer" && t.property != properties.AppliedOnce
+		aside := history.RoleOf(d.Who) == "consumer" && t.property != properties.AppliedOnce && t.struck("consumer") == nil
 		return d.Mark != Fault && (aside || d.At > t.ended || d.At < from && !d.own)
 	})
 	slices.SortStableFunc(list, func(a, b deed) int { return cmp.Compare(a.At, b.At) })
