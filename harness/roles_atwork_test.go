@@ -85,6 +85,8 @@ func finishCall(marksRest bool) targets.RoleFunc {
 		running, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer stop()
 		return parts.Loop(running, func(_ context.Context, conn *pgx.Conn) (bool, error) {
+			ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // or a silence would convict it, too
+			defer cancel()
 			batch, err := rowsOf(ctx, conn, selectUnpublished)
 			for _, row := range batch {
 				if running.Err() == nil {
