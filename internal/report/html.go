@@ -60,7 +60,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
 	p := page{
-		Result: r, Extent: extent(r), Partly: partly(r), Reasons: Reasons(r), Cases: pageCases(r), Shares: shares(r.Time),
+		Result: r, Extent: extent(r), Partly: partly(r) || len(r.Matrix) == 0, Reasons: Reasons(r), Cases: pageCases(r), Shares: shares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}

@@ -80,3 +80,13 @@ func TestTheStoryComesFirstAndTheLogOnRequest(t *testing.T) {
 		t.Errorf("the result itself has lost evidence: %q", whole[0].Evidence)
 	}
 }
+
+// A replay counts its trials as cells, and has no matrix.
+func TestAReplaysPageVouchesOnlyForWhatWasTried(t *testing.T) {
+	for want, matrix := range map[bool][]Row{true: nil, false: {{Cells: []Cell{{Fault: "kill", Status: Exercised}}}}} {
+		r := Result{Verdict: "pass", Points: Points{Total: 1, Exercised: 1}, Matrix: matrix, Properties: []Property{{Name: "p", Claimed: true, Verdict: "pass"}}}
+		if got := strings.Contains(pageOf(t, r), "in what was tried"); got != want {
+			t.Errorf("with %d rows the page says so: %t", len(matrix), got)
+		}
+	}
+}
