@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -70,7 +70,7 @@ func TestFaultsAtWork(t *testing.T) {
 
 func passesAllBut(t *testing.T, target targets.Target, do faults.Kind) {
 	t.Helper()
-	others := slices.DeleteFunc(search.DefaultFaults(), func(k faults.Kind) bool { return k == do })
+	others := slices.DeleteFunc(plan.DefaultFaults(), func(k faults.Kind) bool { return k == do })
 	result, err := Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Faults: others})
 	if t.Logf("%v: %+v", others, result.Points); err != nil || result.Verdict != properties.Pass {
 		t.Errorf("%s, %v: %v %+v", result.Verdict, err, result.Why, result.Properties)
@@ -78,7 +78,7 @@ func passesAllBut(t *testing.T, target targets.Target, do faults.Kind) {
 }
 
 // onlyCell is the one cell that a sweep of one order plans for a fault at a point.
-func onlyCell(t *testing.T, r *run, do faults.Kind, point string) search.Cell {
+func onlyCell(t *testing.T, r *run, do faults.Kind, point string) plan.Cell {
 	t.Helper()
 	r.options.Orders, r.options.Faults, r.options.Points = 1, []faults.Kind{do}, point
 	if err := r.recordFirst(t.Context(), 2); err != nil || !r.earned {
@@ -92,9 +92,9 @@ func onlyCell(t *testing.T, r *run, do faults.Kind, point string) search.Cell {
 }
 
 // wantViolated wants a trial with a verdict that violates these properties and no other.
-func wantViolated(t *testing.T, v inquiry.Visit, err error, want ...string) {
+func wantViolated(t *testing.T, v triage.Visit, err error, want ...string) {
 	t.Helper()
-	if err != nil || !v.Fired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(inquiry.Violated(v.Judgement), want) {
-		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, inquiry.Violated(v.Judgement), want, err, toldOf(v))
+	if err != nil || !v.Fired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.Violated(v.Judgement), want) {
+		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.Violated(v.Judgement), want, err, toldOf(v))
 	}
 }

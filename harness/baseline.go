@@ -8,8 +8,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -32,7 +32,7 @@ func (r *run) baseline(s scenario.Scenario) (b *properties.Baseline) {
 }
 
 // learn keeps the baseline that a fault-free trial gives.
-func (r *run) learn(v inquiry.Visit) {
+func (r *run) learn(v triage.Visit) {
 	r.lock(func() { r.judged[r.calmKey(v.Scenario)] = v.Judgement })
 	b := properties.BaselineOf(v.History)
 	if b == nil {
@@ -107,8 +107,8 @@ func (r *run) learnBatch(ctx context.Context) error {
 	}
 	shape := r.shape()
 	shape.Orders = max(2, shape.Orders)
-	for _, one := range search.Runs(shape) {
-		if one.Name != search.RunBatch {
+	for _, one := range plan.Runs(shape) {
+		if one.Name != plan.RunBatch {
 			continue
 		}
 		v, err := r.try(ctx, 0, one.Scenario)

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -92,7 +92,7 @@ func benchPolling(b *testing.B, s *Session, orders int) *run {
 // anew is the run with the same recordings and without findings.
 func (r *run) anew() *run {
 	return &run{
-		session: r.session, target: r.target, options: r.options, jobs: r.jobs, findings: inquiry.NewFindings(), begin: time.Now(),
+		session: r.session, target: r.target, options: r.options, jobs: r.jobs, findings: triage.NewFindings(), begin: time.Now(),
 		recordings: r.recordings, baselines: r.baselines, earned: r.earned,
 	}
 }
@@ -136,7 +136,7 @@ func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Con
 
 // benchVisit executes a cell of a reference in a trial of its own, as a sweep
 // does: one that comes to no verdict is told, and its time counts.
-func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c search.Cell) (inquiry.Visit, error) {
+func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c plan.Cell) (triage.Visit, error) {
 	v, err := r.tryUntilFired(ctx, worker, c)
 	switch {
 	case err != nil:

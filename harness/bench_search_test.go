@@ -13,8 +13,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 )
 
 // The ways to search that are compared.
@@ -62,8 +62,8 @@ type hunt struct {
 	mutant builtin.Builtin
 	// calm is the fault-free run that convicts the mutant; empty when none does.
 	calm  string
-	cells []search.Cell
-	space search.Space
+	cells []plan.Cell
+	space plan.Space
 
 	mu     sync.Mutex
 	budget int // trials; grows when a sweep goes on to second faults
@@ -72,7 +72,7 @@ type hunt struct {
 
 // outcome is what the trial of a scenario came to.
 type outcome struct {
-	visit inquiry.Visit
+	visit triage.Visit
 	took  time.Duration
 }
 
@@ -82,8 +82,8 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 	const orders = 1
 	h := &hunt{run: benchRun(b, s, m.Target, orders), mutant: m, known: map[string]outcome{}}
 	r := h.run
-	runs := search.Runs(r.shape())
-	r.recordings = make([]search.Recording, len(runs))
+	runs := plan.Runs(r.shape())
+	r.recordings = make([]plan.Recording, len(runs))
 	convicted := make([]bool, len(runs))
 	places := make([]int, len(runs))
 	for i := range places {
@@ -95,8 +95,8 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
 		r.learn(v)
-		r.recordings[i] = search.Recording{Run: runs[i], History: v.History}
-		convicted[i] = inquiry.Violates(v.Judgement, m.Expected)
+		r.recordings[i] = plan.Recording{Run: runs[i], History: v.History}
+		convicted[i] = triage.Violates(v.Judgement, m.Expected)
 		return nil
 	})
 	if i := slices.Index(convicted, true); i >= 0 {
@@ -108,7 +108,7 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 		b.Fatal(err)
 	}
 	h.budget = len(h.cells)
-	h.space = search.NewSpace(r.shape(), r.recordings, max(1, r.target.Relays(replicasExplored)), r.options.Faults)
+	h.space = plan.NewSpace(r.shape(), r.recordings, max(1, r.target.Relays(replicasExplored)), r.options.Faults)
 	return h
 }
 
@@ -161,13 +161,13 @@ func (s spent) String() string {
 func (h *hunt) search(ctx context.Context, worker int, s *spent) error {
 	switch s.strategy {
 	case bySweep:
-		return h.sweep(ctx, worker, s, func(list []search.Cell) []search.Cell {
+		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell {
 			list = slices.Clone(list)
-			search.Likeliest(list)
+			plan.Likeliest(list)
 			return list
 		})
 	case byShuffle:
-		return h.sweep(ctx, worker, s, func(list []search.Cell) []search.Cell { return search.Shuffled(list, s.seed) })
+		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell { return plan.Shuffled(list, s.seed) })
 	case byMoment:
 		return h.draw(ctx, worker, s, h.space.RandomMoment)
 	default:
@@ -190,9 +190,9 @@ func (h *hunt) randomClock() func(seed uint64, i int) scenario.Scenario {
 
 // sweep visits the cells in an order, and then, in the same way, those of the
 // second faults.
-func (h *hunt) sweep(ctx context.Context, worker int, s *spent, order func([]search.Cell) []search.Cell) error {
+func (h *hunt) sweep(ctx context.Context, worker int, s *spent, order func([]plan.Cell) []plan.Cell) error {
 	after := h.run.newSeconds(h.cells)
-	visit := func(list []search.Cell) error {
+	visit := func(list []plan.Cell) error {
 		for _, c := range order(list) {
 			v, err := h.try(ctx, worker, s, c.Scenario)
 			if err != nil || s.found {
@@ -225,14 +225,14 @@ func (h *hunt) draw(ctx context.Context, worker int, s *spent, scenario func(see
 	return nil
 }
 
-func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (inquiry.Visit, error) {
+func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (triage.Visit, error) {
 	out, err := h.outcome(ctx, worker, sc)
 	if err != nil {
 		return out.visit, err
 	}
 	s.trials++
 	s.took += out.took
-	s.found = inquiry.Violates(out.visit.Judgement, h.mutant.Expected)
+	s.found = triage.Violates(out.visit.Judgement, h.mutant.Expected)
 	if !out.visit.Fired() {
 		s.unfired++
 	}

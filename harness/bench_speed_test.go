@@ -7,7 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
 )
 
 const (
@@ -34,7 +34,7 @@ func BenchmarkFloor(b *testing.B) {
 }
 
 // likeliest is the likeliest cell of a kind that strikes a relay, and that does so at once.
-func likeliest(b *testing.B, list []errand, kind faults.Kind) search.Cell {
+func likeliest(b *testing.B, list []errand, kind faults.Kind) plan.Cell {
 	b.Helper()
 	at := slices.IndexFunc(list, func(e errand) bool {
 		return len(e) == 1 && e[0].Fault.Do == kind && e[0].Fault.Later == 0 && e[0].Fault.For == 0 && e[0].Fault.At.Link.Role == "relay"
@@ -46,20 +46,20 @@ func likeliest(b *testing.B, list []errand, kind faults.Kind) search.Cell {
 }
 
 // compareCell compares trials of one cell.
-func (f floor) compareCell(b *testing.B, c search.Cell) {
+func (f floor) compareCell(b *testing.B, c plan.Cell) {
 	r := f.run.anew()
-	trials := make([]search.Cell, speedTrials*len(r.jobs))
+	trials := make([]plan.Cell, speedTrials*len(r.jobs))
 	for i := range trials {
 		trials[i] = c
 	}
 	b.Logf("%d times %s", len(trials), c)
 	f.compare(b, func() float64 {
-		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c search.Cell) error {
+		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
 			return f.play(ctx, worker, c.Scenario)
 		})
 		return float64(len(trials)) / took.Seconds()
 	}, func() float64 {
-		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c search.Cell) error {
+		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
 			_, err := benchVisit(ctx, b, r, worker, c)
 			return err
 		})
@@ -140,7 +140,7 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *seconds) {
 // scenario is what an errand's trial executes.
 func (e errand) scenario() scenario.Scenario {
 	if len(e) > 1 {
-		return search.Chain(e).Scenario
+		return plan.Chain(e).Scenario
 	}
 	return e[0].Scenario
 }

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -58,7 +58,7 @@ func TestKafka(t *testing.T) {
 		if err := r.recordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		if !convicts(t, r, search.Slowly(r.recordings[0], search.Options{})) {
+		if !convicts(t, r, plan.Slowly(r.recordings[0], plan.Options{})) {
 			t.Error("no kill behind a slow publish convicts it")
 		}
 	})
@@ -138,9 +138,9 @@ func testUnroutable(t *testing.T, s *Session, made string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lost := slices.Contains(inquiry.Violated(v.Judgement), properties.NoLostEvent)
+		lost := slices.Contains(triage.Violated(v.Judgement), properties.NoLostEvent)
 		if v.Judgement.Verdict != want || lost != (want == properties.Fail) {
-			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, inquiry.Violated(v.Judgement), want, toldOf(v))
+			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.Violated(v.Judgement), want, toldOf(v))
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -71,7 +71,7 @@ func TestTheEndOfTheBudget(t *testing.T) {
 			r.jobs = []executor{outOfTime{r.jobs[0], r, c.want == report.Violated}}
 			s := parse(t, oneOrder+"faults: ["+c.fault+"]\n")
 			s.Replicas = 1
-			if got := walkOver(t, r, []search.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
+			if got := walkOver(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
 				t.Errorf("%+v, want %s", got, c.want)
 			}
 			if got := r.overdrawn(true); got != (c.want == report.Violated) {

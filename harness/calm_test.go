@@ -6,7 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -79,7 +79,7 @@ func TestARunThatHasStumbledIsRecordedAgain(t *testing.T) {
 		if err := r.recordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		cells, _ := search.Cells(r.recordings[0], search.Options{Points: `"publish" #1`})
+		cells, _ := plan.Cells(r.recordings[0], plan.Options{Points: `"publish" #1`})
 		if j.n != want || !r.earned || (len(cells) > 0) != (times < tries) {
 			t.Errorf("%d trials that stumble: %d trials, want %d; earned %t, %d cells at the first publish", times, j.n, want, r.earned, len(cells))
 		}

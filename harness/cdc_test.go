@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -47,7 +47,7 @@ func TestChangeDataCapturePasses(t *testing.T) {
 func TestAFaultFindsWhatASlowRelayLeavesOut(t *testing.T) {
 	s := borrow(t)
 	target := variation(t, "relay-comes-after-the-order")
-	sc, err := OneLine(target, `cut at relay.0/postgres "xlogdata" #4 before`, search.RunStepwise, Options{Orders: 1})
+	sc, err := OneLine(target, `cut at relay.0/postgres "xlogdata" #4 before`, plan.RunStepwise, Options{Orders: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Whether one that confirms too early is seen to is a race of two connections.
-			got := inquiry.Violated(calm.Judgement)
+			got := triage.Violated(calm.Judgement)
 			if calm.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
 				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", calm.Judgement.Verdict, got, early, toldOf(calm))
 			}
@@ -107,7 +107,7 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got := inquiry.Violated(v.Judgement)
+				got := triage.Violated(v.Judgement)
 				if !slices.Contains(got, b.Expected) || slices.ContainsFunc(got, func(p string) bool { return p != b.Expected && !slices.Contains(early, p) }) {
 					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, toldOf(v))
 				}
@@ -149,7 +149,7 @@ func TestSlotsAreJudgedWhereNothingBreaks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := inquiry.Violated(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
+			if got := triage.Violated(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
 				t.Errorf("%s, violated: %v, want %s: %s", v.Judgement.Verdict, got, c.violated, toldOf(v))
 			}
 		})

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
@@ -25,7 +25,7 @@ const chainLength = 32
 // chain strikes one standing system with the cells of an errand, one after another. They count when its
 // whole history is a pass. A cell that found nothing to strike, or that a violation or a doubt points to,
 // is visited alone, and the others of a chain that is no pass go to another one.
-func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
+func (w *walk) chain(ctx context.Context, worker int, e *plan.Errand) error {
 	r := w.run
 	v, struck, taken, err := w.stand(ctx, worker, e)
 	rest := w.agenda.Rest(e)
@@ -37,14 +37,14 @@ func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
 	if !passed {
 		r.options.Log.Debug("chain broke", "segments", v.Segments, "why", v.WhyUnfired(), "reasons", v.Reasons())
 	}
-	var again []search.Cell
+	var again []plan.Cell
 	visited := 0
 	for i, c := range e.Cells {
 		switch {
 		case !taken[i] || known && i == guilty:
 		case !slices.Contains(struck, i):
 			r.options.Log.Debug("nothing to strike in a chain", "cell", c.String())
-			again = append(again, search.Alone(c)...)
+			again = append(again, plan.Alone(c)...)
 		case passed:
 			visited++
 			w.tell(c, report.Exercised, "", nil)
@@ -54,9 +54,9 @@ func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
 	}
 	r.lock(func() { r.trials += max(0, visited-1) })
 	if again = append(again, rest...); !passed && !known {
-		again = search.Alone(again...)
+		again = plan.Alone(again...)
 	}
-	var suspect *search.Cell
+	var suspect *plan.Cell
 	if known {
 		if suspect = &e.Cells[guilty]; !passed {
 			w.agenda.Broke(*suspect)
@@ -70,9 +70,9 @@ func (w *walk) chain(ctx context.Context, worker int, e *search.Errand) error {
 }
 
 // doubt keeps why a chain came to no verdict with the cells that are to clear it: the suspect, or else all.
-func (w *walk) doubt(chain inquiry.Visit, suspect *search.Cell, all []search.Cell) {
+func (w *walk) doubt(chain triage.Visit, suspect *plan.Cell, all []plan.Cell) {
 	if suspect != nil {
-		all = []search.Cell{*suspect}
+		all = []plan.Cell{*suspect}
 	}
 	for _, c := range all {
 		w.doubts.Store(c.String(), chainName(all)+": "+strings.Join(chain.Reasons(), "; "))
@@ -80,9 +80,9 @@ func (w *walk) doubt(chain inquiry.Visit, suspect *search.Cell, all []search.Cel
 }
 
 // stand executes the chain of an errand, without the cells that are no longer worth it, or that
-// another job has taken over. Struck is as of [search.Links.Struck]; taken are the cells that were played.
-func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v inquiry.Visit, struck []int, taken map[int]bool, err error) {
-	r, links := w.run, search.Chain(e.Cells)
+// another job has taken over. Struck is as of [plan.Links.Struck]; taken are the cells that were played.
+func (w *walk) stand(ctx context.Context, worker int, e *plan.Errand) (v triage.Visit, struck []int, taken map[int]bool, err error) {
+	r, links := w.run, plan.Chain(e.Cells)
 	var of *properties.Baseline
 	r.lock(func() { of = links.Baseline(r.baselines[workloadOf(e.Cells[0].Scenario)]) })
 	r.baseOn(links.Scenario, of)
@@ -103,9 +103,9 @@ func (w *walk) stand(ctx context.Context, worker int, e *search.Errand) (v inqui
 
 // explain visits the cell alone that a chain points to. A violation that was seen is not let go: where no trial
 // has shown it at such a fault by then, it is told with the chain. So is a target that is not what it must be.
-func (w *walk) explain(ctx context.Context, worker int, chain inquiry.Visit, name string, suspect *search.Cell) (err error) {
+func (w *walk) explain(ctx context.Context, worker int, chain triage.Visit, name string, suspect *plan.Cell) (err error) {
 	r := w.run
-	if len(inquiry.Violated(chain.Judgement)) > 0 { // the next trial takes the logs away
+	if len(triage.Violated(chain.Judgement)) > 0 { // the next trial takes the logs away
 		var lost error
 		if chain.Logs, lost = r.session.keepLogs(chain.Logs); lost != nil {
 			r.options.Log.Warn("the logs of a violation are lost", "error", lost)
@@ -123,7 +123,7 @@ func (w *walk) explain(ctx context.Context, worker int, chain inquiry.Visit, nam
 // blamed is the cell that broke a chain: the one whose order is in a violation,
 // or whose segment did not come to its end. Cells tells which cell each segment
 // visits.
-func blamed(v inquiry.Visit, cells []int) (int, bool) {
+func blamed(v triage.Visit, cells []int) (int, bool) {
 	for _, p := range v.Judgement.Results {
 		for _, violation := range p.Violations {
 			for i, s := range v.Scenario.Segments {
@@ -152,7 +152,7 @@ func lastCell(cells []int, segment int) (int, bool) {
 }
 
 // chainName says where a violation was seen that takes a whole chain.
-func chainName(cells []search.Cell) string { return cells[0].Run + ", in a chain" }
+func chainName(cells []plan.Cell) string { return cells[0].Run + ", in a chain" }
 
 // keepLogs copies logs that the next trial would take away to a folder of the
 // session, which goes with it.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -155,10 +155,10 @@ func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
 			if err := r.recordFirst(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
-			cells, _ := search.Cells(r.recordings[c.run], search.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
-			alone := slices.DeleteFunc(slices.Clone(cells), func(c search.Cell) bool { return c.Segment != nil })
-			chained := slices.DeleteFunc(cells, func(c search.Cell) bool { return c.Segment == nil })
-			if len(chained) == 0 || convicts(t, r, []search.Cell{{Fault: chained[0].Fault, Scenario: search.Chain(chained).Scenario}}) {
+			cells, _ := plan.Cells(r.recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
+			alone := slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment != nil })
+			chained := slices.DeleteFunc(cells, func(c plan.Cell) bool { return c.Segment == nil })
+			if len(chained) == 0 || convicts(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.Chain(chained).Scenario}}) {
 				t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
 			}
 			if !convicts(t, r, alone) {

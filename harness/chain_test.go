@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // chainOf derives the cells of a target's stepwise run, with two orders, whose
 // points contain the text, and keeps those that a chain can visit.
-func chainOf(t *testing.T, r *run, points string) []search.Cell {
+func chainOf(t *testing.T, r *run, points string) []plan.Cell {
 	t.Helper()
 	r.options.Orders = 2
 	if err := r.record(t.Context()); err != nil {
@@ -24,8 +24,8 @@ func chainOf(t *testing.T, r *run, points string) []search.Cell {
 	if !r.earned {
 		t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 	}
-	cells, _ := search.Cells(r.recordings[0], search.Options{Points: points})
-	var chain []search.Cell
+	cells, _ := plan.Cells(r.recordings[0], plan.Options{Points: points})
+	var chain []plan.Cell
 	for _, c := range cells {
 		if c.Segment != nil {
 			chain = append(chain, c)
@@ -43,7 +43,7 @@ type walked struct {
 	alone, chains int
 }
 
-func walkOver(t *testing.T, r *run, cells []search.Cell) walked {
+func walkOver(t *testing.T, r *run, cells []plan.Cell) walked {
 	t.Helper()
 	got := walked{by: map[report.Status]int{}}
 	trouble(r, func(s scenario.Scenario, _ int) bool {
@@ -107,7 +107,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	s := borrow(t)
 	r := prepared(t, s, find(t, "mark-before-publish").Target)
 	cells := chainOf(t, r, `relay.0/postgres "commit"`)
-	links := search.Chain(cells)
+	links := plan.Chain(cells)
 	r.baseOn(links.Scenario, links.Baseline(r.baselines[workloadOf(cells[0].Scenario)]))
 	v, err := r.try(t.Context(), 0, links.Scenario)
 	if err != nil {
@@ -182,13 +182,13 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 // With time left, the cells of a chain without a verdict get one alone. Where the time ends before their turn, the run is not clean.
 func TestADoubtOfAChainOutlastsTheBudget(t *testing.T) {
 	t.Parallel()
-	chain := inquiry.Visit{Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
-	cell := search.Cell{Fault: parse(t, faulted(oneOrder, at(`app.0/postgres "commit" #1 after`, "cut"))).Faults[0]}
+	chain := triage.Visit{Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
+	cell := plan.Cell{Fault: parse(t, faulted(oneOrder, at(`app.0/postgres "commit" #1 after`, "cut"))).Faults[0]}
 	for whole, want := range map[time.Duration]int{time.Hour: 0, time.Second: 1} {
-		r := &run{findings: inquiry.NewFindings(), coverage: newCoverage()}
+		r := &run{findings: triage.NewFindings(), coverage: newCoverage()}
 		r.coverage.plan(cell)
 		w := r.newWalk(nil, &seconds{})
-		w.doubt(chain, nil, []search.Cell{cell})
+		w.doubt(chain, nil, []plan.Cell{cell})
 		r.budget = newBudget(whole, time.Now().Add(-time.Minute))
 		w.end()
 		if why := r.findings.Result("").Why; len(why) != want {
@@ -201,7 +201,7 @@ func TestADoubtOfAChainOutlastsTheBudget(t *testing.T) {
 func TestAChainsViolationIsNotPutDownToAnotherFault(t *testing.T) {
 	r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
 	r.options.StopAtFirst, r.options.Replays = true, 1
-	ghost := func(text string) inquiry.Visit {
+	ghost := func(text string) triage.Visit {
 		v, err := r.try(t.Context(), 0, parse(t, text))
 		if err != nil || v.Judgement.Verdict != properties.Fail {
 			t.Fatalf("%v: %s", err, toldOf(v))

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -57,9 +57,9 @@ func TestEveryWayToCommitIsHeldAndStruck(t *testing.T) {
 			if !slices.Equal(ids, []string{"o1", "o2", "o3"}) || !slices.Equal(commits, []string{"o1", "o3", "o2"}) {
 				t.Errorf("the ids are in the order %v, the commits in %v", ids, commits)
 			}
-			cells, _ := search.Cells(search.Recording{Run: search.Run{Name: search.RunOverlap, Scenario: v.Scenario}, History: v.History}, search.Options{})
+			cells, _ := plan.Cells(plan.Recording{Run: plan.Run{Name: plan.RunOverlap, Scenario: v.Scenario}, History: v.History}, plan.Options{})
 			for _, kind := range []faults.Kind{faults.Kill, faults.Cut, faults.Hold} {
-				if !slices.ContainsFunc(cells, func(cell search.Cell) bool {
+				if !slices.ContainsFunc(cells, func(cell plan.Cell) bool {
 					return cell.Fault.Do == kind && strings.Contains(cell.Fault.String(), "app.0/postgres "+c.point)
 				}) {
 					t.Errorf("no cell has a %s for it", kind)
@@ -102,7 +102,7 @@ func TestACustomersOrderIsThatOfTheCommits(t *testing.T) {
 	byInsert := find(t, "polling-in-order").Target
 	byInsert.SchemaSQL = reference(t).SchemaSQL
 	sc := parse(t, batchPace+"workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
-	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(inquiry.Violated(v.Judgement), []string{properties.PerCustomerOrder}) {
+	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(triage.Violated(v.Judgement), []string{properties.PerCustomerOrder}) {
 		t.Errorf("numbered at the insert: %s: %s", v.Judgement.Verdict, toldOf(v))
 	}
 	if v := attempt(t, s, find(t, "polling-in-order").Target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -20,9 +20,9 @@ import (
 type coverage struct {
 	rows  []*row
 	row   map[place]*row
-	cells map[string]*report.Cell // by the text of search.Cell
+	cells map[string]*report.Cell // by the text of plan.Cell
 	// firsts are the planned cells that strike once.
-	firsts []search.Cell
+	firsts []plan.Cell
 }
 
 // place names a row: the exchange of a run, and for a recovery the fault before.
@@ -39,7 +39,7 @@ func newCoverage() *coverage {
 
 // record lists a recorded run's exchanges in the order in which they passed.
 // The cells that come later find their rows there.
-func (c *coverage) record(rec search.Recording) {
+func (c *coverage) record(rec plan.Recording) {
 	for _, e := range rec.History {
 		if e.Wire == nil {
 			continue
@@ -65,7 +65,7 @@ func (c *coverage) at(p place) *row {
 }
 
 // plan adds a cell. Until its turn comes it is not tried.
-func (c *coverage) plan(cell search.Cell) {
+func (c *coverage) plan(cell plan.Cell) {
 	p := place{run: cell.Run}
 	if n := len(cell.Scenario.Faults); n > 1 {
 		p.after = cell.Scenario.Faults[n-2].String()
@@ -92,7 +92,7 @@ func (c *coverage) visited() (list []faults.Fault) {
 
 // leave adds a cell that a rule leaves out.
 func (c *coverage) leave(run string, f faults.Fault, reason string) {
-	c.add(search.Cell{Run: run, Fault: f}.String(), place{run: run}, f, report.NotApplicable, reason)
+	c.add(plan.Cell{Run: run, Fault: f}.String(), place{run: run}, f, report.NotApplicable, reason)
 }
 
 func (c *coverage) add(key string, p place, f faults.Fault, s report.Status, reason string) {
@@ -110,7 +110,7 @@ func (c *coverage) add(key string, p place, f faults.Fault, s report.Status, rea
 }
 
 // set says what became of a planned cell.
-func (c *coverage) set(cell search.Cell, s report.Status, reason string) {
+func (c *coverage) set(cell plan.Cell, s report.Status, reason string) {
 	const most = 500
 	if len(reason) > most {
 		reason = strings.ToValidUTF8(reason[:most], "") + "..."
@@ -152,7 +152,7 @@ func exchangeText(p faults.Point) string { return fmt.Sprintf("%s %q #%d", p.Lin
 func planDigest(t targets.Target, o Options) (string, error) {
 	kinds := o.Faults
 	if kinds == nil {
-		kinds = search.DefaultFaults()
+		kinds = plan.DefaultFaults()
 	}
 	text, err := json.Marshal(struct {
 		Manifest targets.Manifest

@@ -8,22 +8,22 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-func cellAt(t *testing.T, run, point string, f faults.Fault, first ...faults.Fault) search.Cell {
+func cellAt(t *testing.T, run, point string, f faults.Fault, first ...faults.Fault) plan.Cell {
 	t.Helper()
 	p, err := faults.ParsePoint(point)
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.At = &p
-	return search.Cell{Run: run, Fault: f, Scenario: scenario.Scenario{Faults: append(first, f)}}
+	return plan.Cell{Run: run, Fault: f, Scenario: scenario.Scenario{Faults: append(first, f)}}
 }
 
 func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
@@ -33,18 +33,18 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 		{Wire: &properties.Wire{Link: "relay.0/broker", Label: "publish", N: 1}},
 		{},
 	}
-	c.record(search.Recording{Run: search.Run{Name: "batch"}, History: recorded})
+	c.record(plan.Recording{Run: plan.Run{Name: "batch"}, History: recorded})
 	cut := faults.Fault{Do: faults.Cut}
 	linger := faults.Fault{Do: faults.Kill, Then: faults.Then{Restart: faults.BackendsLinger}}
 	publish := cellAt(t, "batch", `relay.0/broker "publish" #1 after`, cut)
 	kill := cellAt(t, "batch", `relay.0/broker "publish" #1 after`, linger)
 	begin := cellAt(t, "batch", `relay.*/postgres "begin" #1 before`, cut)
 	second := cellAt(t, "batch, after "+publish.Fault.String(), `relay.0/broker "publish" #2 before`, cut, publish.Fault)
-	for _, cell := range []search.Cell{second, publish, kill, begin, publish} {
+	for _, cell := range []plan.Cell{second, publish, kill, begin, publish} {
 		c.plan(cell)
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.leave(left.Run, left.Fault, search.ReasonNext)
+	c.leave(left.Run, left.Fault, plan.ReasonNext)
 	c.set(publish, report.Exercised, "")
 	c.set(second, report.NotReached, strings.Repeat("ä", 1000))
 
@@ -58,7 +58,7 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 			{Moment: "before", Fault: "cut", Status: report.NotTried, Reason: report.ReasonStopped},
 		}},
 		{Run: "batch", Exchange: `relay.0/broker "publish" #1`, Cells: []report.Cell{
-			{Moment: "before", Fault: "cut", Status: report.NotApplicable, Reason: search.ReasonNext},
+			{Moment: "before", Fault: "cut", Status: report.NotApplicable, Reason: plan.ReasonNext},
 			{Moment: "after", Fault: "cut", Status: report.Exercised},
 			{Moment: "after", Fault: "kill, restart while backends linger", Status: report.NotTried, Reason: report.ReasonStopped},
 		}},
@@ -87,7 +87,7 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 	}{
 		{report.Exercised, "", true},
 		{report.Violated, "", true},
-		{report.NotApplicable, search.ReasonConvicted, true},
+		{report.NotApplicable, plan.ReasonConvicted, true},
 		{report.NotTried, report.ReasonShard, true},
 		{report.NotTried, report.ReasonBudget, false},
 		{report.NotTried, "", false},
@@ -101,7 +101,7 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 		}
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.leave(left.Run, left.Fault, search.ReasonNext)
+	c.leave(left.Run, left.Fault, plan.ReasonNext)
 	second := cellAt(t, "batch, after "+left.Fault.String(), `relay.0/broker "ack" #1 before`, cut, left.Fault)
 	c.plan(second)
 	c.set(second, report.Exercised, "")
@@ -159,7 +159,7 @@ func TestStatusOfATrial(t *testing.T) {
 		{nil, properties.Pass, report.NotReached, ""},
 		{nil, properties.Fail, report.NotReached, ""},
 	} {
-		v := inquiry.Visit{Scenario: one, Outcome: trial.Outcome{History: c.history}, Judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
+		v := triage.Visit{Scenario: one, Outcome: trial.Outcome{History: c.history}, Judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
 		if got, reason := statusOf(v); got != c.want || reason != c.reason {
 			t.Errorf("fired %t, %s: %s %q", v.Fired(), c.verdict, got, reason)
 		}

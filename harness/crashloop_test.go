@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -60,7 +60,7 @@ func TestACrashLoop(t *testing.T) {
 			if !strings.Contains(toldOf(v), "another instance has the lock") {
 				t.Errorf("the evidence lacks the process's own error:\n%s", toldOf(v))
 			}
-			violation, _ := inquiry.ViolationOf(v.Judgement, c.owes, "")
+			violation, _ := triage.ViolationOf(v.Judgement, c.owes, "")
 			if told := story.Tell(v.History, c.owes, violation); told.Cause == nil || told.Cause.Name != "crash-loop" {
 				t.Errorf("the story is %+v", told)
 			}

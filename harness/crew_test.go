@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -68,9 +68,9 @@ func TestIdleJobsReplayAViolationAtOnce(t *testing.T) {
 	var all sync.WaitGroup
 	all.Add(3)
 	job := meeting{all: &all}
-	r := &run{jobs: []executor{job, job, job}, options: Options{Log: slog.New(slog.DiscardHandler)}, findings: inquiry.NewFindings()}
+	r := &run{jobs: []executor{job, job, job}, options: Options{Log: slog.New(slog.DiscardHandler)}, findings: triage.NewFindings()}
 	r.options.Out = t.TempDir()
-	lost := inquiry.Visit{Judgement: properties.Judgement{Results: []properties.Result{{Property: properties.NoLostEvent, Violations: make([]properties.Violation, 1)}}}}
+	lost := triage.Visit{Judgement: properties.Judgement{Results: []properties.Result{{Property: properties.NoLostEvent, Violations: make([]properties.Violation, 1)}}}}
 	if err := r.inquire(1).Take(t.Context(), lost, "stepwise"); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
 )
 
 // Estimate is how long a sweep will take, about.
@@ -50,11 +50,11 @@ func estimate(r *run, pace diagnosis.Pace) *Estimate {
 }
 
 // errand is the cells that share a trial.
-type errand []search.Cell
+type errand []plan.Cell
 
 // errands divides cells as a sweep does in which no chain breaks and none is slow.
-func errands(cells []search.Cell, length int) (list []errand) {
-	agenda := search.NewAgenda(cells, length)
+func errands(cells []plan.Cell, length int) (list []errand) {
+	agenda := plan.NewAgenda(cells, length)
 	for e := agenda.Next(); e != nil; e = agenda.Next() {
 		list = append(list, e.Cells)
 	}

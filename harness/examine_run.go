@@ -2,8 +2,8 @@ package harness
 
 import (
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -28,7 +28,7 @@ func unreadable(m targets.Manifest) func([]properties.Event, trial.Look) bool {
 
 // wrongStep is the step that is wrong in a fault-free run that came to no verdict, by the same
 // rules as those of [Session.Examine]; nil where none is.
-func (r *run) wrongStep(v inquiry.Visit) *diagnosis.Step {
+func (r *run) wrongStep(v triage.Visit) *diagnosis.Step {
 	if v.Judgement.Verdict != properties.UnknownResult || v.Trouble != nil {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (r *run) wrongStep(v inquiry.Visit) *diagnosis.Step {
 // unreadable tells what is wrong in a fault-free run that came to no verdict, as an examination
 // says it. It ends the recording where that is certain, or no order could be placed: the other
 // runs would show the same. Where it may be the outbox that is wrong they go on, to prove it.
-func (r *run) unreadable(v inquiry.Visit) error {
+func (r *run) unreadable(v triage.Visit) error {
 	step := r.wrongStep(v)
 	if step == nil || step.Outbox {
 		return nil

@@ -10,8 +10,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -38,14 +38,14 @@ type executor interface {
 //
 // What a consumer made of a repeat that the broker was told to deliver sooner is looked at once
 // more with a repeat that comes when it is due.
-func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (v inquiry.Visit, err error) {
+func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (v triage.Visit, err error) {
 	for troubles := 0; troubles < tries; {
 		switch v, err = r.once(ctx, worker, s, m); {
 		case err != nil:
 			return v, err
 		case v.Trouble != nil:
 			troubles++
-			r.options.Log.Warn("a trial could not be carried out", "faults", inquiry.Whence("trial", v), "try", troubles, "error", v.Trouble)
+			r.options.Log.Warn("a trial could not be carried out", "faults", triage.Whence("trial", v), "try", troubles, "error", v.Trouble)
 		case hasty(v) && !m.Patient:
 			m.Patient, m.Suspect = true, true
 			r.options.Log.Debug("trial repeated with the consumers' own time for an acknowledgement", "why", v.Reasons())
@@ -57,26 +57,26 @@ func (r *run) execute(ctx context.Context, worker int, s scenario.Scenario, m tr
 }
 
 // try executes a scenario so that what it violates is proven.
-func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
+func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (triage.Visit, error) {
 	return r.execute(ctx, worker, s, trial.Manner{})
 }
 
 // tryAgain executes the scenario of a violation that is proven, to see whether it comes back.
-func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
+func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (triage.Visit, error) {
 	return r.execute(ctx, worker, s, trial.Manner{Again: true})
 }
 
 // once executes a scenario once.
-func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (inquiry.Visit, error) {
+func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial.Manner) (triage.Visit, error) {
 	begin := time.Now()
 	if r.walking {
 		if m.GiveUp = r.overdrawn; r.overdrawn(m.Suspect) {
-			return inquiry.Visit{}, trial.ErrGivenUp // a short trial would be over before it asks
+			return triage.Visit{}, trial.ErrGivenUp // a short trial would be over before it asks
 		}
 	}
 	out, err := r.job(worker).Run(ctx, s, r.baseline(s), m)
 	if errors.Is(err, trial.ErrGivenUp) {
-		return inquiry.Visit{}, err
+		return triage.Visit{}, err
 	}
 	spent := story.Time(out.History)
 	r.lock(func() {
@@ -84,11 +84,11 @@ func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial
 		r.spent.add(spent, m.Again)
 		r.tellAgain()
 	})
-	v := inquiry.Visit{Outcome: out, Scenario: s, Judgement: properties.Judge(out.History)}
+	v := triage.Visit{Outcome: out, Scenario: s, Judgement: properties.Judge(out.History)}
 	if m.Wanted != nil && out.History != nil {
 		v.Scenario = out.Played
 	}
-	r.options.Log.Debug("trial", "job", worker, "took", time.Since(begin), "segments", len(v.Scenario.Segments), "verdict", v.Judgement.Verdict, "last", inquiry.Whence(string(s.Pace), v))
+	r.options.Log.Debug("trial", "job", worker, "took", time.Since(begin), "segments", len(v.Scenario.Segments), "verdict", v.Judgement.Verdict, "last", triage.Whence(string(s.Pace), v))
 	if err == nil {
 		return v, nil
 	}
@@ -98,7 +98,7 @@ func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial
 		if blamesTarget && wrong.Mend == "" {
 			wrong.Mend = failure(wrong, out.History).Mend // as an examination says it
 		}
-		return inquiry.Visit{}, err
+		return triage.Visit{}, err
 	}
 	v.Misbehaved = blamesTarget
 	// What the ledgers prove stands, whatever became of the cleaning up.
@@ -112,7 +112,7 @@ func (r *run) once(ctx context.Context, worker int, s scenario.Scenario, m trial
 
 // alive tells the trouble of one trial from the end of the environment, which is
 // an error.
-func (r *run) alive(ctx context.Context, worker int, v inquiry.Visit) error {
+func (r *run) alive(ctx context.Context, worker int, v triage.Visit) error {
 	if len(v.Scenario.AllFaults()) > 0 {
 		calm, err := r.once(ctx, worker, v.Scenario.Calm(), trial.Manner{})
 		if ctx.Err() != nil {
@@ -130,7 +130,7 @@ func (r *run) alive(ctx context.Context, worker int, v inquiry.Visit) error {
 // hasty reports whether a consumer might be convicted if the broker had not been told to deliver
 // sooner than it was asked to. A chain is not repeated for that: it has many such waits, and its
 // cells are visited one by one where it is no pass.
-func hasty(v inquiry.Visit) bool {
+func hasty(v triage.Visit) bool {
 	unproven := slices.ContainsFunc(v.Judgement.Results, func(p properties.Result) bool {
 		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult
 	})

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -22,7 +22,7 @@ const replicasExplored = 3
 // or could not reach a cell. How many there are may depend on the time.
 func (r *run) explore(ctx context.Context) error {
 	replicas := max(1, r.target.Relays(replicasExplored))
-	space := search.NewSpace(r.shape(), r.recordings, replicas, r.options.Faults)
+	space := plan.NewSpace(r.shape(), r.recordings, replicas, r.options.Faults)
 	if space.Empty() {
 		return &InputError{"there is nothing to explore: the recorded runs show no exchange"}
 	}

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -27,7 +27,7 @@ func TestEveryViolationOfATrialKeepsItsLogs(t *testing.T) {
 			break
 		}
 	}
-	if got := inquiry.Violated(v.Judgement); len(got) != 2 {
+	if got := triage.Violated(v.Judgement); len(got) != 2 {
 		t.Fatalf("violated: %v", got)
 	}
 	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {

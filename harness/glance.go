@@ -3,8 +3,8 @@ package harness
 import (
 	"context"
 
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 )
 
 // glanced is how many cells are visited before the other fault-free runs are recorded. Most
@@ -25,7 +25,7 @@ func (r *run) glance(ctx context.Context) error {
 	}
 	cells := r.share(all)
 	cells = cells[:min(len(cells), glanced)]
-	w := r.newWalk(search.Alone(cells...), &seconds{})
+	w := r.newWalk(plan.Alone(cells...), &seconds{})
 	w.sweep.Phase = "first look" // the result counts these cells only where they convict or a sweep follows
 	if err := w.visit(ctx); err != nil || r.stopped() {
 		return err

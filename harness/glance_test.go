@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -36,7 +36,7 @@ func TestALikelyCellConvictsBeforeTheOtherRunsAreRecorded(t *testing.T) {
 				runs = append(runs, row.Run)
 			}
 			runs = slices.Compact(runs)
-			if result.Verdict != c.verdict || !slices.Contains(runs, search.RunStepwise) || (len(runs) > 1) != c.others {
+			if result.Verdict != c.verdict || !slices.Contains(runs, plan.RunStepwise) || (len(runs) > 1) != c.others {
 				t.Errorf("%s with the cells of %q, want %s, and others than those of the first run: %t", result.Verdict, runs, c.verdict, c.others)
 			}
 			if phases["sweep"] != c.others || c.others && !phases["first look"] {

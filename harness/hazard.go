@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -14,8 +14,8 @@ const hazardsMost = 3
 
 // hazard plans the cells that turn what a trial has shown into a loss: a slot's position has passed an
 // event that was not out. They are second faults, and there are none once a loss is proven.
-func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []search.Cell) {
-	seen, ok := inquiry.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
+func (r *run) hazard(rec plan.Recording, j properties.Judgement) (cells []plan.Cell) {
+	seen, ok := triage.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
 	o := r.options
 	if !ok || o.Depth == DepthSingle || o.Points != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
 		return nil
@@ -24,7 +24,7 @@ func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []sear
 		if r.hazards == hazardsMost || r.findings.Failed(properties.NoLostEvent) {
 			return
 		}
-		for _, c := range search.Hazard(rec, seen.EventID) {
+		for _, c := range plan.Hazard(rec, seen.EventID) {
 			if r.coverage.cells[c.String()] == nil {
 				r.coverage.plan(c)
 				cells = append(cells, c)
@@ -36,7 +36,7 @@ func (r *run) hazard(rec search.Recording, j properties.Judgement) (cells []sear
 }
 
 // strikeHazard has what a trial has shown struck before any other cell, and reports whether there is anything.
-func (w *walk) strikeHazard(rec search.Recording, j properties.Judgement) bool {
+func (w *walk) strikeHazard(rec plan.Recording, j properties.Judgement) bool {
 	cells := w.run.hazard(rec, j)
 	w.run.lock(func() { w.addSeconds(0, cells) })
 	return len(cells) > 0

@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/cdc/capture"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -66,12 +66,12 @@ func TestAHazardIsStruckNext(t *testing.T) {
 	if err != nil || v.Judgement.Verdict != properties.Pass {
 		t.Fatalf("%v\n%s", err, toldOf(v))
 	}
-	cells := r.hazard(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: outage}, History: v.History}, v.Judgement)
+	cells := r.hazard(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, v.Judgement)
 	if len(cells) != 2 {
 		t.Fatalf("the cells are %v\n%s", cells, toldOf(v))
 	}
 	crash := cells[0].Scenario
-	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.Fired() || !inquiry.Violates(v.Judgement, properties.NoLostEvent) {
+	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.Fired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
 		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, toldOf(v))
 	}
 	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {

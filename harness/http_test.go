@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -34,8 +34,8 @@ func TestConvictionByHTTP(t *testing.T) {
 	sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
 		"faults:\n  - at: app.0/broker \"publish\" #1 before\n    do: kill\n    then: {restart: immediately}\n")
 	for _, v := range attempt(t, s, variation(t, "app-by-http-publishes-in-the-handler"), sc, replays(t, 1)) {
-		if !slices.Equal(inquiry.Violated(v.Judgement), []string{properties.NoLostEvent}) {
-			t.Errorf("violated: %v, want %s; %s", inquiry.Violated(v.Judgement), properties.NoLostEvent, toldOf(v))
+		if !slices.Equal(triage.Violated(v.Judgement), []string{properties.NoLostEvent}) {
+			t.Errorf("violated: %v, want %s; %s", triage.Violated(v.Judgement), properties.NoLostEvent, toldOf(v))
 		}
 		if a := answerOf(v, "o1"); a == nil || a.Outcome != properties.Unknown {
 			t.Errorf("the order of the killed app was answered %+v, want unknown", a)
@@ -46,7 +46,7 @@ func TestConvictionByHTTP(t *testing.T) {
 	}
 }
 
-func answerOf(v inquiry.Visit, order string) *properties.Answer {
+func answerOf(v triage.Visit, order string) *properties.Answer {
 	for _, e := range v.History {
 		if e.Answer != nil && e.Answer.Order == order {
 			return e.Answer

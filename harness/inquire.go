@@ -8,33 +8,33 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // inquire is the inquiry into what a worker has seen.
-func (r *run) inquire(worker int) *inquiry.Inquiry {
+func (r *run) inquire(worker int) *triage.Inquiry {
 	o, name := r.options, r.target.Ref
 	if name == "" || strings.ContainsAny(name, `./\`) {
 		name = r.target.Name
 	}
-	return &inquiry.Inquiry{Findings: r.findings, Job: hand{r, worker}, Name: name, Out: o.Out, Replays: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
+	return &triage.Inquiry{Findings: r.findings, Job: hand{r, worker}, Name: name, Out: o.Out, Replays: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
 }
 
-// hand is one worker of a run as an [inquiry.Job].
+// hand is one worker of a run as an [triage.Job].
 type hand struct {
 	*run
 	worker int
 }
 
-func (h hand) Execute(ctx context.Context, s scenario.Scenario, m trial.Manner) (inquiry.Visit, error) {
+func (h hand) Execute(ctx context.Context, s scenario.Scenario, m trial.Manner) (triage.Visit, error) {
 	return h.execute(ctx, h.worker, s, m)
 }
 
-func (h hand) SideBySide(ctx context.Context, n int, do func(context.Context, inquiry.Job) error) error {
+func (h hand) SideBySide(ctx context.Context, n int, do func(context.Context, triage.Job) error) error {
 	workers, giveBack := h.borrow(h.worker, n)
 	defer giveBack()
 	return each(ctx, fixed(len(workers)), upTo(n), func(ctx context.Context, i, _ int) error { return do(ctx, hand{h.run, workers[i]}) })
@@ -64,7 +64,7 @@ func (h hand) Command(s scenario.Scenario) string {
 		return ""
 	}
 	placed, _ := s.Orders()
-	for _, run := range search.Runs(shapeOf(h.target, Options{Orders: len(placed)})) {
+	for _, run := range plan.Runs(shapeOf(h.target, Options{Orders: len(placed)})) {
 		if s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
 			continue
 		}

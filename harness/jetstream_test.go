@@ -18,9 +18,9 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -180,13 +180,13 @@ func TestARefusalWithADelayComesAgain(t *testing.T) {
 }
 
 // violatesOnly wants a violation of the property that tells of something, or a pass where none is named.
-func violatesOnly(t *testing.T, v inquiry.Visit, property, told string) {
+func violatesOnly(t *testing.T, v triage.Visit, property, told string) {
 	t.Helper()
 	want := properties.Fail
 	if property == "" {
 		want = properties.Pass
 	}
-	if v.Judgement.Verdict != want || !slices.Equal(inquiry.Violated(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
+	if v.Judgement.Verdict != want || !slices.Equal(triage.Violated(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
 		t.Errorf("%s, want %s %s with %q:\n%s", v.Judgement.Verdict, want, property, told, toldOf(v))
 	}
 }

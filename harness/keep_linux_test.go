@@ -7,19 +7,19 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // lossy is a run of a target that loses events, which has executed a trial that
 // shows it.
-func lossy(t *testing.T) (*run, inquiry.Visit) {
+func lossy(t *testing.T) (*run, triage.Visit) {
 	t.Helper()
 	r := prepared(t, borrow(t), find(t, "save-then-send").Target)
 	r.options.Replays = 1
-	sc := search.Runs(shapeOf(r.target, Options{Orders: 1}))[0].Scenario
+	sc := plan.Runs(shapeOf(r.target, Options{Orders: 1}))[0].Scenario
 	fault, err := faults.ParseFaults(`kill at app.0/postgres "commit" #1 unanswered`)
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func lossy(t *testing.T) (*run, inquiry.Visit) {
 }
 
 // taken takes the trial, and returns its only violation.
-func taken(t *testing.T, r *run, v inquiry.Visit) report.Violation {
+func taken(t *testing.T, r *run, v triage.Visit) report.Violation {
 	t.Helper()
 	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
 		t.Fatalf("the run ended: %v", err)

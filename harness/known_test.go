@@ -3,7 +3,7 @@ package harness
 import (
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -20,12 +20,12 @@ func TestALossComesBackSoonerThanItIsProven(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, v := range map[string]inquiry.Visit{"the proof": proven, "the replay": again} {
-		if !inquiry.Violates(v.Judgement, "no-lost-event") {
+	for name, v := range map[string]triage.Visit{"the proof": proven, "the replay": again} {
+		if !triage.Violates(v.Judgement, "no-lost-event") {
 			t.Errorf("%s does not show the loss:\n%s", name, toldOf(v))
 		}
 	}
-	promised := func(v inquiry.Visit) properties.Promise { return v.History[0].Trial.Promise }
+	promised := func(v triage.Visit) properties.Promise { return v.History[0].Trial.Promise }
 	if proof, soon := promised(proven), promised(again); soon.Time*5 != proof.Time || soon.Polls != proof.Polls {
 		t.Errorf("the replay measures by %+v, the proof by %+v", soon, proof)
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -79,7 +79,7 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 			tried := 0
 			worst := properties.Pass
 			for _, rec := range r.recordings {
-				cells, _ := search.Cells(rec, search.Options{Faults: []faults.Kind{faults.Hold}})
+				cells, _ := plan.Cells(rec, plan.Options{Faults: []faults.Kind{faults.Hold}})
 				for _, cell := range cells {
 					v, err := r.tryUntilFired(t.Context(), 0, cell)
 					if err != nil {
@@ -88,7 +88,7 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 					if !v.Fired() {
 						t.Errorf("%s did not fire: %s", cell, v.WhyUnfired())
 					}
-					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, inquiry.Violated(v.Judgement))
+					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, triage.Violated(v.Judgement))
 					tried, worst = tried+1, worst.Worse(v.Judgement.Verdict)
 				}
 			}

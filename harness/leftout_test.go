@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -20,51 +20,51 @@ type hiding struct {
 	// points bounds both searches.
 	points string
 	// leftOut picks, from the cells that are left out, those of the rule.
-	leftOut func(search.Cell) bool
+	leftOut func(plan.Cell) bool
 }
 
 // hidden are bugs that the cells of one rule show which leaves them out, for
 // every rule. The cells that are visited must show each of them too.
 var hidden = []hiding{
-	{search.ReasonIdle, func(t *testing.T) targets.Target { return variation(t, "relay-skips-after-a-broken-poll") }, 2, "relay.0/postgres", func(c search.Cell) bool {
+	{plan.ReasonIdle, func(t *testing.T) targets.Target { return variation(t, "relay-skips-after-a-broken-poll") }, 2, "relay.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Cut && c.Fault.At.N > 1 && c.Fault.At.Label == "select outbox idle"
 	}},
-	{search.ReasonSetup, func(t *testing.T) targets.Target { return variation(t, "consumer-skips-after-a-broken-pull") }, 2, "consumer.0/broker", func(c search.Cell) bool {
+	{plan.ReasonSetup, func(t *testing.T) targets.Target { return variation(t, "consumer-skips-after-a-broken-pull") }, 2, "consumer.0/broker", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Cut && c.Fault.At.N > 2 && c.Fault.At.Label == "pull" && c.Run == "stepwise"
 	}},
-	{search.ReasonEquivalent, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, "app.0/postgres", func(c search.Cell) bool {
+	{plan.ReasonEquivalent, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Kill && c.Fault.At.Label == "commit" && c.Fault.At.Moment == faults.After
 	}},
-	{search.ReasonNext, func(t *testing.T) targets.Target { return find(t, "send-inside-transaction").Target }, 1, "app.0/postgres", func(c search.Cell) bool {
+	{plan.ReasonNext, func(t *testing.T) targets.Target { return find(t, "send-inside-transaction").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Cut && c.Fault.At.Label != "commit" && c.Fault.At.Moment == faults.After
 	}},
-	{search.ReasonTransient, func(t *testing.T) targets.Target {
+	{plan.ReasonTransient, func(t *testing.T) targets.Target {
 		target := find(t, "send-then-save").Target
 		target.App.Abort = false // which shows it without a fault
 		return target
-	}, 1, "app.0/postgres", func(c search.Cell) bool {
-		return c.Run == search.RunStepwise && c.Fault.At.Label == "begin" && c.Fault.At.Moment != faults.After
+	}, 1, "app.0/postgres", func(c plan.Cell) bool {
+		return c.Run == plan.RunStepwise && c.Fault.At.Label == "begin" && c.Fault.At.Moment != faults.After
 	}},
-	{search.ReasonBeside, func(t *testing.T) targets.Target {
+	{plan.ReasonBeside, func(t *testing.T) targets.Target {
 		target := variation(t, "app-commits-on-two-connections")
 		// The event's commit takes longer: it is under way when the order's is
 		// through.
 		schema(slowCommitSchema("outbox", 0.05))(&target)
 		return target
-	}, 1, `app.0/postgres "commit"`, func(c search.Cell) bool {
+	}, 1, `app.0/postgres "commit"`, func(c plan.Cell) bool {
 		return slices.ContainsFunc(c.Fault.Drop, func(p faults.Point) bool { return p.Link == c.Fault.At.Link })
 	}},
-	{search.ReasonStart, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 2, `app.0/postgres "connect" #1`, func(c search.Cell) bool {
-		return c.Run == search.RunBatch && c.Fault.Do == faults.Cut
+	{plan.ReasonStart, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 2, `app.0/postgres "connect" #1`, func(c plan.Cell) bool {
+		return c.Run == plan.RunBatch && c.Fault.Do == faults.Cut
 	}},
-	{search.ReasonRelays, func(t *testing.T) targets.Target { return withRelays(find(t, "save-then-send").Target, 2) }, 1, `app.0/postgres "commit"`, func(c search.Cell) bool {
-		return c.Run == search.RunReplicas
+	{plan.ReasonRelays, func(t *testing.T) targets.Target { return withRelays(find(t, "save-then-send").Target, 2) }, 1, `app.0/postgres "commit"`, func(c plan.Cell) bool {
+		return c.Run == plan.RunReplicas
 	}},
-	{search.ReasonBeforeOverlap, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, `app.0/postgres "commit" #1`, func(c search.Cell) bool {
-		return c.Run == search.RunOverlap
+	{plan.ReasonBeforeOverlap, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, `app.0/postgres "commit" #1`, func(c plan.Cell) bool {
+		return c.Run == plan.RunOverlap
 	}},
-	{search.ReasonSame, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c search.Cell) bool {
-		return c.Run == search.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
+	{plan.ReasonSame, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c plan.Cell) bool {
+		return c.Run == plan.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
 	}},
 }
 
@@ -75,11 +75,11 @@ func withRelays(target targets.Target, n int) targets.Target {
 
 func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 	t.Parallel()
-	for _, reason := range search.Reasons() {
+	for _, reason := range plan.Reasons() {
 		switch reason {
-		case search.ReasonConvicted:
+		case plan.ReasonConvicted:
 			continue // the verdict is fail already
-		case search.ReasonRecovery, search.ReasonSchedule:
+		case plan.ReasonRecovery, plan.ReasonSchedule:
 			continue // no rule: these cells were tried, and found nothing to strike
 		}
 		if !slices.ContainsFunc(hidden, func(h hiding) bool { return h.reason == reason }) {
@@ -98,7 +98,7 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 			}
 			visited, left := r.cells(h.points)
-			left = slices.DeleteFunc(left, func(c search.Cell) bool { return !h.leftOut(c) })
+			left = slices.DeleteFunc(left, func(c plan.Cell) bool { return !h.leftOut(c) })
 			if len(left) == 0 {
 				t.Fatal("the rule leaves no such cell out")
 			}
@@ -115,23 +115,23 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 
 // cells are those that a sweep visits, likeliest first, and those that it leaves
 // out.
-func (r *run) cells(points string) (visited, left []search.Cell) {
+func (r *run) cells(points string) (visited, left []plan.Cell) {
 	seen := map[string]bool{}
 	for _, rec := range r.recordings {
-		some, _ := search.Cells(rec, search.Options{Points: points, Chained: true})
+		some, _ := plan.Cells(rec, plan.Options{Points: points, Chained: true})
 		for _, c := range some {
 			seen[c.String()] = true
 		}
 		visited = append(visited, some...)
-		all, _ := search.Cells(rec, search.Options{Points: points, Everything: true})
-		left = append(left, slices.DeleteFunc(all, func(c search.Cell) bool { return seen[c.String()] })...)
+		all, _ := plan.Cells(rec, plan.Options{Points: points, Everything: true})
+		left = append(left, slices.DeleteFunc(all, func(c plan.Cell) bool { return seen[c.String()] })...)
 	}
-	search.Likeliest(visited)
+	plan.Likeliest(visited)
 	return visited, left
 }
 
 // convicts visits cells until one of them shows a violation.
-func convicts(t *testing.T, r *run, cells []search.Cell) bool {
+func convicts(t *testing.T, r *run, cells []plan.Cell) bool {
 	t.Helper()
 	var told []string
 	for i, c := range cells {
@@ -140,7 +140,7 @@ func convicts(t *testing.T, r *run, cells []search.Cell) bool {
 			t.Fatal(err)
 		}
 		if v.Judgement.Verdict == properties.Fail {
-			t.Logf("%v at cell %d: %s", inquiry.Violated(v.Judgement), i+1, c)
+			t.Logf("%v at cell %d: %s", triage.Violated(v.Judgement), i+1, c)
 			return true
 		}
 		told = append(told, c.String()+": "+string(v.Judgement.Verdict)+" "+strings.Join(v.Reasons(), "; "))

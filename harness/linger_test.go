@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -130,7 +130,7 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			if err := r.recordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := search.AtWork(r.recordings[0], search.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
+			cells := plan.AtWork(r.recordings[0], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
 			if len(cells) != 1 {
 				t.Fatalf("the cells are %v", cells)
 			}

@@ -15,11 +15,11 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/testbinary"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -180,10 +180,10 @@ func replays(t *testing.T, few int) int {
 }
 
 // attempt executes a scenario a number of times and returns every trial.
-func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []inquiry.Visit {
+func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []triage.Visit {
 	t.Helper()
 	r := prepared(t, s, target)
-	visits := make([]inquiry.Visit, times)
+	visits := make([]triage.Visit, times)
 	for i := range visits {
 		v, err := r.try(t.Context(), 0, sc)
 		if err != nil {
@@ -213,7 +213,7 @@ func prepared(t *testing.T, s *Session, target targets.Target) *run {
 }
 
 // toldOf is everything that the judgement says, for a test that has failed.
-func toldOf(v inquiry.Visit) string {
+func toldOf(v triage.Visit) string {
 	lines := v.Reasons()
 	for _, r := range v.Judgement.Results {
 		for _, x := range r.Violations {

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -119,7 +119,7 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 				t.Fatal(err)
 			}
 			visited := 0
-			for _, cell := range search.Outage(r.recordings[0], search.Options{}) {
+			for _, cell := range plan.Outage(r.recordings[0], plan.Options{}) {
 				if cell.Fault.At.Link.Role != targets.RoleConsumer || cell.Fault.At.Moment != faults.Before {
 					continue
 				}
@@ -178,7 +178,7 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 			if err := r.recordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := slices.DeleteFunc(search.Outage(r.recordings[0], search.Options{}), func(c search.Cell) bool {
+			cells := slices.DeleteFunc(plan.Outage(r.recordings[0], plan.Options{}), func(c plan.Cell) bool {
 				return c.Fault.At.Link.Role != targets.RoleRelay || c.Fault.At.Moment == faults.Before && len(c.Scenario.Faults) == 1
 			})
 			if len(cells) != 2 {

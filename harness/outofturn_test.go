@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -103,9 +103,9 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 			if !r.earned {
 				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
 			}
-			var cells []search.Cell
+			var cells []plan.Cell
 			for _, rec := range r.recordings[1:] {
-				cells = append(cells, search.Slowly(rec, search.Options{})...)
+				cells = append(cells, plan.Slowly(rec, plan.Options{})...)
 			}
 			// Which message a cell keeps back is the schedule's choice, and nothing is lost
 			// where it is the last one.
@@ -117,7 +117,7 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.Struck(), inquiry.Violated(v.Judgement), v.Reasons())
+					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.Struck(), triage.Violated(v.Judgement), v.Reasons())
 					worst = worst.Worse(v.Judgement.Verdict)
 				}
 				if worst == want {

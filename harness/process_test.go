@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // passes executes a scenario once, which has to pass.
-func passes(t *testing.T, s *Session, target targets.Target, text string) inquiry.Visit {
+func passes(t *testing.T, s *Session, target targets.Target, text string) triage.Visit {
 	t.Helper()
 	v := attempt(t, s, target, parse(t, text), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {

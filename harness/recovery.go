@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -25,12 +25,12 @@ const (
 )
 
 // firsts are the cells of the sweep whose recovery is struck once more.
-func (r *run) firsts(cells []search.Cell) []search.Cell {
+func (r *run) firsts(cells []plan.Cell) []plan.Cell {
 	switch {
 	case r.options.Depth == DepthPairs:
-		return search.Firsts(cells)
+		return plan.Firsts(cells)
 	case r.options.Depth == DepthLikely && r.options.Points == "":
-		return search.Likely(cells)
+		return plan.Likely(cells)
 	}
 	return nil
 }
@@ -39,17 +39,17 @@ func (r *run) firsts(cells []search.Cell) []search.Cell {
 // which they are only the trial with the first fault shows.
 type seconds struct {
 	firsts map[string]bool
-	cells  []search.Cell
+	cells  []plan.Cell
 	// pairs: every second fault behind a kill is wanted, not only the same again.
 	pairs bool
 	// once derive cells of which the first trial that has any is enough.
-	once []func(search.Recording) []search.Cell
+	once []func(plan.Recording) []plan.Cell
 }
 
-func (r *run) newSeconds(cells []search.Cell) *seconds {
-	parallel := slices.ContainsFunc(r.recordings, search.Parallel)
-	twice := func(rec search.Recording) []search.Cell { return search.Twice(rec, parallel) }
-	s := &seconds{firsts: map[string]bool{}, pairs: r.options.Depth == DepthPairs, once: []func(search.Recording) []search.Cell{search.Unheard, twice}}
+func (r *run) newSeconds(cells []plan.Cell) *seconds {
+	parallel := slices.ContainsFunc(r.recordings, plan.Parallel)
+	twice := func(rec plan.Recording) []plan.Cell { return plan.Twice(rec, parallel) }
+	s := &seconds{firsts: map[string]bool{}, pairs: r.options.Depth == DepthPairs, once: []func(plan.Recording) []plan.Cell{plan.Unheard, twice}}
 	for _, c := range r.firsts(cells) {
 		s.firsts[c.String()] = true
 	}
@@ -58,19 +58,19 @@ func (r *run) newSeconds(cells []search.Cell) *seconds {
 
 // after learns from the trial of a cell. What is violated already shows nothing
 // by a second fault.
-func (s *seconds) after(c search.Cell, v inquiry.Visit) {
+func (s *seconds) after(c plan.Cell, v triage.Visit) {
 	if len(s.firsts) == 0 || !v.Fired() || v.Judgement.Verdict != properties.Pass {
 		return
 	}
-	rec := search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}
+	rec := plan.Recording{Run: plan.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}
 	if s.firsts[c.String()] {
-		cells := search.Recovery(rec, recoveryBound)
+		cells := plan.Recovery(rec, recoveryBound)
 		if c.Fault.Do == faults.Kill && !s.pairs {
-			cells = search.Repeated(cells, c.Fault)
+			cells = plan.Repeated(cells, c.Fault)
 		}
 		s.cells = append(s.cells, cells...)
 	}
-	s.once = slices.DeleteFunc(s.once, func(derive func(search.Recording) []search.Cell) bool {
+	s.once = slices.DeleteFunc(s.once, func(derive func(plan.Recording) []plan.Cell) bool {
 		cells := derive(rec)
 		s.cells = append(s.cells, cells...)
 		return len(cells) > 0
@@ -78,7 +78,7 @@ func (s *seconds) after(c search.Cell, v inquiry.Visit) {
 }
 
 // apart gives the first faults among the cells trials of their own, and returns the cells.
-func (s *seconds) apart(cells []search.Cell) []search.Cell {
+func (s *seconds) apart(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.firsts[c.String()] {
 			cells[i].Segment = nil

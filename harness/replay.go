@@ -10,8 +10,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
@@ -43,7 +43,7 @@ type Replayed struct {
 	// FirstUnknown is the first trial that is unknown; nil when none is.
 	FirstUnknown []properties.Event `json:"-"`
 
-	why inquiry.Reasons
+	why triage.Reasons
 }
 
 // count takes note of one more execution, and reports whether it is the one to tell of.
@@ -62,7 +62,7 @@ func (r *Replayed) count(j properties.Judgement, history []properties.Event) boo
 		r.why.Judged(j)
 		r.Why = r.why.Told()
 	}
-	if j.Verdict != properties.Fail && len(inquiry.Violated(j)) > 0 {
+	if j.Verdict != properties.Fail && len(triage.Violated(j)) > 0 {
 		r.Unclaimed++
 	}
 	if r.History == nil || r.Judgement.Verdict.Worse(j.Verdict) != r.Judgement.Verdict {
@@ -85,7 +85,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	if err != nil {
 		return Replayed{}, err
 	}
-	var calm inquiry.Visit
+	var calm triage.Visit
 	if len(sc.AllFaults()) > 0 {
 		if calm, err = r.try(ctx, 0, sc.Calm()); err != nil {
 			return Replayed{}, fmt.Errorf("the scenario without its faults: %w", err)
@@ -122,7 +122,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 
 // without has the judgement be that of the scenario without its faults where that fails and
 // nothing is known with them: there was nothing to compare with.
-func (r *Replayed) without(calm inquiry.Visit) {
+func (r *Replayed) without(calm triage.Visit) {
 	if r.Unknown > 0 && r.Failed == 0 && calm.Judgement.Verdict == properties.Fail {
 		r.Judgement, r.History, r.Logs, r.WithoutFaults = calm.Judgement, calm.History, "", true
 	}
@@ -130,7 +130,7 @@ func (r *Replayed) without(calm inquiry.Visit) {
 
 // logsOf keeps the logs of a trial where the options want them, and returns their folder. A
 // full disk takes nothing away from what was found.
-func (r *run) logsOf(v inquiry.Visit) string {
+func (r *run) logsOf(v triage.Visit) string {
 	to := r.options.KeepLogs
 	if to == "" || v.Logs == "" {
 		return ""
@@ -159,8 +159,8 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 		return scenario.Scenario{}, &InputError{err.Error()}
 	}
 	var names []string
-	for _, known := range search.Runs(shapeOf(target.WithDefaults(), o)) {
-		if known.Name == cmp.Or(run, search.RunStepwise) {
+	for _, known := range plan.Runs(shapeOf(target.WithDefaults(), o)) {
+		if known.Name == cmp.Or(run, plan.RunStepwise) {
 			sc := known.Scenario
 			sc.Faults = list
 			return sc, nil

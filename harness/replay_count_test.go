@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -44,7 +44,7 @@ func TestAReplayTellsWhyOthersAreUnknown(t *testing.T) {
 	for i := range 30 {
 		r.count(unknown("cause "+string(rune('A'+i))+fmt.Sprint(i)), history(7+i))
 	}
-	if len(r.Why) != inquiry.MostReasons+1 {
+	if len(r.Why) != triage.MostReasons+1 {
 		t.Errorf("%d reasons are told", len(r.Why))
 	}
 }
@@ -65,8 +65,8 @@ func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
 
 // Who fails without any fault has nothing to be compared with, and is not let off for that.
 func TestAReplayThatFailsWithoutItsFaults(t *testing.T) {
-	calm := func(v properties.Verdict) inquiry.Visit {
-		return inquiry.Visit{Judgement: properties.Judgement{Verdict: v}, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}}
+	calm := func(v properties.Verdict) triage.Visit {
+		return triage.Visit{Judgement: properties.Judgement{Verdict: v}, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}}
 	}
 	for _, c := range []struct {
 		faulted, calm properties.Verdict

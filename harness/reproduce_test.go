@@ -7,8 +7,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -55,9 +55,9 @@ func TestConvictionsReplay(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Contains(inquiry.Violated(again.Judgement), b.Expected) {
+				if !slices.Contains(triage.Violated(again.Judgement), b.Expected) {
 					t.Errorf("replay %d of %s: %s, which violates %v, want %s:\n%s", i+1, v.Fault,
-						again.Judgement.Verdict, inquiry.Violated(again.Judgement), b.Expected, toldOf(again))
+						again.Judgement.Verdict, triage.Violated(again.Judgement), b.Expected, toldOf(again))
 				}
 			}
 		})

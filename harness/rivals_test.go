@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -61,8 +61,8 @@ func TestTheFirstOrdersOverlap(t *testing.T) {
 				`WITH c AS (UPDATE counter SET n = n + 1 RETURNING n)
 					INSERT INTO outbox (event_id, payload) SELECT 'e-' || n, json_build_object('order', '{{.Order}}') FROM c`)
 			r := prepared(t, s, target)
-			runs := search.Runs(r.shape())
-			v, err := r.tryAgain(t.Context(), 0, runs[slices.IndexFunc(runs, func(run search.Run) bool { return run.Name == search.RunFirsts })].Scenario)
+			runs := plan.Runs(r.shape())
+			v, err := r.tryAgain(t.Context(), 0, runs[slices.IndexFunc(runs, func(run plan.Run) bool { return run.Name == plan.RunFirsts })].Scenario)
 			if err != nil || v.Judgement.Verdict != want {
 				t.Errorf("%s, want %s: %v\n%s", v.Judgement.Verdict, want, err, toldOf(v))
 			}

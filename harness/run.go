@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -85,7 +85,7 @@ type run struct {
 	options  Options
 	jobs     []executor
 	crew     crew
-	findings *inquiry.Findings
+	findings *triage.Findings
 	walking  bool // cells are visited, within the budget
 
 	mu          sync.Mutex // for what the jobs change of the following
@@ -94,7 +94,7 @@ type run struct {
 	judged      map[string]properties.Judgement // of fault-free trials, by calmKey
 	begin       time.Time
 	budget      budget
-	recordings  []search.Recording
+	recordings  []plan.Recording
 	baselines   map[string]*properties.Baseline // by workload
 	events      perOrder
 	ackWait     time.Duration // the longest that the recorded runs showed
@@ -112,7 +112,7 @@ type run struct {
 
 func (s *Session) newRun(target targets.Target, o Options, jobs []executor, begin time.Time) *run {
 	return &run{
-		session: s, target: target, options: o, jobs: jobs, findings: inquiry.NewFindings(), begin: begin,
+		session: s, target: target, options: o, jobs: jobs, findings: triage.NewFindings(), begin: begin,
 		judged: map[string]properties.Judgement{}, baselines: map[string]*properties.Baseline{},
 	}
 }
@@ -159,17 +159,17 @@ func (r *run) stopped() bool { return r.options.StopAtFirst && r.findings.Confir
 
 // record executes the fault-free runs, but for those that were recorded already.
 func (r *run) record(ctx context.Context) error {
-	return r.recordFirst(ctx, len(search.Runs(r.shape())))
+	return r.recordFirst(ctx, len(plan.Runs(r.shape())))
 }
 
 // recordFirst is record for the first n.
 func (r *run) recordFirst(ctx context.Context, n int) error {
-	runs := search.Runs(r.shape())
+	runs := plan.Runs(r.shape())
 	from := len(r.recordings)
 	if from == 0 {
 		r.earned = true
 	}
-	r.recordings = append(r.recordings, make([]search.Recording, n-from)...)
+	r.recordings = append(r.recordings, make([]plan.Recording, n-from)...)
 	done := from
 	return each(ctx, r, upTo(n-from), func(ctx context.Context, worker, i int) error {
 		i += from
@@ -178,7 +178,7 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
 		r.learn(v)
-		r.recordings[i] = search.Recording{Run: runs[i], History: v.History}
+		r.recordings[i] = plan.Recording{Run: runs[i], History: v.History}
 		partitioned, err := r.partitioned(ctx, worker, v)
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run with all relays: %w", runs[i].Name, err)
@@ -203,23 +203,23 @@ func (r *run) recordFirst(ctx context.Context, n int) error {
 // tryCalm executes a fault-free run, and once more when it comes to no verdict or a client has stumbled: a
 // target's own deadlines may have run out on a machine that was busy for a moment,
 // and one such moment shall cost neither the whole run nor the cells of an exchange.
-func (r *run) tryCalm(ctx context.Context, worker int, s scenario.Scenario) (inquiry.Visit, error) {
+func (r *run) tryCalm(ctx context.Context, worker int, s scenario.Scenario) (triage.Visit, error) {
 	v, err := r.try(ctx, worker, s)
 	if step := r.wrongStep(v); err == nil && v.Judgement.Verdict == properties.UnknownResult && (step == nil || !step.Certain) {
 		r.options.Log.Debug("fault-free run repeated", "why", v.Reasons())
 		v, err = r.try(ctx, worker, s)
 	}
-	for i := 1; i < tries && err == nil && v.Judgement.Verdict == properties.Pass && search.Stumbled(v.History); i++ {
+	for i := 1; i < tries && err == nil && v.Judgement.Verdict == properties.Pass && plan.Stumbled(v.History); i++ {
 		r.options.Log.Debug("fault-free run repeated", "why", "a client gave a request up")
 		v, err = r.try(ctx, worker, s)
 	}
 	return v, err
 }
 
-func (r *run) shape() search.Shape { return shapeOf(r.target, r.options) }
+func (r *run) shape() plan.Shape { return shapeOf(r.target, r.options) }
 
-func shapeOf(t targets.Target, o Options) search.Shape {
-	return search.Shape{Target: t.Ref, Orders: o.Orders, Aborts: aborts(t), Overlaps: overlaps(t), Together: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
+func shapeOf(t targets.Target, o Options) plan.Shape {
+	return plan.Shape{Target: t.Ref, Orders: o.Orders, Aborts: aborts(t), Overlaps: overlaps(t), Together: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
 }
 
 // overlaps reports whether two instances of the app may run at once: not when

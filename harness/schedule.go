@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -19,14 +19,14 @@ const calmRuns = 5
 // nothing to strike. The zero value is ready, for all jobs together.
 type calms struct {
 	mu  sync.Mutex
-	all map[string][]search.Recording // by the name of the run
+	all map[string][]plan.Recording // by the name of the run
 }
 
 // byChance reports whether the exchange that a cell strikes is the schedule's
 // choice: one fault-free run has it and another has not, as when two relays share
 // what one of them took alone before.
-func (r *run) byChance(ctx context.Context, worker int, c search.Cell) (bool, error) {
-	at := slices.IndexFunc(r.recordings, func(rec search.Recording) bool { return rec.Run.Name == c.Run })
+func (r *run) byChance(ctx context.Context, worker int, c plan.Cell) (bool, error) {
+	at := slices.IndexFunc(r.recordings, func(rec plan.Recording) bool { return rec.Run.Name == c.Run })
 	if at < 0 {
 		return false, nil
 	}
@@ -39,14 +39,14 @@ func (r *run) byChance(ctx context.Context, worker int, c search.Cell) (bool, er
 			if err != nil {
 				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
 			}
-			if v.Judgement.Verdict != properties.Pass || len(inquiry.Violated(v.Judgement)) > 0 {
+			if v.Judgement.Verdict != properties.Pass || len(triage.Violated(v.Judgement)) > 0 {
 				// What it shows is not the run that was recorded, and counts as itself.
 				return false, r.inquire(worker).Take(ctx, v, run.Name)
 			}
 			if r.calms.all == nil {
-				r.calms.all = map[string][]search.Recording{}
+				r.calms.all = map[string][]plan.Recording{}
 			}
-			r.calms.all[c.Run] = append(r.calms.all[c.Run], search.Recording{Run: run, History: v.History})
+			r.calms.all[c.Run] = append(r.calms.all[c.Run], plan.Recording{Run: run, History: v.History})
 		}
 		if !r.calms.all[c.Run][i].Shows(c.Fault) {
 			return true, nil

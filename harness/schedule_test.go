@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 )
 
 // An exchange that the recorded run had and the next has not is the schedule's
@@ -17,9 +17,9 @@ func TestAnExchangeByChanceIsNotApplicable(t *testing.T) {
 	if err := r.record(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	var cells []search.Cell
+	var cells []plan.Cell
 	for _, point := range []string{`relay.0/broker "publish" #9 before`, `relay.0/broker "publish" #1 before`} {
-		c := cellAt(t, search.RunStepwise, point, faults.Fault{Do: faults.Cut})
+		c := cellAt(t, plan.RunStepwise, point, faults.Fault{Do: faults.Cut})
 		c.Scenario = r.recordings[0].Run.Scenario
 		c.Scenario.Faults = []faults.Fault{c.Fault}
 		cells = append(cells, c)
@@ -36,10 +36,10 @@ func TestAnExchangeByChanceIsNotApplicable(t *testing.T) {
 		t.Fatal(err)
 	}
 	row := r.coverage.matrix("")[0]
-	if got := row.Cells[0]; got.Status != report.NotApplicable || got.Reason != search.ReasonSchedule {
+	if got := row.Cells[0]; got.Status != report.NotApplicable || got.Reason != plan.ReasonSchedule {
 		t.Errorf("the cell is %s: %s", got.Status, got.Reason)
 	}
-	if report.ReasonSchedule != search.ReasonSchedule {
+	if report.ReasonSchedule != plan.ReasonSchedule {
 		t.Error("a joined result says it in other words")
 	}
 	if told := r.findings.Result("").Why; len(told) > 0 {

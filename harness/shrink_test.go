@@ -10,8 +10,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/inquiry"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -51,7 +51,7 @@ func TestRandomScenariosAreShrunk(t *testing.T) {
 	}
 	judgedAgain(t, v, mutant.Expected)
 	for i, again := range attempt(t, s, mutant.Target, small, replays(t, 3)) {
-		if !slices.Contains(inquiry.Violated(again.Judgement), mutant.Expected) {
+		if !slices.Contains(triage.Violated(again.Judgement), mutant.Expected) {
 			t.Errorf("replay %d: %s", i+1, toldOf(again))
 		}
 	}
@@ -120,7 +120,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !inquiry.Violates(v.Judgement, "no-lost-event") {
+	if !triage.Violates(v.Judgement, "no-lost-event") {
 		t.Fatalf("the race loses nothing: %s", toldOf(v))
 	}
 	v.Scenario, r.jobs[0] = race, neverByItself{r.jobs[0]}
@@ -140,7 +140,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	judgedAgain(t, x, "no-lost-event")
 	// Which relay starts first is nobody's choice, and the holds let either do so.
 	for i, again := range attempt(t, s, target, small, replays(t, 5)) {
-		if !slices.Contains(inquiry.Violated(again.Judgement), "no-lost-event") {
+		if !slices.Contains(triage.Violated(again.Judgement), "no-lost-event") {
 			t.Errorf("replay %d is %s: %s", i+1, again.Judgement.Verdict, toldOf(again))
 		}
 	}

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -47,23 +47,23 @@ func (r *run) sweep(ctx context.Context) error {
 
 // plan derives the cells of the recorded runs, likeliest first, and begins the
 // matrix with them and with those that the rules leave out.
-func (r *run) plan() ([]search.Cell, error) {
+func (r *run) plan() ([]plan.Cell, error) {
 	r.coverage = newCoverage()
-	o := search.Options{Faults: r.options.Faults, Points: r.options.Points, Alone: r.options.Orders == 1}
+	o := plan.Options{Faults: r.options.Faults, Points: r.options.Points, Alone: r.options.Orders == 1}
 	if r.session.stacks[0].Broker.Kind() == broker.Kafka {
 		o.CommitEvery = kafkaCommits
 	}
 	o.Leases, o.PlayedApp = r.leases(), len(r.target.App.SQL) > 0
 	o.Chained = r.options.Chain > 1
-	var slow, last, cells []search.Cell
+	var slow, last, cells []plan.Cell
 	for _, rec := range r.recordings {
 		r.coverage.record(rec)
-		atWork := search.AtWork(rec, o)
+		atWork := plan.AtWork(rec, o)
 		if len(atWork) > 0 { // these cells may place more orders than the run did
 			r.baseOn(atWork[0].Scenario, properties.BaselineOf(rec.History))
 		}
-		late := slices.Concat(search.Outage(rec, o), search.Slowly(rec, o), search.LongTransaction(rec, o), atWork)
-		some, left := search.Cells(rec, o)
+		late := slices.Concat(plan.Outage(rec, o), plan.Slowly(rec, o), plan.LongTransaction(rec, o), atWork)
+		some, left := plan.Cells(rec, o)
 		cells = append(cells, some...)
 		for _, c := range late {
 			if c.Last {
@@ -79,9 +79,9 @@ func (r *run) plan() ([]search.Cell, error) {
 			r.coverage.leave(l.Run, l.Fault, l.Reason)
 		}
 	}
-	search.Likeliest(cells)
+	plan.Likeliest(cells)
 	// A cell that fails in a chain is proven twice, and the likeliest fail too often for that.
-	copy(cells, search.Alone(cells[:min(glanced, len(cells))]...))
+	copy(cells, plan.Alone(cells[:min(glanced, len(cells))]...))
 	cells = slices.Insert(cells, min(max(beforeSlow, len(cells)/2), len(cells)), last...)
 	cells = slices.Insert(cells, min(beforeSlow, len(cells)), slow...)
 	var err error
@@ -101,11 +101,11 @@ func (r *run) leases() map[string]time.Duration {
 }
 
 // share is this shard's part of the cells. The others are left to the others.
-func (r *run) share(all []search.Cell) []search.Cell {
+func (r *run) share(all []plan.Cell) []plan.Cell {
 	if r.options.Shard.Of == 0 {
 		return all
 	}
-	mine := search.Part(all, r.options.Shard.Index, r.options.Shard.Of)
+	mine := plan.Part(all, r.options.Shard.Index, r.options.Shard.Of)
 	for _, c := range all {
 		r.coverage.set(c, report.NotTried, report.ReasonShard)
 	}
@@ -117,7 +117,7 @@ func (r *run) share(all []search.Cell) []search.Cell {
 
 // statusOf is what became of the cell that a trial visits, and why when that says
 // too little.
-func statusOf(v inquiry.Visit) (report.Status, string) {
+func statusOf(v triage.Visit) (report.Status, string) {
 	switch {
 	case !v.Fired():
 		return report.NotReached, v.WhyUnfired()
@@ -139,7 +139,7 @@ func (r *run) stop() error {
 // tryUntilFired repeats a trial whose fault did not fire, or that came to no
 // verdict, a bounded number of times. The last trial counts. Where nothing was there to strike,
 // the next one begins as the recorded run did.
-func (r *run) tryUntilFired(ctx context.Context, worker int, c search.Cell) (inquiry.Visit, error) {
+func (r *run) tryUntilFired(ctx context.Context, worker int, c plan.Cell) (triage.Visit, error) {
 	var again trial.Manner
 	v, err := r.inquire(worker).TryNew(ctx, c.Scenario, false)
 	// A trial with trouble has been repeated.

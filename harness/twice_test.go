@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -59,16 +59,16 @@ func TestTwoDeliveriesAtOnce(t *testing.T) {
 			consumer.Names, consumer.Replicas = []string{"kitchen"}, 2
 			target.Consumer = &consumer
 			r := prepared(t, borrow(t), target)
-			var cells []search.Cell
+			var cells []plan.Cell
 			for i := 0; len(cells) == 0 && i < 30; i++ { // whom the repeat goes to is the broker's choice
 				v, err := r.try(t.Context(), 0, parse(t, "workload: [{place: {order: o1}}]\nfaults: [{at: 'relay.0/broker \"publish\" #1 unanswered', do: kill}]\n"))
-				if err == nil && want == properties.Fail && inquiry.Violates(v.Judgement, properties.AppliedOnce) {
+				if err == nil && want == properties.Fail && triage.Violates(v.Judgement, properties.AppliedOnce) {
 					continue // a slow consumer is given the message again, and the race comes by itself
 				}
 				if err != nil || v.Judgement.Verdict != properties.Pass {
 					t.Fatalf("one after another: %s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 				}
-				cells = search.Twice(search.Recording{Run: search.Run{Name: search.RunStepwise, Scenario: v.Scenario}, History: v.History}, false)
+				cells = plan.Twice(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: v.Scenario}, History: v.History}, false)
 			}
 			if len(cells) != 1 {
 				t.Fatalf("%d cells, want 1", len(cells))

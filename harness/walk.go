@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/inquiry"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -18,7 +18,7 @@ import (
 // walk visits the cells of a sweep, and those of the second faults that they show.
 type walk struct {
 	run     *run
-	agenda  *search.Agenda
+	agenda  *plan.Agenda
 	seconds *seconds
 	// doubts are those of chains, by the cells whose own trials are to clear them.
 	doubts  sync.Map
@@ -27,9 +27,9 @@ type walk struct {
 	sweep, recovery Progress
 }
 
-func (r *run) newWalk(cells []search.Cell, seconds *seconds) *walk {
+func (r *run) newWalk(cells []plan.Cell, seconds *seconds) *walk {
 	return &walk{
-		run: r, agenda: search.NewAgenda(cells, r.options.Chain), seconds: seconds,
+		run: r, agenda: plan.NewAgenda(cells, r.options.Chain), seconds: seconds,
 		sweep: Progress{Phase: "sweep", Total: len(cells)}, recovery: Progress{Phase: "recovery"},
 	}
 }
@@ -68,7 +68,7 @@ func (w *walk) end() {
 }
 
 // errand does one, if it is still worth a trial.
-func (w *walk) errand(ctx context.Context, worker int, e *search.Errand) (tried bool, err error) {
+func (w *walk) errand(ctx context.Context, worker int, e *plan.Errand) (tried bool, err error) {
 	defer w.agenda.Close(e)
 	switch {
 	case !w.worth(e.Cells[0]):
@@ -86,7 +86,7 @@ func (w *walk) errand(ctx context.Context, worker int, e *search.Errand) (tried 
 }
 
 // worth reports whether a cell is still to be visited, and else records why it is not.
-func (w *walk) worth(c search.Cell) bool {
+func (w *walk) worth(c plan.Cell) bool {
 	switch r := w.run; {
 	case r.budget.spent() && slices.Contains(r.glanced, c.String()):
 		w.tell(c, report.Exercised, "", nil)
@@ -96,7 +96,7 @@ func (w *walk) worth(c search.Cell) bool {
 	case r.options.StopAtFirst && r.findings.Ending():
 		// The run ends as soon as that violation is shrunk.
 	case r.findings.Convicted(c.Scenario):
-		w.tell(c, report.NotApplicable, search.ReasonConvicted, nil)
+		w.tell(c, report.NotApplicable, plan.ReasonConvicted, nil)
 	default:
 		return true
 	}
@@ -104,7 +104,7 @@ func (w *walk) worth(c search.Cell) bool {
 }
 
 // tell records what became of a cell.
-func (w *walk) tell(c search.Cell, s report.Status, reason string, also func()) {
+func (w *walk) tell(c plan.Cell, s report.Status, reason string, also func()) {
 	r := w.run
 	w.doubts.Delete(c.String())
 	r.lock(func() {
@@ -117,7 +117,7 @@ func (w *walk) tell(c search.Cell, s report.Status, reason string, also func()) 
 }
 
 // count has a cell count as done, once: in a chain when its turn comes, though the chain's verdict comes later.
-func (w *walk) count(c search.Cell) {
+func (w *walk) count(c plan.Cell) {
 	if _, counted := w.counted.LoadOrStore(c.String(), true); counted {
 		return
 	}
@@ -134,8 +134,8 @@ func (w *walk) count(c search.Cell) {
 }
 
 // addSeconds puts cells of second faults on the agenda, behind so many others. The run is locked.
-func (w *walk) addSeconds(behind int, cells []search.Cell) {
-	cells = search.Alone(cells...)
+func (w *walk) addSeconds(behind int, cells []plan.Cell) {
+	cells = plan.Alone(cells...)
 	for i := range cells {
 		cells[i].Second = true
 	}
@@ -144,7 +144,7 @@ func (w *walk) addSeconds(behind int, cells []search.Cell) {
 }
 
 // learn plans the second faults that the trial of a first one shows. The run is locked.
-func (w *walk) learn(c search.Cell, v inquiry.Visit) {
+func (w *walk) learn(c plan.Cell, v triage.Visit) {
 	if c.Second {
 		return
 	}
@@ -157,7 +157,7 @@ func (w *walk) learn(c search.Cell, v inquiry.Visit) {
 }
 
 // alone visits a cell in a trial of its own.
-func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (inquiry.Visit, error) {
+func (w *walk) alone(ctx context.Context, worker int, c plan.Cell) (triage.Visit, error) {
 	r := w.run
 	v, err := r.tryUntilFired(ctx, worker, c)
 	if err != nil {
@@ -168,18 +168,18 @@ func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (inquiry.Vi
 		return v, nil
 	}
 	if c.Second && !(v.Fired() && v.Released()) && v.Judgement.Verdict != properties.Fail {
-		w.tell(c, report.NotApplicable, search.ReasonRecovery, nil)
+		w.tell(c, report.NotApplicable, plan.ReasonRecovery, nil)
 		return v, nil
 	}
 	if !v.Fired() && v.Judgement.Verdict != properties.Fail {
-		chance := search.Elsewhere(v.History, c.Fault)
+		chance := plan.Elsewhere(v.History, c.Fault)
 		if !chance {
 			if chance, err = r.byChance(ctx, worker, c); err != nil {
 				return v, err
 			}
 		}
 		if chance {
-			w.tell(c, report.NotApplicable, search.ReasonSchedule, nil)
+			w.tell(c, report.NotApplicable, plan.ReasonSchedule, nil)
 			return v, nil
 		}
 	}
@@ -189,7 +189,7 @@ func (w *walk) alone(ctx context.Context, worker int, c search.Cell) (inquiry.Vi
 	s, reason := statusOf(v)
 	w.tell(c, s, reason, func() { w.learn(c, v) })
 	if !c.Second || c.Fault.Later == 0 { // else its kills would pile up
-		w.strikeHazard(search.Recording{Run: search.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}, v.Judgement)
+		w.strikeHazard(plan.Recording{Run: plan.Run{Name: c.Run, Scenario: c.Scenario}, History: v.History}, v.Judgement)
 	}
 	return v, r.stop()
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/search"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -57,7 +57,7 @@ run, as run places them.`,
 	set.IntVar(&f.times, "times", 1, "run the scenario `N` times, at most 10000")
 	set.StringVar(&f.target, "target", "", "run it on `TARGET`, a built-in's name or a manifest's path, instead of the file's own")
 	set.IntVar(&f.orders, "orders", 3, "place `N` orders, where SCENARIO is one line")
-	set.StringVar(&f.run, "run", search.RunStepwise, "place them as the recorded run `NAME` does, where SCENARIO is one line: stepwise, replicas, batch, overlap, crossed, rivals, firsts, together")
+	set.StringVar(&f.run, "run", plan.RunStepwise, "place them as the recorded run `NAME` does, where SCENARIO is one line: stepwise, replicas, batch, overlap, crossed, rivals, firsts, together")
 	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
 		return a.replayOne(cmd, args[0], f)
 	})

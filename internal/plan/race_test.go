@@ -1,0 +1,221 @@
+package plan
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// overlapped is an overlap run: the harness itself plays the app, and lets the
+// commit of app.0 pass when the relay has done with app.1's order.
+func overlapped(lateCommits bool) Recording {
+	t := newTape("relay")
+	place := func(order, app string) {
+		t.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order, Instance: app}})
+	}
+	id := 0
+	exchange := func(link string, conn int, label string, n int) {
+		id++
+		t.exchange(link, conn, id, label, n, "", true)
+	}
+	place("o1", "app.0")
+	exchange("app.0/postgres", 1, "insert orders", 1)
+	exchange("app.0/postgres", 1, "commit", 1)
+	exchange("relay.0/postgres", 2, "update outbox", 1)
+	place("o2", "app.0")
+	exchange("app.0/postgres", 1, "insert orders", 2)
+	if !lateCommits {
+		exchange("relay.0/postgres", 2, "update outbox", 2)
+		return overlapRecording(t)
+	}
+	place("o3", "app.1")
+	exchange("app.1/postgres", 3, "commit", 1)
+	exchange("relay.0/postgres", 2, "select outbox idle", 1)
+	exchange("relay.0/postgres", 2, "begin", 2)
+	exchange("relay.0/postgres", 2, "update outbox", 2)
+	exchange("relay.0/broker", 4, "publish", 2)
+	exchange("relay.0/postgres", 2, "commit", 2)
+	exchange("app.0/postgres", 1, "commit", 2)
+	exchange("relay.0/postgres", 2, "update outbox", 3)
+	return overlapRecording(t)
+}
+
+func overlapRecording(t *tape) Recording { return recordingOf(t, RunOverlap) }
+
+// recordingOf is the tape as the recording of one of the runs with one order.
+func recordingOf(t *tape, name string) Recording {
+	rec := t.recording()
+	for _, run := range Runs(Shape{Orders: 1, Overlaps: true, Together: true, Relays: 1}) {
+		if run.Name == name {
+			rec.Run = run
+		}
+	}
+	return rec
+}
+
+func TestALateCommitLandsBeforeEachStatementOfTheRelay(t *testing.T) {
+	hold := Options{Faults: []faults.Kind{faults.Hold}}
+	cells, _ := Cells(overlapped(true), hold)
+	want := []string{
+		`overlap: hold at relay.0/postgres "update outbox" #2 before until app.0/postgres "commit" #2 after`,
+		`overlap: hold at relay.0/postgres "commit" #2 before until app.0/postgres "commit" #2 after`,
+	}
+	got := make([]string, 0, len(cells))
+	for _, c := range cells {
+		got = append(got, c.String())
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("cells:\n%q\nwant:\n%q", got, want)
+	}
+	for _, c := range cells {
+		if err := c.Scenario.Validate(); err != nil || c.Segment != nil || !c.Scenario.Overlaps() {
+			t.Errorf("%s: %v, segment %v", c, err, c.Segment)
+		}
+	}
+	if got := Firsts(cells); len(got) > 0 {
+		t.Errorf("a hold leaves nothing to recover from, and is taken for a first fault: %v", got)
+	}
+	if cells, _ := Cells(overlapped(false), hold); len(cells) > 0 {
+		t.Errorf("nothing commits late, and there is %v", cells)
+	}
+}
+
+func TestATransactionIsOpenForLong(t *testing.T) {
+	const want = `hold at app.0/postgres "commit" #2 before until app.1/postgres "commit" #1 after`
+	for _, c := range []struct {
+		name string
+		rec  Recording
+		o    Options
+		want string
+	}{
+		{"an overlap", overlapped(true), Options{}, want},
+		{"an app that ends no transaction", overlapped(false), Options{}, ""},
+		{"another run", recordingOf(newTape("relay"), RunStepwise), Options{}, ""},
+		{"no holds", overlapped(true), Options{Faults: []faults.Kind{faults.Kill}}, ""},
+		{"some points", overlapped(true), Options{Points: "commit"}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			cells := LongTransaction(c.rec, c.o)
+			sound(t, cells, c.want)
+			for _, cell := range cells {
+				if open, recorded := cell.Scenario.Workload[1].Open, c.rec.Run.Scenario.Workload[1].Open; open != outlasting || recorded != 0 {
+					t.Errorf("open for %v, and %v in the recorded run", open, recorded)
+				}
+			}
+		})
+	}
+}
+
+// In the stepwise run it is the next order that commits while the relay is at the first.
+func TestTheNextCommitLandsBetweenTwoStatementsOfTheRelay(t *testing.T) {
+	for orders, want := range map[int]string{
+		1: "", 3: `hold at relay.0/postgres "update outbox" #1 before until app.1/postgres "commit" #1 after`,
+	} {
+		rec := overlapped(true)
+		rec.Run = Run{RunStepwise, scenario.Scenario{Workload: workload(Shape{Orders: orders})}}
+		cells, _ := Cells(rec, Options{Faults: []faults.Kind{faults.Hold}})
+		if got := strings.Join(texts(cells), "; "); got != want {
+			t.Errorf("%d orders: %s, want %s", orders, got, want)
+		}
+	}
+}
+
+// A relay that takes rows away while it starts may have looked before the first order came.
+func TestTheFirstCommitLandsWhileTheRelayStarts(t *testing.T) {
+	h := newTape("relay")
+	h.exchange("relay.0/postgres", 1, 1, "select outbox", 1, "", false)
+	h.exchange("relay.0/postgres", 1, 2, "insert positions", 1, "", true)
+	h.exchange("relay.0/postgres", 1, 3, "truncate outbox", 1, "", true)
+	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o1", Instance: "app.0"}})
+	h.exchange("app.0/postgres", 2, 1, "commit", 1, "commit", true)
+	h.exchange("relay.0/postgres", 1, 4, "update outbox", 1, "", true)
+	for run, want := range map[string]string{
+		RunStepwise: `hold at relay.0/postgres "truncate outbox" #1 before until app.0/postgres "commit" #1 after`, RunBatch: "",
+	} {
+		cells, _ := Cells(recordingOf(h, run), Options{Faults: []faults.Kind{faults.Hold}})
+		if got := strings.Join(texts(cells), "; "); got != want {
+			t.Errorf("%s: %s, want %s", run, got, want)
+		}
+		for _, cell := range cells {
+			const look = `hold at app.0/postgres "commit" #1 before until relay.0/postgres "select outbox" #1 after; then `
+			if got := faults.FormatFaults(cell.Scenario.Faults); got != look+want {
+				t.Errorf("%s: %s, want the order to come behind the look", run, got)
+			}
+			if err := cell.Scenario.Validate(); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+}
+
+// A relay that died and makes its slot anew loses what was committed meanwhile, and nothing
+// where it was back before that.
+func TestASlotIsMadeBehindTheCommitThatItMissed(t *testing.T) {
+	const (
+		makes  = "select pg_create_logical_replication_slot()"
+		behind = `hold at relay.0/postgres "` + makes + `" #2 before until app.0/postgres "commit" #1 after`
+	)
+	for name, c := range map[string]struct {
+		fault string
+		again bool
+		want  []string
+	}{
+		"struck before the commit": {`relay.0/postgres "start_replication" #1 after`, true,
+			[]string{`hold at app.0/postgres "commit" #1 before until relay.0/postgres "start_replication" #1 after; ` + behind}},
+		"of the app":     {`app.0/postgres "insert outbox" #1 after`, true, []string{behind}},
+		"nothing struck": {"", true, []string{behind}},
+		"one slot":       {`relay.0/postgres "start_replication" #1 after`, false, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newTape("app", "relay")
+			h.exchange("relay.0/postgres", 1, 1, makes, 1, "", true)
+			h.exchange("relay.0/postgres", 1, 2, "start_replication", 1, "", false)
+			h.exchange("app.0/postgres", 2, 1, "insert outbox", 1, "", true)
+			s := h.recording().Run.Scenario
+			if c.fault != "" {
+				s.Faults = []faults.Fault{{At: point(t, c.fault), Do: faults.Cut}}
+				h.add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: "fired", Text: s.Faults[0].String()}})
+			}
+			h.exchange("app.0/postgres", 2, 2, "commit", 1, "commit", false)
+			if c.again {
+				h.exchange("relay.0/postgres", 3, 3, makes, 2, "", true)
+			}
+			var got []string
+			for _, proposal := range racesAgain(h.events, s) {
+				got = append(got, holds(s, proposal))
+				if err := proposal.Validate(); err != nil {
+					t.Error(err)
+				}
+			}
+			if !reflect.DeepEqual(got, c.want) {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+// An idle poll is behind the first order only where the relay came too late for an earlier one.
+func TestTheFirstPollFindsSomething(t *testing.T) {
+	for label, want := range map[string]string{
+		"select outbox":      `hold at relay.0/postgres "select outbox" #1 before until app.0/postgres "commit" #1 after`,
+		"select outbox idle": "",
+	} {
+		h := newTape("app", "relay")
+		h.exchange("app.0/postgres", 1, 1, "commit", 1, "commit", false)
+		h.exchange("relay.0/postgres", 2, 1, label, 1, "", false)
+		h.exchange("relay.0/postgres", 2, 2, "select outbox idle", 2, "", false)
+		s := h.recording().Run.Scenario
+		s.Faults = []faults.Fault{{At: point(t, `relay.0/postgres "select outbox idle" #1 unanswered`), Do: faults.Kill}}
+		got := ""
+		for _, proposal := range racesAgain(h.events, s) {
+			got = holds(s, proposal)
+		}
+		if got != want {
+			t.Errorf("first %s: %q, want %q", label, got, want)
+		}
+	}
+}

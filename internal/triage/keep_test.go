@@ -1,0 +1,21 @@
+package triage
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+func TestAPathIsToldInTheShorterWay(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for path, want := range map[string]string{
+		filepath.Join(string(filepath.Separator), "x.yaml"): filepath.Join(string(filepath.Separator), "x.yaml"),
+		filepath.Join("out", "x.yaml"):                      filepath.Join("out", "x.yaml"),
+		filepath.Join("..", "out", "x.yaml"):                filepath.Join("..", "out", "x.yaml"),
+	} {
+		if got := report.Path(path); got != want {
+			t.Errorf("%s is told as %s", path, got)
+		}
+	}
+}

@@ -1,0 +1,77 @@
+package triage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	oneOrder    = "workload:\n  - place: {order: o1, customer: c1}\n"
+	twoOrders   = oneOrder + "  - place: {order: o2, customer: c1}\n"
+	threeOrders = twoOrders + "  - place: {order: o3, customer: c2}\n"
+	batchPace   = "pace: batch\n"
+)
+
+func faulted(workload string, faults ...string) string {
+	return fmt.Sprintf("%sfaults: [%s]\n", workload, strings.Join(faults, ", "))
+}
+
+func at(point, do string) string { return "{at: '" + point + "', do: " + do + "}" }
+
+func killed(point, restart string) string { return at(point, "kill, then: {restart: "+restart+"}") }
+
+func parse(t *testing.T, text string) scenario.Scenario {
+	t.Helper()
+	s, err := scenario.Parse([]byte("version: 1\ntarget: shop\n" + text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func loss() properties.Judgement {
+	return properties.Judgement{Verdict: properties.Fail, Results: []properties.Result{
+		{Property: properties.NoLostEvent, Claimed: true, Verdict: properties.Fail, Violations: []properties.Violation{{Summary: "lost", Order: "o1"}}},
+	}}
+}
+
+// lost is a trial in which a kill lost the only event.
+func lost(t *testing.T, point string) Visit {
+	t.Helper()
+	history := []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
+	return Visit{Outcome: trial.Outcome{History: history, Logs: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
+}
+
+// loser is a job on which every fault loses an event. The package harness tests inquiries on real servers.
+type loser struct{}
+
+func (loser) Execute(_ context.Context, s scenario.Scenario, _ trial.Manner) (Visit, error) {
+	return Visit{Scenario: s, Judgement: loss()}, nil
+}
+
+func (j loser) SideBySide(ctx context.Context, n int, do func(context.Context, Job) error) (err error) {
+	for range n {
+		err = errors.Join(err, do(ctx, j))
+	}
+	return err
+}
+
+func (loser) Calm(context.Context, scenario.Scenario) (properties.Judgement, error) {
+	return properties.Judgement{Verdict: properties.Pass}, nil
+}
+func (loser) Fits(scenario.Scenario) bool      { return true }
+func (loser) Command(scenario.Scenario) string { return "" }
+func (loser) Spent() bool                      { return false }
+
+func scripted(t *testing.T) *Inquiry {
+	t.Helper()
+	return &Inquiry{Findings: NewFindings(), Job: loser{}, Name: "shop", Out: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+}

@@ -1,0 +1,62 @@
+package triage
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// What comes back most surely is told first, whatever the number of its file.
+func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
+	f := NewFindings()
+	f.order, f.claimed["p"], f.verdict["p"] = []string{"p"}, true, properties.Fail
+	for _, x := range []struct {
+		file         string
+		failed, runs int
+	}{{"1", 1, 3}, {"2", 0, 1}, {"3", 1, 1}, {"4", 3, 3}, {"5", 2, 3}} {
+		f.list = append(f.list, &finding{property: "p", violation: &report.Violation{Scenario: x.file, Reproduced: report.Reproduced{Failed: x.failed, Runs: x.runs}}})
+	}
+	var got []string
+	for _, v := range f.Result("").Properties[0].Violations {
+		got = append(got, v.Scenario)
+	}
+	if want := []string{"4", "3", "5", "1", "2"}; !slices.Equal(got, want) {
+		t.Errorf("told in the order %v, want %v", got, want)
+	}
+}
+
+// ending is a job whose run ends after one replay.
+type ending struct {
+	loser
+	end func()
+}
+
+func (j ending) SideBySide(ctx context.Context, _ int, do func(context.Context, Job) error) error {
+	defer j.end()
+	return do(ctx, j)
+}
+
+// One lucky replay does not put a race before the violation that was looked into.
+func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
+	for ends, first := range map[bool]string{true: "looked into", false: "lost"} {
+		q := scripted(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		job := ending{end: func() {}}
+		if q.StopAtFirst = true; ends {
+			job.end = cancel
+		}
+		q.Job = job
+		looked := &report.Violation{Summary: "looked into", Reproduced: report.Reproduced{Failed: 1, Runs: 3}}
+		q.Findings.list = []*finding{{property: properties.NoLostEvent, replayed: true, violation: looked}}
+		if err := q.Take(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
+			t.Fatal(err)
+		}
+		if got := q.Findings.Result("").Properties[0].Violations[0].Summary; got != first {
+			t.Errorf("the run ends: %t, and %q is told first", ends, got)
+		}
+		cancel()
+	}
+}
