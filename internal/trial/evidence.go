@@ -89,13 +89,13 @@ func (d *drain) lossProven(out properties.Drain, healthy bool) properties.Basis 
 	}
 	if !d.zeroSince.IsZero() {
 		long := promiseTimes * promise.Time
-		if zero := d.since(d.zeroSince); (zero >= long || d.t.Again && zero >= promise.Time && tally.idle-d.zeroIdle >= promise.Polls) &&
+		if zero := d.since(d.zeroSince); (zero >= long || d.t.Recheck && zero >= promise.Time && tally.idle-d.zeroIdle >= promise.Polls) &&
 			d.arrived() >= promise.Time {
 			return properties.BasisPendingZero
 		}
 	}
 	long := max(promiseTimes*promise.Time, awayTimes*d.t.outage())
-	if !d.t.Again && d.since(tally.lastDial) < long {
+	if !d.t.Recheck && d.since(tally.lastDial) < long {
 		long = max(long, dialingLeast)
 	}
 	// The outlook reads the whole history, so the time is looked at first.

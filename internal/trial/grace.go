@@ -32,7 +32,7 @@ func (d *drain) hasten(ctx context.Context, hurt time.Time, healthy bool) error 
 			unacked += b.Unacked
 		}
 	}
-	if d.t.Patient || d.hastened.Equal(hurt) || unacked == 0 || !healthy || !d.t.faulted() || d.ledgers.ackWait <= hastenTo {
+	if d.t.FullAckWait || d.hastened.Equal(hurt) || unacked == 0 || !healthy || !d.t.faulted() || d.ledgers.ackWait <= hastenTo {
 		d.stillSince = time.Time{}
 		return nil
 	}
@@ -43,7 +43,7 @@ func (d *drain) hasten(ctx context.Context, hurt time.Time, healthy bool) error 
 		return nil
 	}
 	d.hastened = hurt
-	if !d.t.Again {
+	if !d.t.Recheck {
 		d.t.hastened = max(d.t.hastened, d.ledgers.ackWait, d.ledgers.backoff)
 	}
 	return d.again(ctx, hastenTo-hastenAfter)
@@ -77,7 +77,7 @@ func (d *drain) acting() time.Duration {
 func (d *drain) redelivery() time.Duration {
 	const afford = 3 * time.Second
 	wait := 2 * d.ledgers.ackWait
-	if !d.t.Patient {
+	if !d.t.FullAckWait {
 		wait = min(wait, afford)
 	}
 	wait = max(wait, graceLeast)
@@ -99,7 +99,7 @@ func (d *drain) stuck(unapplied int) bool {
 		d.unapplied, d.stuckSince = unapplied, d.now
 	}
 	long := max(stuckTime, promiseTimes*d.t.promise().Time, 2*d.ledgers.ackWait, d.t.warden.notice(targets.RoleConsumer))
-	if d.t.Again || d.t.hastened > 0 {
+	if d.t.Recheck || d.t.hastened > 0 {
 		long /= sooner
 	}
 	return d.since(d.stuckSince) >= long+d.ledgers.delay && d.acting() >= promiseTimes*d.t.proof().Time &&

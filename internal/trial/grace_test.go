@@ -109,7 +109,7 @@ func TestTheBrokerIsHastenedOnceAfterEachHurt(t *testing.T) {
 	if d.t.hastened != 2*time.Second {
 		t.Errorf("the history would tell of a wait of %v that was shortened", d.t.hastened)
 	}
-	d.t.Patient = true
+	d.t.FullAckWait = true
 	if got := turns(c.at, true); got != 0 {
 		t.Errorf("a patient trial hastened %d times", got)
 	}

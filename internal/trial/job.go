@@ -38,7 +38,7 @@ type Config struct {
 	// Unreadable, if any, is asked in trials without faults, while they wait: whether what was
 	// seen so far shows already that nothing can be judged by it, whatever still comes. Such a
 	// trial waits for nothing any more.
-	Unreadable func(history []properties.Event, seen Look) bool
+	Unreadable func(history []properties.Event, seen Observations) bool
 	Log        *slog.Logger
 }
 
@@ -98,7 +98,7 @@ func (t *trial) proof() history.Promise {
 
 // toProve is how much this trial waits of the time that a proof takes.
 func (t *trial) toProve(long time.Duration) time.Duration {
-	if t.Again {
+	if t.Recheck {
 		return long / sooner
 	}
 	return long

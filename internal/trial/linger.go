@@ -65,7 +65,7 @@ func (w *warden) linger(ctx context.Context, f wire.Firing, asked int) {
 func (w *warden) awaitRepeat(ctx context.Context, f wire.Firing) bool {
 	first, _ := history.GivenAgain(w.t.rec.history(), f.Index)
 	limit := nextLimit + paceTimes*first
-	if w.t.Patient {
+	if w.t.FullAckWait {
 		limit += history.PatienceMost
 	}
 	w.repeatDue.Store(true)

@@ -26,8 +26,8 @@ const (
 	sightingShown = 64 << 10
 )
 
-// Look is what a trial saw that only looked, beside its history.
-type Look struct {
+// Observations is what a trial saw that only looked, beside its history.
+type Observations struct {
 	// Published are the first messages that were published on links, Stored the
 	// first ones of the log.
 	Published, Stored []history.Sighting
@@ -48,31 +48,31 @@ type look struct {
 	told func(history []properties.Event)
 
 	mu   sync.Mutex
-	seen Look
+	seen Observations
 	over bool // what follows would only follow from what is wrong already
 }
 
-// Look executes a scenario without faults to see how far a target comes, and not
+// DryRun executes a scenario without faults to see how far a target comes, and not
 // to judge it: the order is placed before the relays start, what is wrong with a consumer
 // does not end the trial, and the wait for the outbox ends when its promise has been
 // spent once and everybody was seen, so that nothing is proven by it. told, if any, is
 // called between the steps with the history so far, whose events do not have the orders'
-// tokens yet where they name them otherwise. The rest is as in [Job.Run].
-func (j *Job) Look(ctx context.Context, s scenario.Scenario, told func(history []properties.Event)) (Outcome, Look, error) {
+// tokens yet where they name them otherwise. The rest is as in [Job.Execute].
+func (j *Job) DryRun(ctx context.Context, s scenario.Scenario, told func(history []properties.Event)) (Outcome, Observations, error) {
 	if len(s.AllFaults()) > 0 {
-		return Outcome{}, Look{}, errors.New("look at a target: the scenario has faults")
+		return Outcome{}, Observations{}, errors.New("look at a target: the scenario has faults")
 	}
 	l := &look{told: told}
 	j.looking = l
 	defer func() { j.looking = nil }()
-	out, err := j.Run(ctx, s, nil, Manner{})
+	out, err := j.Execute(ctx, s, nil, Options{})
 	return out, l.so(), err
 }
 
 // so is what was seen so far.
-func (l *look) so() Look {
+func (l *look) so() Observations {
 	if l == nil {
-		return Look{}
+		return Observations{}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

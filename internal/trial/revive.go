@@ -60,7 +60,7 @@ func (w *warden) revive(ctx context.Context, in *instance) {
 // convicts nobody.
 func (w *warden) endless(loop history.CrashLoop, role string) bool {
 	lives, least := maxExits, dialingLeast
-	if w.t.Again {
+	if w.t.Recheck {
 		lives /= sooner
 	}
 	if role == targets.RoleConsumer {

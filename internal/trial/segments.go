@@ -21,7 +21,7 @@ func (t *trial) play(ctx context.Context) error {
 	}
 	all := t.scenario.All()
 	for i, s := range all {
-		if i > 0 && t.Wanted != nil && !t.Wanted(i-1) {
+		if i > 0 && t.WantSegment != nil && !t.WantSegment(i-1) {
 			continue
 		}
 		at := len(t.played)
@@ -34,7 +34,7 @@ func (t *trial) play(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if t.Wanted != nil && len(s.Faults) == 1 && t.board.Withdraw() {
+		if t.WantSegment != nil && len(s.Faults) == 1 && t.board.Withdraw() {
 			t.played[at].Faults = nil
 		}
 		if drained := complete && ended.Restless == ""; !drained || t.unfired() {
@@ -52,7 +52,7 @@ func (t *trial) play(ctx context.Context) error {
 
 // judged is the scenario that the history is held against.
 func (t *trial) judged() scenario.Scenario {
-	if t.Wanted == nil || len(t.played) == 0 {
+	if t.WantSegment == nil || len(t.played) == 0 {
 		return t.scenario
 	}
 	return t.scenario.Made(t.played)

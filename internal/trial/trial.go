@@ -22,7 +22,7 @@ import (
 // Outcome is what one trial left.
 type Outcome struct {
 	History []properties.Event
-	// Played is the scenario, without what [Manner.Wanted] left out.
+	// Played is the scenario, without what [Options.WantSegment] left out.
 	Played scenario.Scenario
 	// Logs is the folder with the log of each instance; the job removes it at
 	// the next trial, so whoever wants to keep it copies it.
@@ -31,8 +31,12 @@ type Outcome struct {
 	Segments int
 	// Seen is what a trial without faults saw beside its history, where there is a
 	// [Config.Unreadable] to ask, and Unreadable what that answered last.
-	Seen       Look
+	Seen       Observations
 	Unreadable bool
+	// MissedOverlap means that two orders did not overlap as planned, because the app commits by another
+	// request than the job expected. The job now knows that request, so the caller should execute the
+	// scenario once more on the same job. It is never set together with an error.
+	MissedOverlap bool
 }
 
 // TargetError says that the target, or its manifest, is not what it must be
@@ -68,7 +72,7 @@ func (e *TargetError) Role() string {
 
 // trial is one execution of one scenario.
 type trial struct {
-	Manner
+	Options
 	job      *Job
 	look     *look // nil in a trial that is to be judged
 	scenario scenario.Scenario
@@ -80,7 +84,7 @@ type trial struct {
 	db      *stack.Database
 	watched bool          // the server keeps what commits
 	gated   atomic.Uint64 // the backend whose commit is kept back in the server
-	overdue atomic.Bool   // as of [Manner.GiveUp]
+	overdue atomic.Bool   // as of [Options.ShouldGiveUp]
 	stream  broker.Stream
 	rec     *recorder
 	board   *wire.Board
@@ -111,25 +115,15 @@ type trial struct {
 	callers    sync.WaitGroup
 }
 
-// Run executes a scenario, judged beside the baseline of its workload, if there
-// is one. A history is returned whenever one was recorded; an
-// error says that the trial could not be carried out: a *[TargetError] when the
-// target is to blame. Nothing of the trial is left when Run returns, except the
-// folder with the logs.
-func (j *Job) Run(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m Manner) (Outcome, error) {
-	out, again, err := j.once(ctx, s, baseline, m)
-	// The overlap did not take place, because the app commits by another request than was thought.
-	if again && err == nil {
-		out, _, err = j.once(ctx, s, baseline, m)
-	}
-	return out, err
-}
-
-func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m Manner) (out Outcome, again bool, err error) {
+// Execute makes one attempt at a scenario. The baseline is that of the scenario's workload, and may be nil.
+// The outcome has a history whenever one was recorded. An error means that the trial could not be
+// carried out, and is a *[TargetError] if the target is the cause. Execute leaves nothing behind
+// except the folder with the logs.
+func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, m Options) (out Outcome, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := &trial{
-		Manner: m, job: j, look: j.looking, scenario: s, ctx: ctx,
+		Options: m, job: j, look: j.looking, scenario: s, ctx: ctx,
 		rec:       newRecorder(j.reader, j.Target.Relay.InApp, time.Now),
 		instances: map[faults.Instance]*instance{}, rests: map[faults.Instance]*rest{},
 		firings: make(chan wire.Firing, 64),
@@ -142,23 +136,24 @@ func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *propertie
 	t.ledgers = newLedgers(t)
 	t.rec.orders = t.ledgers.orders.finder
 	if t.web, err = newWeb(j.Target.App); err != nil {
-		return Outcome{}, false, err
+		return Outcome{}, err
 	}
 	if t.logs, err = j.logFolder(); err != nil {
-		return Outcome{}, false, err
+		return Outcome{}, err
 	}
 	out.Logs = t.logs
+	defer func() { out.MissedOverlap = out.MissedOverlap && err == nil }() // the clean-up can fail too
 	t.files = filepath.Join(j.Files, filepath.Base(t.logs))
 	defer func() { err = errors.Join(err, t.removeOwn()) }()
 	if t.db, err = j.Stack.Postgres.Database(ctx); err != nil {
-		return out, false, fmt.Errorf("make the trial's database: %w", err)
+		return out, fmt.Errorf("make the trial's database: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.db.Drop(context.WithoutCancel(ctx))) }()
 	if err = t.watchCommits(ctx); err != nil {
-		return out, false, err
+		return out, err
 	}
 	if t.stream, err = j.Stack.Broker.Stream(ctx, j.layout()); err != nil {
-		return out, false, fmt.Errorf("make the trial's stream: %w", err)
+		return out, fmt.Errorf("make the trial's stream: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()
 	if j.Stack.Broker.Kind() == broker.NATS {
@@ -167,10 +162,10 @@ func (j *Job) once(ctx context.Context, s scenario.Scenario, baseline *propertie
 	t.rec.fates = newFates(t.stream)
 	t.board = t.newBoard()
 	err = t.execute(ctx, baseline)
-	again = err == nil && t.learnCommitter()
+	out.MissedOverlap = err == nil && t.learnCommitter()
 	out.Played = t.judged()
 	out.History, out.Segments, out.Seen, out.Unreadable = t.finish(), t.segments, t.rec.look.so(), t.unreadable
-	return out, again, err
+	return out, err
 }
 
 // execute is the trial from the first process to the last ledger. It returns

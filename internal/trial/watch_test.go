@@ -111,7 +111,7 @@ func TestNoStallSpendsThePromise(t *testing.T) {
 				c := &clock{at: time.Unix(0, 0), step: 600 * time.Millisecond, still: time.Minute, stop: stop}
 				ledgers := test.ledgers
 				d := waiting(t, c, &ledgers, test.drain)
-				d.t.Again = test.again
+				d.t.Recheck = test.again
 				if err := d.conclude(t.Context()); err != nil {
 					t.Fatal(err)
 				}

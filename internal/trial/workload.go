@@ -27,7 +27,7 @@ func (t *trial) work(ctx context.Context, s scenario.Segment) error {
 		if err := t.dawdle(ctx); err != nil {
 			return err
 		}
-		if i == 0 && s.Pace != scenario.Batch && (t.AsRecorded || !t.faulted()) {
+		if i == 0 && s.Pace != scenario.Batch && (t.WaitForFirstPoll || !t.faulted()) {
 			if err := t.awaitRelays(ctx); err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ const dawdling = 150 * time.Millisecond
 // back. What depends on how soon an order follows the start of a process, or a fault, does not come
 // back on a machine that is faster or slower, and a busy one can show it ten times in a row.
 func (t *trial) dawdle(ctx context.Context) error {
-	if !t.Again || t.job.trials%2 == 0 {
+	if !t.Recheck || t.job.trials%2 == 0 {
 		return nil
 	}
 	return sleep(ctx, dawdling)
