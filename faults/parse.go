@@ -9,19 +9,19 @@ import (
 	"unicode/utf8"
 )
 
-// faultForm is what a fault looks like on one line.
-const faultForm = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
+// faultSyntax is what a fault looks like on one line.
+const faultSyntax = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
 
 // ParseFault reads the line that [Fault.String] writes. Any space may be a line
 // break with an indentation, as where a report has folded the line. It does not validate: see
 // [Fault.Validate]. An error says which part is wrong and what it should be.
 func ParseFault(text string) (Fault, error) {
-	l := line{rest: unfolded(text)}
+	l := line{rest: joinLines(text)}
 	f, err := l.fault()
 	if err != nil {
 		return Fault{}, err
 	}
-	if l.skip(); l.rest != "" {
+	if l.skipSpace(); l.rest != "" {
 		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, for, or restart", f, l.rest)
 	}
 	return f, nil
@@ -30,17 +30,17 @@ func ParseFault(text string) (Fault, error) {
 // ParseFaults reads several faults with "; then " between them.
 func ParseFaults(text string) ([]Fault, error) {
 	var list []Fault
-	l := line{rest: unfolded(text)}
+	l := line{rest: joinLines(text)}
 	for {
 		f, err := l.fault()
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, f)
-		if l.skip(); l.rest == "" {
+		if l.skipSpace(); l.rest == "" {
 			return list, nil
 		}
-		if !l.both(";", "then ") {
+		if !l.takeBoth(";", "then ") {
 			return nil, fmt.Errorf("after the fault %s there is %q: the next one comes after \"; then \"", f, l.rest)
 		}
 	}
@@ -55,9 +55,9 @@ func FormatFaults(list []Fault) string {
 	return strings.Join(texts, "; then ")
 }
 
-// unfolded joins the lines that a text was folded into, also within a label,
-// where no line break stands for itself.
-func unfolded(text string) string {
+// joinLines joins the lines of a text that a report has wrapped. A label never contains a line break, so lines are
+// joined inside a label too.
+func joinLines(text string) string {
 	if !strings.Contains(text, "\n") {
 		return text
 	}
@@ -68,13 +68,12 @@ func unfolded(text string) string {
 	return strings.Join(lines, " ")
 }
 
-// line is a text that is read from its beginning.
+// line is the part of a text that the parser has not read yet.
 type line struct{ rest string }
 
-func (l *line) skip() { l.rest = strings.TrimLeftFunc(l.rest, unicode.IsSpace) }
+func (l *line) skipSpace() { l.rest = strings.TrimLeftFunc(l.rest, unicode.IsSpace) }
 
-// take reads a text that may come next, after any space. A space at the text's
-// end stands for any space.
+// take consumes text if it comes next, after any white space. A space at the end of text matches any white space.
 func (l *line) take(text string) bool {
 	word, spaced := strings.CutSuffix(text, " ")
 	rest, ok := strings.CutPrefix(strings.TrimLeftFunc(l.rest, unicode.IsSpace), word)
@@ -92,7 +91,7 @@ func (l *line) take(text string) bool {
 
 // word reads what comes next up to a space, a comma or a semicolon.
 func (l *line) word() string {
-	l.skip()
+	l.skipSpace()
 	end := strings.IndexFunc(l.rest, func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' })
 	if end < 0 {
 		end = len(l.rest)
@@ -105,14 +104,14 @@ func (l *line) word() string {
 func (l *line) fault() (f Fault, err error) {
 	f.Do = Kind(l.word())
 	if err := f.Do.Validate(); err != nil {
-		return f, fmt.Errorf("%w; %s", err, faultForm)
+		return f, fmt.Errorf("%w; %s", err, faultSyntax)
 	}
 	if !l.take("at ") {
 		if f.On, err = parseOn(l.word()); err != nil {
-			return f, fmt.Errorf("whom to %s: %w; %s", f.Do, err, faultForm)
+			return f, fmt.Errorf("the target of %s: %w; %s", f.Do, err, faultSyntax)
 		}
 		if !l.take("at ") {
-			return f, fmt.Errorf("%s says not when: %s", f.Do, faultForm)
+			return f, fmt.Errorf("%s does not say when it fires: %s", f.Do, faultSyntax)
 		}
 	}
 	if l.take("clock ") {
@@ -132,13 +131,13 @@ func (l *line) fault() (f Fault, err error) {
 
 // tail reads what may follow the point.
 func (l *line) tail(f *Fault) error {
-	if l.both(",", "dropping ") {
+	if l.takeBoth(",", "dropping ") {
 		for more := true; more; more = l.take("and ") {
 			p, err := l.exchange()
 			if err != nil {
 				return err
 			}
-			// What is dropped was kept back at this moment.
+			// The proxy holds a message that is to be dropped at this moment.
 			p.Moment = Before
 			f.Drop = append(f.Drop, p)
 		}
@@ -150,28 +149,28 @@ func (l *line) tail(f *Fault) error {
 		}
 		f.Until = &p
 	}
-	if l.both(",", "later by ") {
+	if l.takeBoth(",", "later by ") {
 		by := l.word()
 		var err error
 		if f.Later, err = time.ParseDuration(by); err != nil {
 			return fmt.Errorf("later by %q is not a time: want later by 5s", by)
 		}
 	}
-	if l.both(",", "for ") {
+	if l.takeBoth(",", "for ") {
 		long := l.word()
 		var err error
 		if f.For, err = time.ParseDuration(long); err != nil {
 			return fmt.Errorf("for %q is not a time: want for 8s", long)
 		}
 	}
-	if l.both(",", "restart ") {
+	if l.takeBoth(",", "restart ") {
 		return l.restart(f)
 	}
 	return nil
 }
 
-// both reads two texts that may come next, or neither.
-func (l *line) both(first, second string) bool {
+// takeBoth consumes two texts if both come next. Otherwise it consumes nothing.
+func (l *line) takeBoth(first, second string) bool {
 	before := l.rest
 	if l.take(first) && l.take(second) {
 		return true
@@ -216,13 +215,13 @@ func (l *line) exchange() (p Point, err error) {
 	if p.Link, err = ParseLink(l.word()); err != nil {
 		return p, err
 	}
-	l.skip()
+	l.skipSpace()
 	quoted, err := strconv.QuotedPrefix(l.rest)
 	if err != nil || quoted[0] != '"' {
-		return p, fmt.Errorf("after %s comes the label in double quotes: %s", p.Link, faultForm)
+		return p, fmt.Errorf("after %s comes the label in double quotes: %s", p.Link, faultSyntax)
 	}
 	if p.Label, err = strconv.Unquote(quoted); err != nil || p.Label == "" {
-		return p, fmt.Errorf("the label %s after %s cannot be read: %s", quoted, p.Link, faultForm)
+		return p, fmt.Errorf("the label %s after %s cannot be read: %s", quoted, p.Link, faultSyntax)
 	}
 	l.rest = l.rest[len(quoted):]
 	if !l.take("#") {
@@ -235,7 +234,7 @@ func (l *line) exchange() (p Point, err error) {
 	return p, nil
 }
 
-// parseOn reads whom a fault names: an instance, or a link.
+// parseOn reads the instance or the link that a fault acts on.
 func parseOn(text string) (l Link, err error) {
 	if strings.Contains(text, "/") {
 		return ParseLink(text)

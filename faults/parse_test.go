@@ -62,8 +62,8 @@ func TestParseFaultSaysWhatIsWrong(t *testing.T) {
 	for text, want := range map[string]string{
 		``:                       "is not a fault",
 		`murder at clock 1s`:     `"murder" is not a fault: use kill`,
-		`kill`:                   "whom to kill",
-		`kill relay.0`:           "says not when",
+		`kill`:                   "the target of kill",
+		`kill relay.0`:           "does not say when",
 		`kill relay at clock 1s`: "is not an instance",
 		`kill at relay.0/broker "publish" #2 before, later by long`:                   "is not a time",
 		`kill relay.0 at clock soon`:                                                  "is not a time",

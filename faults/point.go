@@ -2,6 +2,7 @@ package faults
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -15,8 +16,7 @@ const (
 	Broker   Server = "broker"
 )
 
-// Any is the index of an [Instance] that stands for whichever replica gets
-// there first; it is written "*".
+// Any is the index of an [Instance] that stands for whichever replica reaches the point first. It is written "*".
 const Any = -1
 
 // Instance names one process of a role: relay.0. With Index [Any] it names
@@ -45,7 +45,7 @@ func (i Instance) MarshalText() ([]byte, error) { return []byte(i.String()), nil
 // UnmarshalText reads what [Instance.MarshalText] writes.
 func (i *Instance) UnmarshalText(text []byte) error { return unmarshal(i, text, ParseInstance) }
 
-// unmarshal leaves the value as it was where the text cannot be read.
+// unmarshal parses text into a value. It leaves the value unchanged if the text is invalid.
 func unmarshal[T any](into *T, text []byte, parse func(string) (T, error)) error {
 	parsed, err := parse(string(text))
 	if err == nil {
@@ -57,7 +57,7 @@ func unmarshal[T any](into *T, text []byte, parse func(string) (T, error)) error
 // ParseInstance reads relay.0 or relay.*.
 func ParseInstance(text string) (Instance, error) {
 	role, index, ok := strings.Cut(text, ".")
-	if !ok || !isRole(role) {
+	if !ok || !slices.Contains(Roles(), Role(role)) {
 		return Instance{}, fmt.Errorf("%q is not an instance: want ROLE.INDEX, such as relay.0 or relay.*", text)
 	}
 	if index == "*" {
@@ -68,11 +68,6 @@ func ParseInstance(text string) (Instance, error) {
 		return Instance{}, fmt.Errorf("%q is not an instance: the index after the dot is a whole number from 0, or *", text)
 	}
 	return Instance{Role: role, Index: n}, nil
-}
-
-// isRole reports whether text is one of the roles that a manifest can have.
-func isRole(text string) bool {
-	return text == "app" || text == "relay" || text == "consumer"
 }
 
 // Link names the connections between one instance and one server:
@@ -116,22 +111,19 @@ func ParseLink(text string) (Link, error) {
 // Moment is a point in the life of one exchange.
 type Moment string
 
-// The moments. A one-way message has no Unanswered. A server's own message has
-// Before (withheld from the client) and After.
+// The moments. A one-way message has no Unanswered. A message that the server sends unasked has only Before and
+// After.
 const (
-	// Before: the proxy has the whole request and delivers nothing of it that
-	// the server could act on.
+	// Before means that the proxy has the whole request, and has delivered nothing that the server could act on.
 	Before Moment = "before"
-	// Unanswered: the request was delivered and processed; the reply is at the
-	// proxy and is withheld.
+	// Unanswered means that the server has processed the request, and the proxy withholds the reply.
 	Unanswered Moment = "unanswered"
-	// After: the reply was delivered.
+	// After means that the client has received the reply.
 	After Moment = "after"
 )
 
-// Point is one moment of one exchange: which link, which label, the how
-// many-th exchange of that label on the link since the start of the trial
-// (from 1, across restarts), and the moment.
+// Point is one moment of one exchange. N counts the exchanges with that label on that link, from 1 at the start of
+// the trial and across restarts.
 type Point struct {
 	Link   Link
 	Label  string

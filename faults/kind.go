@@ -1,0 +1,157 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Kind is what a fault does.
+type Kind string
+
+// The kinds of fault.
+const (
+	// Kill sends SIGKILL to an instance's process group.
+	Kill Kind = "kill"
+	// Cut closes every connection of a link. The link accepts new connections at once, or after [Fault.For].
+	Cut Kind = "cut"
+	// Hang blocks all traffic on a link until the fault is healed. It closes no connection.
+	Hang Kind = "hang"
+	// Hold keeps one request at the proxy until another point has passed.
+	Hold Kind = "hold"
+	// Silence drops all traffic on the open connections of a link and does not tell the client. New connections work.
+	Silence Kind = "silence"
+	// Pause freezes an instance with SIGSTOP, and resumes it after [Fault.For].
+	Pause Kind = "pause"
+	// Stop ends an instance as a deployment does: with SIGTERM, and with SIGKILL if the instance does not exit in time.
+	Stop Kind = "stop"
+)
+
+// Traits describe a kind of fault. Code that treats several kinds alike asks for a trait
+// and does not list the kinds, so that a new kind needs only its row in the table.
+type Traits struct {
+	Kind Kind
+	// About describes the kind in one line, for the manual.
+	About  string
+	ActsOn Subject
+	Ends   Ending
+	// For says whether the fault has a duration, [Fault.For].
+	For Parameter
+	// BreaksConnections is true when the fault closes connections, so that it can drop messages on their way.
+	BreaksConnections bool
+	// OnlyReorders is true when the fault does no damage and only changes the order of messages.
+	OnlyReorders bool
+	// Slow is true when every trial with the fault takes seconds.
+	Slow bool
+	// Default is true when a sweep injects the fault unless the user names other kinds.
+	Default bool
+	// Random is true when random scenarios may contain the fault.
+	Random bool
+}
+
+// Subject is what a fault acts on.
+type Subject uint8
+
+// The subjects of faults.
+const (
+	ALink    Subject = iota + 1 // the connections between one instance and one server
+	AProcess                    // the process of one instance
+)
+
+// Ending says which event ends the effect of a fault.
+type Ending uint8
+
+// The endings of faults.
+const (
+	WhenHealed  Ending = iota // the harness heals the fault
+	AtRestart                 // the instance runs again
+	AtReconnect               // the client opens a new connection
+	AtRelease                 // the point [Fault.Until] passes
+)
+
+// Parameter says whether a kind of fault takes a parameter.
+type Parameter uint8
+
+// The uses of a parameter.
+const (
+	Refused Parameter = iota
+	Optional
+	Required
+)
+
+// allTraits is the one table of fault kinds, in the order of the manual.
+func allTraits() []Traits {
+	return []Traits{
+		{Kind: Kill, ActsOn: AProcess, Ends: AtRestart, BreaksConnections: true, Default: true, Random: true,
+			About: "The instance gets SIGKILL. Its messages that are still on their way are dropped"},
+		{Kind: Cut, ActsOn: ALink, Ends: AtReconnect, For: Optional, BreaksConnections: true, Default: true, Random: true,
+			About: "Every connection of the link is closed. New connections are accepted at once"},
+		{Kind: Hang, ActsOn: ALink, Random: true,
+			About: "The link carries no traffic until the fault is healed. No connection is closed"},
+		{Kind: Hold, ActsOn: ALink, Ends: AtRelease, OnlyReorders: true, Default: true,
+			About: "One request waits at the proxy until another point has passed"},
+		{Kind: Silence, ActsOn: ALink, Slow: true, Default: true,
+			About: "The open connections of the link stop carrying traffic. New connections work"},
+		{Kind: Pause, ActsOn: AProcess, For: Required, Slow: true, Default: true,
+			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
+		{Kind: Stop, ActsOn: AProcess, Slow: true, Default: true,
+			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
+	}
+}
+
+// Traits returns the traits of the kind, or the zero value for an unknown kind.
+func (k Kind) Traits() Traits {
+	for _, t := range allTraits() {
+		if t.Kind == k {
+			return t
+		}
+	}
+	return Traits{}
+}
+
+// KindsWhere lists the kinds whose traits meet a condition, in the order of the manual.
+func KindsWhere(condition func(Traits) bool) (kinds []Kind) {
+	for _, t := range allTraits() {
+		if condition(t) {
+			kinds = append(kinds, t.Kind)
+		}
+	}
+	return kinds
+}
+
+// Kinds lists every kind of fault with one line about it, in the order of the manual.
+func Kinds() (kinds []struct {
+	Kind  Kind
+	About string
+}) {
+	all := allTraits()
+	kinds = slices.Grow(kinds, len(all))[:len(all)]
+	for i, t := range all {
+		kinds[i].Kind, kinds[i].About = t.Kind, t.About
+	}
+	return kinds
+}
+
+// OnProcess reports whether the fault acts on an instance's process, and not on one of its links.
+func (k Kind) OnProcess() bool { return k.Traits().ActsOn == AProcess }
+
+// Validate returns an error for an unknown kind. The error lists the known kinds.
+func (k Kind) Validate() error {
+	if k != "" && k.Traits().Kind == k {
+		return nil
+	}
+	return fmt.Errorf("%q is not a fault: use %s", k, kindNames("or", func(Traits) bool { return true }))
+}
+
+// kindNames lists the kinds that meet a condition for a message, such as "kill, cut or hang".
+func kindNames(conjunction string, condition func(Traits) bool) string {
+	var names []string
+	for _, k := range KindsWhere(condition) {
+		names = append(names, string(k))
+	}
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
+}

@@ -1,0 +1,23 @@
+package faults
+
+// Role is the job of a process in an outbox. [Instance.Role] holds the name of one.
+type Role string
+
+// The roles that a manifest can have.
+const (
+	App      Role = "app"      // writes an order and its event
+	Relay    Role = "relay"    // publishes the event to the broker
+	Consumer Role = "consumer" // applies the event
+)
+
+// Roles lists the roles in the order in which an event passes them.
+func Roles() []Role { return []Role{App, Relay, Consumer} }
+
+// Instance returns the replica of the role that has the index.
+func (r Role) Instance(index int) Instance { return Instance{Role: string(r), Index: index} }
+
+// Is reports whether the instance has the role.
+func (i Instance) Is(r Role) bool { return Role(i.Role) == r }
+
+// To returns the link between the instance and a server.
+func (i Instance) To(s Server) Link { return Link{Instance: i, Server: s} }

@@ -1,0 +1,102 @@
+// Package label has the names of exchanges that the harness gives a meaning to. A codec labels
+// every exchange, such as "publish" or "update outbox", and a scenario names its points by these labels.
+package label
+
+import "strings"
+
+// Label is the name of an exchange: a verb, often a table, and the suffix " idle" if the exchange touched nothing.
+type Label string
+
+// The labels that every broker has.
+const (
+	Connect Label = "connect"
+	Publish Label = "publish"
+	Pull    Label = "pull"    // a consumer asks for deliveries
+	Deliver Label = "deliver" // the broker hands a message to a consumer
+	Ack     Label = "ack"
+)
+
+// The labels of single brokers.
+const (
+	Nack         Label = "nack" // RabbitMQ and SQS: a consumer gives a message back
+	Nak          Label = "nak"  // JetStream: a consumer gives a message back
+	BatchAck     Label = "batch ack"
+	Get          Label = "get" // RabbitMQ: the reply holds a delivery
+	BasicConsume Label = "basic.consume"
+	TxCommit     Label = "tx.commit"
+)
+
+// The labels of PostgreSQL. Select, Insert and their like are verbs, which a table follows.
+const (
+	Begin              Label = "begin"
+	Commit             Label = "commit"
+	Rollback           Label = "rollback"
+	RollbackTo         Label = "rollback to"
+	PrepareTransaction Label = "prepare transaction"
+	CommitPrepared     Label = "commit prepared"
+	RollbackPrepared   Label = "rollback prepared"
+	Sync               Label = "sync"
+	Listen             Label = "listen"
+	Notify             Label = "notify"
+	Select             Label = "select"
+	Insert             Label = "insert"
+	Update             Label = "update"
+	Delete             Label = "delete"
+	Merge              Label = "merge"
+	Truncate           Label = "truncate"
+	XLogData           Label = "xlogdata" // a replication stream carries a change
+	Status             Label = "status"   // a replication client confirms its position
+)
+
+const idleSuffix = " idle"
+
+// Of converts the label of a history or a point, where it is stored as text.
+func Of(text string) Label { return Label(text) }
+
+// Idle reports whether the exchange touched nothing, like a poll that found no row.
+func (l Label) Idle() bool { return strings.HasSuffix(string(l), idleSuffix) }
+
+// WithoutIdle returns the label that the exchange has when it does touch something.
+func (l Label) WithoutIdle() Label { return Label(strings.TrimSuffix(string(l), idleSuffix)) }
+
+// WithIdle returns the label that the exchange has when it touches nothing.
+func (l Label) WithIdle() Label { return l + idleSuffix }
+
+// Verb returns the first word: "update" of "update outbox".
+func (l Label) Verb() Label {
+	verb, _, _ := strings.Cut(string(l), " ")
+	return Label(verb)
+}
+
+// Object returns what follows the verb, without the idle suffix: "outbox" of "update outbox idle".
+func (l Label) Object() string {
+	_, object, _ := strings.Cut(string(l.WithoutIdle()), " ")
+	return object
+}
+
+// Statements returns the label of each statement in a request that has several, without the idle suffix.
+func (l Label) Statements() (statements []Label) {
+	for s := range strings.SplitSeq(string(l.WithoutIdle()), "; ") {
+		statements = append(statements, Label(s))
+	}
+	return statements
+}
+
+// EndsTransaction reports whether the exchange is a plain commit or rollback, idle or not.
+func (l Label) EndsTransaction() bool { return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback }
+
+// IsSetup reports whether the exchange only prepares a session: it changes nothing on the server that outlives the connection.
+func (l Label) IsSetup() bool {
+	switch l {
+	case Connect, "set", "show", Listen, "unlisten", "discard", "deallocate", Pull, Begin,
+		"channel.open", "channel.close", "connection.close", "confirm.select", "tx.select", "basic.qos", BasicConsume, "basic.cancel":
+		return true
+	}
+	return strings.HasPrefix(string(l), "api ")
+}
+
+// CreatesSlot reports whether the exchange creates a replication slot, by a command or by a function.
+func (l Label) CreatesSlot() bool {
+	has := func(command string) bool { return strings.Contains(string(l), command) }
+	return has("create_replication_slot") || has("create_logical_replication_slot") || has("copy_logical_replication_slot")
+}
