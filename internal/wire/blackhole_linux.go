@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// blackhole has the kernel drop every packet for the connections that this process has accepted at
-// an address, so that a client's TCP keepalives and its tcp_user_timeout run out as they do when a
-// host is gone. Toxiproxy does not hand out its sockets: they are found among the process's files.
+// blackhole makes the kernel drop every packet for the connections that this process has accepted at an address. A
+// client's TCP keepalives and its tcp_user_timeout then expire as they do when a host is gone. Toxiproxy does not
+// expose its sockets, so blackhole finds them among the process's open files.
 func blackhole(listen string) error {
 	addr, err := netip.ParseAddrPort(listen)
 	if err != nil {
@@ -42,8 +42,8 @@ func acceptedAt(fd int, addr netip.AddrPort) bool {
 	return err == nil
 }
 
-// dropPackets works on a copy of the descriptor, and looks at it again: the owner may close the
-// socket at any time, and its number may go to another one.
+// dropPackets duplicates the descriptor and checks it again, because the owner may close the socket at any time
+// and another socket may get its number.
 func dropPackets(owners int, addr netip.AddrPort) error {
 	fd, err := unix.FcntlInt(uintptr(owners), unix.F_DUPFD_CLOEXEC, 0)
 	if errors.Is(err, syscall.EBADF) {
@@ -59,9 +59,9 @@ func dropPackets(owners int, addr netip.AddrPort) error {
 	keepNothing := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
 	return errors.Join(
 		unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &keepNothing),
-		// Our own keepalives would be signs of life.
+		// Our own keepalives would tell the client that the connection is alive.
 		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0),
-		// A closed socket would wait for an acknowledgement that it drops.
+		// Without this, closing the socket would wait for an acknowledgement that the filter drops.
 		unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}),
 	)
 }

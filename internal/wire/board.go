@@ -11,43 +11,38 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Options are what a board tells, and to whom. The three callbacks are called
-// under the board's lock, in one total order: they must neither block nor call
-// the board.
+// Options are the callbacks of a board. The board calls them under its lock, in one total order, so they must not
+// block and must not call the board.
 type Options struct {
-	// Observe gets everything that happens on the links.
+	// Observe is called for everything that happens on the links.
 	Observe func(Observation)
-	// Fired gets each fault as it fires, when the links of a kill's instance
-	// are frozen and, for the moment after, what passed is in the socket. After
-	// a kill the trial kills the process from a goroutine of its own, waits for
-	// it, and calls Sever: once for each kill that fired.
+	// Fired is called when a fault fires. By then the links of a killed instance are frozen, and a message that
+	// passed before the fault is in its socket. For each kill, the trial must kill the process from another
+	// goroutine, wait for it, and call Sever.
 	Fired func(Firing)
-	// Released gets each hold whose until has passed.
+	// Released is called when the point that ends a hold has passed.
 	Released func(Firing)
 	// Log gets details for debugging; nil means none.
 	Log *slog.Logger
 }
 
-// Board is the switchboard of one trial: everything that passes on its links
-// passes under one lock, in one total order. It is safe for concurrent use.
+// Board is the switchboard of one trial. All traffic on its links passes under one lock, in one total order. A
+// Board is safe for concurrent use.
 type Board struct {
 	options Options
 	server  *toxiproxy.ApiServer
-	setup   sync.Mutex     // held by Link and Close, around the lives of proxies
+	setup   sync.Mutex     // held by Link and Close while they start or stop proxies
 	pipes   sync.WaitGroup // the pipes of all connections
-	timers  sync.WaitGroup // the faults on the clock
+	timers  sync.WaitGroup // the timers of faults that fire later
 
-	mu        sync.Mutex // guards all that follows, and every link and connection
-	closed    bool
-	started   bool
-	conns     int
-	waiters   chan struct{}
-	links     map[faults.Link]*link
-	instances map[faults.Instance]*instance
-	roles     map[faults.Link]scope // by link with the index Any
-	faults    []*armed
-	watches   map[string][]*watch   // by label
-	withholds map[string][]withhold // by label
+	mu      sync.Mutex // guards all that follows, and every link and connection
+	closed  bool
+	started bool
+	conns   int
+	waiters chan struct{}
+	network network
+	faults  []*armedFault
+	watches watchList
 }
 
 // New returns a board without links. The caller closes it.
@@ -57,52 +52,47 @@ func New(o Options) *Board {
 	}
 	return &Board{
 		options: o,
-		// No listener and no metrics: the server is only what proxies hang on.
-		server:    toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
-		links:     make(map[faults.Link]*link),
-		instances: make(map[faults.Instance]*instance),
-		roles:     make(map[faults.Link]scope),
-		watches:   make(map[string][]*watch),
-		withholds: make(map[string][]withhold),
+		// This server has no listener and no metrics. Toxiproxy only needs one to create proxies.
+		server:  toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
+		network: network{map[faults.Link]*link{}, map[faults.Instance]*instance{}, map[faults.Link]labelCounters{}},
+		watches: newWatchList(),
 	}
 }
 
-// Arm takes the faults of the trial, once, before there is any traffic. A
-// fault that cannot be done as written is refused with every reason.
+// Arm sets the faults of the trial. It is called once, before there is any traffic. If a fault is invalid, the
+// error gives every reason.
 func (b *Board) Arm(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.faults) > 0 {
 		return errors.New("arm: this board has its faults already")
 	}
-	if err := b.refuseAny(fs); err != nil {
+	if err := b.validateAll(fs); err != nil {
 		return err
 	}
-	for i, f := range fs {
-		b.arm(i, f, func(faults.Point) int { return 0 })
+	for _, f := range fs {
+		b.arm(f, func(faults.Point) int { return 0 })
 	}
 	return nil
 }
 
-// Close drops what is kept, closes every connection on both sides, lingering
-// ones too, stops the proxies, and waits until nothing of the board runs. What
-// it drops and closes is observed; no fault fires any more. Closing twice is
-// harmless.
+// Close drops all held messages, closes both sides of every connection, stops the proxies, and waits for the
+// board's goroutines. The observer sees what is dropped and closed, but no fault fires any more. A second call
+// does nothing.
 //
-// The goroutines that Toxiproxy itself has for a connection end with its
-// sockets, which are closed when Close returns.
+// Toxiproxy's own goroutines end with their sockets, which are closed when Close returns.
 func (b *Board) Close() error {
 	b.setup.Lock()
 	defer b.setup.Unlock()
 	b.mu.Lock()
 	b.closed = true
 	var links []*link
-	for _, l := range b.links {
+	for _, l := range b.network.links {
 		links = append(links, l)
 		for c := range l.conns {
 			c.linger, c.silent = false, false
-			c.die()
-			c.rouse() // also those that were dead already: nothing is handed over any more
+			c.sever()
+			c.wakePipes() // wake dead connections too, so that they stop writing
 		}
 	}
 	for _, f := range b.faults {
@@ -111,7 +101,7 @@ func (b *Board) Close() error {
 		}
 		f.timer = nil
 	}
-	b.changed()
+	b.notifyChange()
 	b.mu.Unlock()
 
 	b.timers.Wait()

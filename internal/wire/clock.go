@@ -2,8 +2,8 @@ package wire
 
 import "time"
 
-// Start starts the clock of the faults that fire at a time: the workload
-// begins. Starting twice is harmless.
+// Start starts the clock of the faults that fire at a time. The trial calls it when
+// the workload begins. A second call does nothing.
 func (b *Board) Start() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -14,27 +14,28 @@ func (b *Board) Start() {
 	b.startClocks()
 }
 
-// startClocks starts those that do not run yet.
+// startClocks starts the timer of each fault on the clock that has none yet.
 func (b *Board) startClocks() {
 	if !b.started || b.closed {
 		return
 	}
 	for _, f := range b.faults {
 		if f.fault.At == nil && f.state == StateArmed && f.timer == nil {
-			b.ringIn(f.fault.Clock, f, nil, nil)
+			f.fireAfter(f.fault.Clock, nil, nil)
 		}
 	}
 }
 
-// ringIn fires a fault after a time, if it is still armed then. C and m are as in strike.
-func (b *Board) ringIn(d time.Duration, f *armed, c *conn, m *mark) {
+// fireAfter fires the fault after a delay, if it is still armed then.
+func (f *armedFault) fireAfter(d time.Duration, c *conn, m *numberedEvent) {
+	b := f.board
 	b.timers.Add(1)
 	f.timer = time.AfterFunc(d, func() {
 		defer b.timers.Done()
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if !b.closed && f.state == StateArmed && b.strike(f, c, m) {
-			b.tell(f)
+		if !b.closed && f.state == StateArmed && f.fire(c, m) {
+			f.announce()
 		}
 	})
 }

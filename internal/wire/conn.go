@@ -11,23 +11,23 @@ type conn struct {
 	link  *link
 	id    int
 
-	talk     frame.Conversation // nil when the link is unread
-	rewriter frame.Rewriter     // talk, when it changes what arrives
-	opaque   bool               // the rest passes unread
-	cancel   bool               // a cancel request, no traffic of the target
+	codec    frame.Conversation // nil when the link is unread
+	rewriter frame.Rewriter     // the codec, if it also changes the bytes that arrive
+	opaque   bool               // the codec has given up, and all further bytes pass unread
+	cancel   bool               // the connection carries a cancel request, which is not traffic of the target
 	numbering
-	open      map[uint64]*exchange // requests at the proxy or beyond, whose reply has not passed
-	withheld  int                  // how many of them withhold their answer
-	postponed *postponed
+	open      map[uint64]*exchange // requests whose reply has not passed yet
+	withheld  int                  // how many open requests have their answer withheld
+	postponed *postponedFault
 
-	up, down half
-	backend  uint64 // the server's own id of the connection, 0 until it told it
-	ended    bool   // Close was observed
-	dead     bool   // cut or severed: nothing more passes
-	severed  bool   // the client process is gone
-	linger   bool   // the server is to believe in the client
-	silent   bool   // the client is to believe in the server
-	running  int    // halves whose pipe has not returned
+	up, down     direction
+	backend      uint64 // the server's id for the connection, or 0 until the server sends it
+	ended        bool   // Close was observed
+	dead         bool   // cut or severed: nothing more passes
+	clientKilled bool   // the client process is gone
+	linger       bool   // the server's side stays open although the connection is dead
+	silent       bool   // the client's side stays open although the connection is dead
+	runningPipes int    // halves whose pipe has not returned
 }
 
 func (l *link) newConn() *conn {
@@ -35,95 +35,93 @@ func (l *link) newConn() *conn {
 	b.conns++
 	c := &conn{
 		board: b, link: l, id: b.conns,
-		open:      make(map[uint64]*exchange),
-		numbering: numbering{tally: l.tally},
-		running:   2,
-		dead:      b.closed,
-		severed:   b.closed,
+		open:         make(map[uint64]*exchange),
+		numbering:    numbering{linkAndRoleCounters: l.counters},
+		runningPipes: 2,
+		dead:         b.closed,
+		clientKilled: b.closed,
 	}
 	if l.protocol != nil {
-		c.talk = l.protocol()
+		c.codec = l.protocol()
 	}
-	c.opaque = c.talk == nil
-	if c.rewriter, _ = c.talk.(frame.Rewriter); c.rewriter != nil {
-		c.rewriter.Behind(l.proxy.Listen)
+	c.opaque = c.codec == nil
+	if c.rewriter, _ = c.codec.(frame.Rewriter); c.rewriter != nil {
+		c.rewriter.SetProxyAddress(l.proxy.Listen)
 	}
 	c.up.init(c, frame.FromClient)
 	c.down.init(c, frame.FromServer)
 	return c
 }
 
-// frozen reports whether a fault lets nothing pass on this connection.
+// frozen reports whether a fault blocks all traffic on this connection.
 func (c *conn) frozen() bool { return c.link.frozen() }
 
-// rouse makes both directions look again.
-func (c *conn) rouse() {
-	c.up.rouse()
-	c.down.rouse()
+// wakePipes wakes the pipes of both directions.
+func (c *conn) wakePipes() {
+	c.up.wakePipe()
+	c.down.wakePipe()
 }
 
 // live reports whether the connection carries traffic of a living client.
 func (c *conn) live() bool { return !c.dead && !c.ended && !c.cancel }
 
-// end observes the end of the connection, once.
+// end reports the end of the connection to the observer, once.
 func (c *conn) end() {
 	if !c.ended {
 		c.ended = true
-		c.abandon()
+		c.releaseBegin()
 		c.observe(Close, nil)
 	}
 }
 
-// turnOpaque gives up reading, for the reason given: the rest of the connection passes
-// untouched.
+// turnOpaque stops decoding the connection. All further bytes pass unchanged.
 func (c *conn) turnOpaque(why error) {
 	c.opaque = true
 	c.withheld = 0
-	c.link.opaque++
+	c.link.opaqueConns++
 	clear(c.open)
-	c.observe(Opaque, &mark{event: frame.Event{Error: why.Error()}})
-	c.rouse()
+	c.observe(Opaque, &numberedEvent{event: frame.Event{Error: why.Error()}})
+	c.wakePipes()
 }
 
-// die lets nothing more pass and drops what is kept. What was let pass before
-// is still handed over, then both sides are closed.
-func (c *conn) die() {
+// sever blocks the connection for good and drops its held frames. Bytes that were already allowed to pass are still
+// written, and then both sides are closed.
+func (c *conn) sever() {
 	if c.dead {
 		return
 	}
 	c.dead = true
-	c.abandon()
+	c.releaseBegin()
 	c.up.discard()
 	c.down.discard()
-	c.board.changed()
-	c.rouse()
+	c.board.notifyChange()
+	c.wakePipes()
 }
 
-// mark is an event that has its label and its number.
-type mark struct {
+// numberedEvent is an event that has its label and its number.
+type numberedEvent struct {
 	event frame.Event
 	x     *exchange // nil for one-way messages and pushes
 	label string
-	n     number
+	n     occurrence
 }
 
-// enter gives an event of a frame that is whole at the proxy its label and
-// number. It reports false for parts of exchanges, which have neither, and the
-// moment that has come with it.
-func (c *conn) enter(e frame.Event) (m mark, moment faults.Moment, ok bool) {
+// numberEvent labels and numbers an event whose whole frame has reached the proxy, and returns the moment that its
+// exchange has reached. It returns false for an event that is only a part of an exchange.
+func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
 	switch e.Kind {
 	case frame.Request:
 		m.x = c.request(e)
 		c.open[e.Exchange] = m.x
-		if m.x.withheld = c.board.mayFireUnanswered(c, m.x); m.x.withheld {
+		if m.x.withheld = c.board.watches.mayFireUnanswered(c, m.x); m.x.withheld {
 			c.withheld++
 		}
 	case frame.Reply:
 		moment = faults.Unanswered
 		if m.x = c.open[e.Exchange]; m.x == nil {
-			// An answer to something that was never asked: it counts for nothing.
-			m.x = &exchange{id: e.Exchange, label: e.Label, fixed: true}
+			// The server answered a request that the proxy never saw. The reply gets no number.
+			m.x = &exchange{id: e.Exchange, label: e.Label, labelFinal: true}
 		}
 		if m.x.held {
 			return m, "", false
@@ -136,7 +134,7 @@ func (c *conn) enter(e frame.Event) (m mark, moment faults.Moment, ok bool) {
 	case frame.OneWay, frame.Push:
 		m.label = e.Label
 		if e.Idle {
-			m.label += idleSuffix
+			m.label = withIdle(m.label)
 		}
 		m.n = c.take(m.label)
 		return m, moment, true
@@ -147,8 +145,9 @@ func (c *conn) enter(e frame.Event) (m mark, moment faults.Moment, ok bool) {
 	return m, moment, true
 }
 
-// leave observes that m passes, and reports whether the moment after has come.
-func (c *conn) leave(m *mark) (after bool) {
+// observePassing reports that the event passes to its receiver. It returns true if the exchange has reached its moment
+// "after".
+func (c *conn) observePassing(m *numberedEvent) (after bool) {
 	switch m.event.Kind {
 	case frame.Request:
 		m.x.held = false
@@ -158,7 +157,7 @@ func (c *conn) leave(m *mark) (after bool) {
 		delete(c.open, m.event.Exchange)
 		c.done(m.label)
 		c.observe(Reply, m)
-		c.answered()
+		c.resumePostponed()
 	case frame.OneWay:
 		c.done(m.label)
 		c.observe(OneWay, m)
@@ -169,8 +168,8 @@ func (c *conn) leave(m *mark) (after bool) {
 	return true
 }
 
-// note takes what an event tells about the connection itself.
-func (c *conn) note(e *frame.Event) {
+// noteConnectionInfo records what an event says about the connection itself.
+func (c *conn) noteConnectionInfo(e *frame.Event) {
 	if e.Backend != 0 {
 		c.backend = e.Backend
 		c.link.backends = append(c.link.backends, e.Backend)

@@ -26,14 +26,14 @@ func socketless(tb testing.TB) (do func()) {
 		board: b, name: never.Link, protocol: func() frame.Conversation { return pgwire.New() },
 		conns: make(map[*conn]struct{}),
 	}
-	if err := b.join(l); err != nil {
+	if err := b.register(l); err != nil {
 		tb.Fatal(err)
 	}
 	up, down := l.attach(frame.FromClient), l.attach(frame.FromServer)
-	pass := func(h *half, p []byte) {
+	pass := func(h *direction, p []byte) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		h.arrive(p)
+		h.receive(p)
 		if d := h.step(); len(d.bytes) != len(p) {
 			tb.Fatalf("%d bytes of %q passed", len(d.bytes), p)
 		}

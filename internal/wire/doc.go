@@ -1,17 +1,13 @@
-// Package wire puts the links of a trial behind Toxiproxy, embedded as a
-// library, and makes faults happen on them.
+// Package wire puts the links of a trial behind an embedded Toxiproxy, and injects faults into them.
 //
-// A [Board] has one proxy for each link and, in each, one toxic of ours a
-// direction. The toxic keeps the bytes of a connection until a codec (a
-// [frame.Conversation]) has found the end of the next frame and told what it
-// means, gives the exchange its label and its number, matches it against the
-// armed faults, and only then lets it pass: unchanged, but for the
-// addresses by which a broker would lead its clients past the proxy ([frame.Rewriter]). All of that happens
-// under one lock, so that what is observed is in one total order, and what is
-// observed as passed before a fault fired did pass, and nothing after it.
+// A [Board] has one proxy for each link, and each proxy has one toxic of ours for each direction.
+// The toxic buffers the bytes of a connection until a codec (a [frame.Conversation]) has decoded the
+// next frame. It labels and numbers the exchange, matches it against the armed faults, and only then
+// lets the frame pass. The bytes stay unchanged, except for addresses by which a broker would lead
+// its clients past the proxy ([frame.Rewriter]).
 //
-// The files, from the outside in: board.go (the door), link.go and toxic.go
-// (Toxiproxy), conn.go, half.go and frames.go (one connection, one direction,
-// its frames), match.go (numbers and points, pure), fire.go, clock.go,
-// pipeline.go and silence.go (faults), observe.go and status.go (what is told).
+// All of this happens under one lock, so the observations have one total order: a message that was
+// observed before a fault did pass, and no message passed after the fault.
+//
+// What each kind of fault does to the connections is in effects.go.
 package wire

@@ -5,21 +5,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// read takes the meaning of the frame at offset off of pending. It reports
-// false when too little of it is here, or when the codec cannot read it.
-func (h *half) read(off int) (w waiting, ok bool) {
+// read decodes the frame at offset off of pending. It returns false when too little of the frame has arrived, or
+// when the codec cannot decode it.
+func (h *direction) read(off int) (w queuedFrame, ok bool) {
 	if off >= len(h.pending) {
 		return w, false
 	}
 	c, p := h.conn, h.pending[off:]
-	n, err := c.talk.Split(h.dir, p)
+	n, err := c.codec.Split(h.dir, p)
 	if err == nil {
 		need := min(n, frame.MaxRead)
 		if n <= 0 || len(p) < need {
 			return w, false
 		}
-		w.left = n
-		w.events, err = c.talk.Read(h.dir, p[:need])
+		w.remaining = n
+		w.events, err = c.codec.Read(h.dir, p[:need])
 	}
 	if err != nil {
 		c.board.options.Log.Debug("connection turned opaque", "link", c.link.name.String(), "conn", c.id, "error", err)
@@ -27,19 +27,19 @@ func (h *half) read(off int) (w waiting, ok bool) {
 		return w, false
 	}
 	for i := range w.events {
-		c.note(&w.events[i])
+		c.noteConnectionInfo(&w.events[i])
 	}
 	return w, true
 }
 
-// readAhead reads one more frame behind those that wait.
-func (h *half) readAhead() bool {
+// readAhead decodes one more frame behind the queued frames.
+func (h *direction) readAhead() bool {
 	last := &h.queue[len(h.queue)-1]
-	if !last.bound {
+	if !last.complete {
 		if h.queued > len(h.pending) {
 			return false
 		}
-		h.bind(last)
+		h.matchFaults(last)
 		return true
 	}
 	w, ok := h.read(h.queued)
@@ -48,13 +48,13 @@ func (h *half) readAhead() bool {
 	}
 	h.enqueue(w)
 	if h.queued <= len(h.pending) {
-		h.bind(&h.queue[len(h.queue)-1])
+		h.matchFaults(&h.queue[len(h.queue)-1])
 	}
 	return true
 }
 
-// plain reports whether a frame has nothing to number, match or withhold.
-func (h *half) plain(events []frame.Event) bool {
+// passesUnmatched reports whether a frame has nothing to number, match or withhold.
+func (h *direction) passesUnmatched(events []frame.Event) bool {
 	for i := range events {
 		if e := &events[i]; e.Kind != frame.Part || h.withholdsEvent(e) {
 			return false
@@ -65,16 +65,16 @@ func (h *half) plain(events []frame.Event) bool {
 
 // withholds reports whether the frame is part of an answer that may not pass
 // before its reply is at the proxy.
-func (h *half) withholds(w *waiting) bool {
+func (h *direction) withholds(w *queuedFrame) bool {
 	for i := range w.events {
-		if e := &w.events[i]; e.Kind == frame.Part && h.withholdsEvent(e) || e.Kind == frame.Reply && !w.bound && h.withholdsEvent(e) {
+		if e := &w.events[i]; e.Kind == frame.Part && h.withholdsEvent(e) || e.Kind == frame.Reply && !w.complete && h.withholdsEvent(e) {
 			return true
 		}
 	}
 	return false
 }
 
-func (h *half) withholdsEvent(e *frame.Event) bool {
+func (h *direction) withholdsEvent(e *frame.Event) bool {
 	if h.dir != frame.FromServer || h.conn.withheld == 0 || e.Exchange == 0 {
 		return false
 	}
@@ -82,72 +82,71 @@ func (h *half) withholdsEvent(e *frame.Event) bool {
 	return x != nil && x.withheld
 }
 
-// bind numbers and matches the events of a frame that is whole at the proxy.
-// Faults that fire here freeze first; then what they keep is observed, and
-// then they are told.
-func (h *half) bind(w *waiting) {
+// matchFaults numbers the events of a complete frame and matches them against the faults. The order matters: a fault
+// first freezes its links, then the held frame is observed, and then the fault is announced.
+func (h *direction) matchFaults(w *queuedFrame) {
 	c := h.conn
-	w.bound = true
-	var fires []*armed
+	w.complete = true
+	var fires []*armedFault
 	for _, e := range w.events {
-		m, moment, ok := c.enter(e)
+		m, moment, ok := c.numberEvent(e)
 		if !ok {
 			continue
 		}
-		w.marks = append(w.marks, m)
-		hits, holders := c.board.match(c, &m, moment)
+		w.numbered = append(w.numbered, m)
+		hits, holders := c.board.watches.match(c, &m, moment)
 		fires = append(fires, hits...)
 		w.holders = append(w.holders, holders...)
 	}
 	if c.frozen() || w.held() {
-		w.kept = true
-		for i := range w.marks {
-			m := &w.marks[i]
-			c.observe(keptAs(m), m)
+		w.observedAsHeld = true
+		for i := range w.numbered {
+			m := &w.numbered[i]
+			c.observe(heldObservation(m), m)
 			if m.event.Kind == frame.Request {
 				m.x.held = true
 			}
 		}
 	}
 	for _, f := range fires {
-		c.board.tell(f)
+		f.announce()
 	}
 }
 
-func keptAs(m *mark) string {
+func heldObservation(m *numberedEvent) string {
 	if m.event.Kind == frame.Reply {
 		return Answered
 	}
 	return Held
 }
 
-// leave observes that a frame passes, and strikes the faults whose moment is
-// after it: they freeze at once and are told when the frame was handed over.
-func (h *half) leave(w *waiting) (fires []*armed) {
+// observePassing reports that a frame passes, and fires the faults at its moment "after". These faults freeze their links
+// at once, and are announced when the frame has been written.
+func (h *direction) observePassing(w *queuedFrame) (fires []*armedFault) {
 	c := h.conn
-	for i := range w.marks {
-		m := &w.marks[i]
-		if w.kept {
+	for i := range w.numbered {
+		m := &w.numbered[i]
+		if w.observedAsHeld {
 			c.observe(Released, m)
 		}
-		if c.leave(m) {
-			hits, _ := c.board.match(c, m, faults.After)
+		if c.observePassing(m) {
+			hits, _ := c.board.watches.match(c, m, faults.After)
 			fires = append(fires, hits...)
 		}
 	}
 	return fires
 }
 
-// discard drops what is here. What the server said is still read, because a
-// commit that nobody heard of is a commit.
-func (h *half) discard() {
+// discard drops the buffered bytes. It still decodes the server's replies, because a commit counts even if the
+// client never hears of it.
+func (h *direction) discard() {
 	c := h.conn
 	for i := range h.queue {
 		w := &h.queue[i]
-		h.blind = h.blind || !w.bound
-		for j := range w.marks {
-			if m := &w.marks[j]; w.kept || m.event.Kind == frame.Reply {
-				if !w.kept {
+		h.undecodable = h.undecodable || !w.complete
+		for j := range w.numbered {
+			if m := &w.numbered[j]; w.observedAsHeld || m.event.Kind == frame.Reply {
+				if !w.observedAsHeld {
 					c.observe(Answered, m)
 				}
 				c.observe(Dropped, m)
@@ -159,25 +158,25 @@ func (h *half) discard() {
 	if c.opaque || h.dir == frame.FromClient || h.closed && len(c.open) == 0 {
 		return
 	}
-	for !h.blind && len(rest) > 0 {
-		n, err := c.talk.Split(h.dir, rest)
+	for !h.undecodable && len(rest) > 0 {
+		n, err := c.codec.Split(h.dir, rest)
 		if err != nil || n > frame.MaxRead {
-			h.blind = true
+			h.undecodable = true
 			return
 		}
 		if n <= 0 || n > len(rest) {
 			h.pending = rest
 			return
 		}
-		events, err := c.talk.Read(h.dir, rest[:n])
+		events, err := c.codec.Read(h.dir, rest[:n])
 		rest = rest[n:]
-		h.blind = err != nil
+		h.undecodable = err != nil
 		for _, e := range events {
-			c.note(&e)
-			// The number stays as it was at the request, idle or not: whether the
-			// reply overtook the fault must not change the numbers that follow.
+			c.noteConnectionInfo(&e)
+			// The exchange keeps the number of its request, even if it was idle. Later numbers must not depend on
+			// whether the reply was faster than the fault.
 			if x := c.open[e.Exchange]; x != nil && !x.held && e.Kind == frame.Reply {
-				m := mark{event: e, x: x, label: x.label, n: x.n}
+				m := numberedEvent{event: e, x: x, label: x.label, n: x.n}
 				delete(c.open, e.Exchange)
 				c.observe(Answered, &m)
 				c.observe(Dropped, &m)

@@ -2,36 +2,34 @@ package wire
 
 import "github.com/outboxtest/outboxtest/faults"
 
-// NextHold keeps back one request that no fault of the scenario names: the next
-// one of a label on a link. It serves workloads whose transactions overlap.
+// NextHold holds back the next request with a given label on a link. It is not a fault of the scenario: workloads
+// use it to make transactions overlap.
 type NextHold struct {
 	board *Board
-	fault *armed
+	fault *armedFault
 	held  chan struct{}
 }
 
-// HoldNext keeps back the next request with the label on the link, or the one behind so many
-// others, from its moment before until Release. Only that connection waits. The caller knows
-// that no such request is under way.
+// HoldNext lets skip requests with the label pass on the link, and holds the next one until Release. Only that
+// request's connection waits. The caller must know that no such request is in progress.
 func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n := 1
-	if l := b.links[name]; l != nil {
-		n = l.tally.link.of(label).peek()
+	if l := b.network.links[name]; l != nil {
+		n = l.counters.link.of(label).peek()
 	}
 	point := faults.Point{Link: name, Label: label, N: n + skip, Moment: faults.Before}
 	h := &NextHold{board: b, held: make(chan struct{})}
-	h.fault = &armed{index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, silent: func() { close(h.held) }}
-	b.watches[label] = append(b.watches[label], &watch{fault: h.fault, use: useAt, point: point})
+	h.fault = &armedFault{board: b, index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, onFired: func() { close(h.held) }}
+	b.watches.add(&watch{fault: h.fault, use: useAt, point: point})
 	return h
 }
 
 // Held returns a channel that is closed when the request is at the proxy.
 func (h *NextHold) Held() <-chan struct{} { return h.held }
 
-// Release lets the request go on, or keeps none when none came. Releasing
-// twice is harmless.
+// Release lets the held request continue, or cancels the hold if no request came. A second call does nothing.
 func (h *NextHold) Release() {
 	b := h.board
 	b.mu.Lock()
@@ -39,9 +37,9 @@ func (h *NextHold) Release() {
 	switch h.fault.state {
 	case StateArmed:
 		h.fault.state = StateDisarmed
-	case StateFired, striking:
+	case StateFired, stateFiring:
 		h.fault.state = StateHealed
 	}
-	b.changed()
-	b.rouse()
+	b.notifyChange()
+	b.network.wakePipes()
 }

@@ -27,7 +27,7 @@ func TestDrop(t *testing.T) {
 				Drop: drops(t, `relay.0/broker "ack" #2 before`),
 			})
 			p := dial(t, tr.link(broker, nats))
-			c, other := dial(t, tr.link(relay0, pg)), dial(t, tr.links[broker].proxy.Listen)
+			c, other := dial(t, tr.link(relay0, pg)), dial(t, tr.network.links[broker].proxy.Listen)
 			p.send("!ack", "!ack", "publish")
 			tr.until("the message held", func() bool { return tr.State(broker).Held == 1 })
 			nats.until("the first message", func() bool { return len(nats.got) == 1 })
@@ -294,7 +294,7 @@ func TestClock(t *testing.T) {
 	tr.Heal(1)
 	d.want("+")
 	tr.Sever(relay0.Instance, false)
-	dial(t, tr.links[relay0].proxy.Listen).ask("select")
+	dial(t, tr.network.links[relay0].proxy.Listen).ask("select")
 }
 
 // TestHoldNext keeps back a request that no fault names.

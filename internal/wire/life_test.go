@@ -119,7 +119,7 @@ func TestClientDiesJammed(t *testing.T) {
 	writes.Wait()
 	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 		tr.Board.mu.Lock()
-		n := len(tr.links[relay0].conns)
+		n := len(tr.network.links[relay0].conns)
 		tr.Board.mu.Unlock()
 		if n == 0 {
 			break
@@ -146,7 +146,7 @@ func (tr *trial) jammed(full func(*conn) bool) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		yes := false
 		tr.Board.mu.Lock()
-		for c := range tr.links[relay0].conns {
+		for c := range tr.network.links[relay0].conns {
 			yes = full(c)
 		}
 		tr.Board.mu.Unlock()
@@ -224,7 +224,7 @@ func TestDeliveryIsFlushed(t *testing.T) {
 	var wg sync.WaitGroup
 	wg.Go(func() { io.Copy(&onlyWriter{&written}, stream.NewChanReader(sent)) })
 	want := bytes.Repeat([]byte("x"), 3*chunkSize+1)
-	d := delivery{bytes: want, fires: []*armed{new(armed)}}
+	d := delivery{bytes: want, fires: []*armedFault{new(armedFault)}}
 	var last *stream.StreamChunk
 	for last = d.next(); ; last = d.next() {
 		sent <- last

@@ -11,16 +11,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Protocol makes the codec of one connection: pgwire.New, natswire.New. Nil
-// leaves the link unread: its bytes pass, and faults on the clock, and those of
-// other links' points, work on it.
+// Protocol creates the codec for one connection, such as pgwire.New. With a nil Protocol the link passes its bytes
+// unread, and only faults on the clock or at points of other links can act on it.
 type Protocol func() frame.Conversation
 
 // instance is one process of the trial. The board's lock guards it.
 type instance struct {
-	links   []*link
-	killing int // kills that fired and were not followed by Sever yet
-	paused  int // pauses that were not healed
+	links        []*link
+	pendingKills int // kills that fired and were not followed by Sever yet
+	pauses       int // pauses that were not healed
 }
 
 // link is one link and its proxy. The board's lock guards it, except for the
@@ -31,15 +30,15 @@ type link struct {
 	proxy    *toxiproxy.Proxy
 	protocol Protocol
 	instance *instance
-	tally    tally
+	counters linkAndRoleCounters
 
-	conns    map[*conn]struct{}
-	joining  *conn // accepted, and waits for its other direction
-	hung     int   // hangs that were not healed
-	striking int   // cuts and silences that fired and are not done yet
-	away     int   // cuts that let no connection come yet
-	opaque   int   // connections that turned opaque so far
-	backends []uint64
+	conns       map[*conn]struct{}
+	halfOpen    *conn // accepted, and waiting for its second direction
+	hangs       int   // hangs that were not healed
+	freezing    int   // cuts and silences that have fired and are not complete yet
+	outages     int   // outages in progress, during which new connections are closed
+	opaqueConns int   // connections that turned opaque so far
+	backends    []uint64
 }
 
 // Link starts the proxy of a link on a free loopback port and returns its
@@ -71,61 +70,31 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 			t.dir = frame.FromServer
 		}
 	}
-	if err := b.join(l); err != nil {
+	if err := b.register(l); err != nil {
 		return "", err
 	}
 	if err := l.proxy.Start(); err != nil {
-		b.part(l)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.network.remove(l)
 		return "", fmt.Errorf("link %s: start the proxy: %w", name, err)
 	}
 	return l.proxy.Listen, nil
 }
 
-// join makes the link known before its first connection.
-func (b *Board) join(l *link) error {
+// register registers the link before it gets its first connection.
+func (b *Board) register(l *link) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
 		return fmt.Errorf("link %s: the board is closed", l.name)
 	}
-	if b.links[l.name] != nil {
-		return fmt.Errorf("link %s: it has a proxy already", l.name)
-	}
-	l.instance = b.instance(l.name.Instance)
-	l.instance.links = append(l.instance.links, l)
-	l.tally = tally{link: scope{}, role: b.role(l.name)}
-	b.links[l.name] = l
-	return nil
+	return b.network.add(l)
 }
 
-func (b *Board) part(l *link) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	delete(b.links, l.name)
-	l.instance.links = l.instance.links[:len(l.instance.links)-1]
-}
-
-func (b *Board) instance(i faults.Instance) *instance {
-	in := b.instances[i]
-	if in == nil {
-		in = new(instance)
-		b.instances[i] = in
-	}
-	return in
-}
-
-// role returns the scope that the replicas of a role share.
-func (b *Board) role(name faults.Link) scope {
-	name.Index = faults.Any
-	if b.roles[name] == nil {
-		b.roles[name] = scope{}
-	}
-	return b.roles[name]
-}
-
-// attach makes the state of one direction of a connection, and with the first
-// one the connection.
-func (l *link) attach(dir frame.Direction) *half {
+// attach returns the state of one direction of a connection. The call for the first direction creates the
+// connection.
+func (l *link) attach(dir frame.Direction) *direction {
 	b := l.board
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -133,23 +102,23 @@ func (l *link) attach(dir frame.Direction) *half {
 	if dir == frame.FromClient {
 		c := l.newConn()
 		l.conns[c] = struct{}{}
-		l.joining = c
+		l.halfOpen = c
 		c.observe(Open, nil)
 		return &c.up
 	}
-	c := l.joining
-	l.joining = nil
-	if l.away > 0 {
-		c.die()
+	c := l.halfOpen
+	l.halfOpen = nil
+	if l.outages > 0 {
+		c.sever()
 	}
 	return &c.down
 }
 
-// left is called by each pipe as its last act.
-func (c *conn) left() {
+// pipeEnded is the last call that each pipe makes.
+func (c *conn) pipeEnded() {
 	b := c.board
 	b.mu.Lock()
-	if c.running--; c.running == 0 {
+	if c.runningPipes--; c.runningPipes == 0 {
 		c.end()
 		delete(c.link.conns, c)
 	}
@@ -157,14 +126,14 @@ func (c *conn) left() {
 	b.pipes.Done()
 }
 
-// frozen reports whether a fault lets nothing pass on the link.
+// frozen reports whether a fault blocks all traffic on the link.
 func (l *link) frozen() bool {
-	return l.hung > 0 || l.striking > 0 || l.instance.killing > 0 || l.instance.paused > 0
+	return l.hangs > 0 || l.freezing > 0 || l.instance.pendingKills > 0 || l.instance.pauses > 0
 }
 
-// rouse makes every direction of the link look again.
-func (l *link) rouse() {
+// wakePipes wakes both pipes of every connection of the link.
+func (l *link) wakePipes() {
 	for c := range l.conns {
-		c.rouse()
+		c.wakePipes()
 	}
 }

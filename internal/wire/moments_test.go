@@ -142,7 +142,7 @@ func TestOtherTarget(t *testing.T) {
 	}
 	tr.Sever(relay1.Instance, false)
 	d.ended()
-	e := dial(t, tr.links[relay1].proxy.Listen)
+	e := dial(t, tr.network.links[relay1].proxy.Listen)
 	e.ask("select")
 	c.ask("insert", "commit")
 	if f := tr.wait(); f.Instance != relay1.Instance || f.Link != relay1 {

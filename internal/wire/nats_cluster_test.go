@@ -11,6 +11,9 @@ import (
 // A client behind the proxy learns no address of a cluster, neither when it connects nor when a
 // server joins. Behind a proxy that does not read, it learns them all.
 func TestNATSClientsLearnNoWayPastTheProxy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	start := func(routes string) *server.Server {
 		options := &server.Options{
 			Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, NoLog: true,

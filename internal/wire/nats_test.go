@@ -20,6 +20,9 @@ func readNATS() frame.Conversation { return natswire.New() }
 
 func startNATS(t testing.TB) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	s, err := server.NewServer(&server.Options{
 		Host: "127.0.0.1", Port: server.RANDOM_PORT, JetStream: true, StoreDir: t.TempDir(), NoSigs: true, NoLog: true,
 	})

@@ -8,20 +8,20 @@ import (
 // What happened on a link.
 const (
 	Open     = "open"     // a connection was accepted
-	Close    = "close"    // a connection ended; one that lingers ends when it is closed towards the server
+	Close    = "close"    // a connection ended; a lingering connection ends when its server side is closed
 	Request  = "request"  // a request goes to the server
 	Reply    = "reply"    // a reply goes to the client
-	OneWay   = "one-way"  // a message that nothing confirms goes to the server
-	Push     = "push"     // a server's own message goes to the client
+	OneWay   = "one-way"  // a message that gets no reply goes to the server
+	Push     = "push"     // a message that the server sends unasked goes to the client
 	Held     = "held"     // a request, a one-way message or a push is kept at the proxy
-	Released = "released" // what was held or withheld goes on; the observation of its passing follows
-	Dropped  = "dropped"  // what was held or withheld will never arrive
+	Released = "released" // a held message continues; the next observation shows it passing
+	Dropped  = "dropped"  // a held message will never arrive
 	Answered = "answered" // the server replied and the reply is withheld
 	Opaque   = "opaque"   // the codec cannot read this connection any more; the event's error says why
 )
 
-// Observation is one thing that passed, or was kept from passing, on a link. The
-// order of the calls is the order of the observations.
+// Observation is one thing that happened on a link. The board reports observations in the order in which they
+// happened.
 type Observation struct {
 	Link faults.Link
 	// Conn numbers the connections of the board from 1.
@@ -37,26 +37,26 @@ type Observation struct {
 	Event frame.Event
 }
 
-// Firing is a fault that strikes, or the release of a hold.
+// Firing describes a fault that has fired, or a hold that was released.
 type Firing struct {
 	Index int
 	Fault faults.Fault
-	// Instance is the instance that is struck; Link the link that is (cut,
-	// hang, hold) and, of a kill, the link of the point, if any.
+	// Instance and Link are what the fault acts on. For a kill, Link is the link of the fault's point, if it has
+	// one.
 	Instance faults.Instance
 	Link     faults.Link
-	// The exchange at whose moment the fault fired; zero on the clock.
+	// Conn, Label and N name the exchange at which the fault fired. They are zero for a fault on the clock.
 	Conn  int
 	Label string
 	N     int
-	// Unaware is how many connections a silence has struck whose client is never told of it.
+	// Unaware counts the silenced connections whose client will never be told that they are dead.
 	Unaware int
 }
 
-// observe tells one observation. The lock is held.
-func (c *conn) observe(what string, m *mark) {
+// observe reports one observation. The caller holds the board's lock.
+func (c *conn) observe(what string, m *numberedEvent) {
 	b := c.board
-	b.changed()
+	b.notifyChange()
 	if b.options.Observe == nil {
 		return
 	}
@@ -67,17 +67,16 @@ func (c *conn) observe(what string, m *mark) {
 	b.options.Observe(o)
 }
 
-// changed wakes whoever waits for a change. The lock is held.
-func (b *Board) changed() {
+// notifyChange wakes the goroutines that wait for a change. The caller holds the board's lock.
+func (b *Board) notifyChange() {
 	if b.waiters != nil {
 		close(b.waiters)
 		b.waiters = nil
 	}
 }
 
-// Changed returns a channel that is closed at the next change. Take the channel
-// first, look at the state second, wait on the channel third: then no change
-// is missed.
+// Changed returns a channel that is closed at the next change. To miss no change, take the channel first, then
+// read the state, then wait on the channel.
 func (b *Board) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()

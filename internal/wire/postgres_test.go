@@ -48,6 +48,9 @@ func postgresProgram(t testing.TB, name, pkg string) (path string) {
 // startPostgres starts a cluster of the test's own and returns its address.
 func startPostgres(t testing.TB) (addr string) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	bin := filepath.Dir(postgresProgram(t, "initdb", "postgresql"))
 	dir, err := os.MkdirTemp("", "wire-postgres-")
 	if err != nil {

@@ -19,7 +19,7 @@ type telling struct {
 
 var _ frame.Rewriter = (*telling)(nil)
 
-func (s *telling) Behind(addr string) { s.addr = addr }
+func (s *telling) SetProxyAddress(addr string) { s.addr = addr }
 
 func (s *telling) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir == frame.FromClient {

@@ -4,17 +4,16 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Next takes the faults of another segment of the trial. Their occurrences are
-// counted from now on: #1 is the first exchange that has not yet shown itself
-// to be one of those before. An open exchange that may still turn out idle has
-// not. The numbers of what is observed go on without a break.
+// Next arms the faults of the next segment of the trial. Their points count from now on: #1 is the first exchange
+// whose number is not final yet, which includes an open exchange that may still turn out to be idle. The numbers
+// in observations continue without a break.
 //
-// The faults' indexes continue those of the faults before, whose points are
-// forgotten: one that has not fired never will.
+// The indexes of the new faults follow those of the earlier faults. An earlier fault that has not fired is
+// disarmed.
 func (b *Board) Next(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.refuseAny(fs); err != nil {
+	if err := b.validateAll(fs); err != nil {
 		return err
 	}
 	for _, f := range b.faults {
@@ -22,44 +21,16 @@ func (b *Board) Next(fs []faults.Fault) error {
 			f.state = StateDisarmed
 		}
 	}
-	clear(b.watches)
-	clear(b.withholds)
+	b.watches = newWatchList()
 	for _, f := range fs {
-		b.arm(len(b.faults), f, b.settled)
+		b.arm(f, b.network.countFinal)
 	}
 	b.startClocks()
 	return nil
 }
 
-// settled is how many occurrences of a point's label have their number for
-// good, in the scope that the point counts in. Exchanges under way whose number
-// may be given back are not among them.
-func (b *Board) settled(p faults.Point) int {
-	s, _, known := b.seen(p.Link)
-	if !known {
-		return 0
-	}
-	n := s.of(p.Label).used()
-	for _, l := range b.links {
-		if !p.Link.Matches(l.name) {
-			continue
-		}
-		for c := range l.conns {
-			if c.begun != nil && c.begun.label == p.Label {
-				n--
-			}
-			for _, x := range c.open {
-				if !x.fixed && x.label == p.Label && c.live() {
-					n--
-				}
-			}
-		}
-	}
-	return n
-}
-
-// Withdraw forgets the last fault, and reports whether it could: the fault was disarmed, and has
-// left no trace. The next fault gets its index.
+// Withdraw removes the last fault if it was disarmed and had no effect, and reports whether it did. The next fault
+// then gets the same index.
 func (b *Board) Withdraw() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -427,7 +427,7 @@ func (tr *trial) kept(l faults.Link, n int) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		got = 0
 		tr.Board.mu.Lock()
-		for c := range tr.links[l].conns {
+		for c := range tr.network.links[l].conns {
 			got += len(c.up.pending) + len(c.down.pending)
 		}
 		tr.Board.mu.Unlock()
@@ -444,7 +444,7 @@ func (tr *trial) left(l faults.Link) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		there := 0
 		tr.Board.mu.Lock()
-		for c := range tr.links[l].conns {
+		for c := range tr.network.links[l].conns {
 			if !c.up.eof {
 				there++
 			}

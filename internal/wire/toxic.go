@@ -12,13 +12,12 @@ import (
 // toxicType is the name of our toxic in Toxiproxy's registry.
 const toxicType = "outboxtest"
 
-// Toxiproxy makes toxics by reflection from a registry that is global to the
-// process; there is no other way to bring one's own. The registration is the
-// same for every board and is never changed.
+// Toxiproxy creates toxics from a registry that is global to the process, and offers no other way to add one.
+// Every board uses this same registration.
 func init() { toxics.Register(toxicType, new(toxic)) }
 
-// chunkSize is the most that is handed over at once. Toxiproxy's writer takes
-// a chunk of this size whole and asks for the next one when the socket has it.
+// chunkSize is the largest chunk that the pipe writes at once. Toxiproxy's writer takes a chunk of this size
+// whole, and asks for the next chunk only when this one is in the socket.
 const chunkSize = 32 << 10
 
 // toxic is one direction of one link.
@@ -33,24 +32,24 @@ type toxic struct {
 func (t *toxic) NewState() any { return t.link.attach(t.dir) }
 
 // Pipe moves the bytes of one direction of one connection.
-func (t *toxic) Pipe(stub *toxics.ToxicStub) { stub.State.(*half).run(stub) }
+func (t *toxic) Pipe(stub *toxics.ToxicStub) { stub.State.(*direction).run(stub) }
 
-// delivery is what was let pass and is being handed over, outside the lock.
+// delivery holds bytes that may pass, while the pipe writes them outside the lock.
 type delivery struct {
 	bytes []byte
-	chunk *stream.StreamChunk // the next one, when it is made
-	// fires are told when the bytes are in the socket, which an empty chunk
-	// behind them finds out.
-	fires   []*armed
+	chunk *stream.StreamChunk // the next chunk to write, once it has been built
+	// fires are announced when the bytes are in the socket. The pipe learns that by writing an empty chunk after
+	// them.
+	fires   []*armedFault
 	flushed bool
 	close   bool // the destination is closed afterwards
-	full    bool // the source has to wait
-	// last: nothing is kept behind it, and nothing follows unless the half is
-	// woken or something arrives.
+	full    bool // the pipe must not read from its source
+	// last is true when no bytes are buffered behind this delivery. The pipe then has no work until it is woken or
+	// new bytes arrive.
 	last bool
 }
 
-// next returns the chunk to hand over next, nil when all is done.
+// next returns the next chunk to write, or nil when the delivery is complete.
 func (d *delivery) next() *stream.StreamChunk {
 	switch {
 	case d.chunk != nil:
@@ -65,19 +64,17 @@ func (d *delivery) next() *stream.StreamChunk {
 	return d.chunk
 }
 
-// reuse hands the chunk over as it came when all of it passes.
+// reuse forwards the incoming chunk itself if all of its bytes pass.
 func (d *delivery) reuse(c *stream.StreamChunk) {
 	if len(d.bytes) > 0 && len(d.bytes) == len(c.Data) && &d.bytes[0] == &c.Data[0] {
 		d.chunk, d.bytes = c, nil
 	}
 }
 
-// run is the pipe of one direction. It never blocks where it could not be told
-// that the connection is dead, and it takes what arrives while it hands over:
-// otherwise a peer that has died could not be noticed, and toxiproxy's own
-// goroutines would wait for ever. It ends when the source has ended and the
-// destination was closed.
-func (h *half) run(stub *toxics.ToxicStub) {
+// run is the pipe of one direction. It keeps reading while it writes, and it can be woken wherever it blocks.
+// Otherwise it could not notice a dead peer, and Toxiproxy's goroutines would wait for ever. It returns when the
+// source has ended and the destination is closed.
+func (h *direction) run(stub *toxics.ToxicStub) {
 	mu, d := &h.conn.board.mu, &h.out
 	in := stub.Input
 	for {
@@ -89,15 +86,15 @@ func (h *half) run(stub *toxics.ToxicStub) {
 		var gone <-chan struct{}
 		chunk := d.next()
 		if chunk != nil {
-			output, gone = stub.Output, h.other().gone
+			output, gone = stub.Output, h.opposite().sourceEnded
 		}
 		var arrived *stream.StreamChunk
 		var ended, lost bool
-		sent := offer(output, chunk)
+		sent := tryWrite(output, chunk)
 		if !sent {
 			select {
 			case <-stub.Interrupt:
-				return // resumed by another run, on the same half
+				return // Toxiproxy calls run again for the same direction
 			case output <- chunk:
 				sent = true
 			case arrived = <-source:
@@ -117,15 +114,15 @@ func (h *half) run(stub *toxics.ToxicStub) {
 			in = nil
 			h.finish()
 		} else if arrived != nil {
-			h.arrive(arrived.Data)
+			h.receive(arrived.Data)
 		}
-		if chunk != nil && !sent && !lost && !h.hopeless() {
+		if chunk != nil && !sent && !lost && !h.mayAbandonWrite() {
 			d.full, d.last = h.full(), false
 			mu.Unlock()
 			continue
 		}
 		for _, f := range d.fires {
-			h.conn.board.tell(f)
+			f.announce()
 		}
 		*d = h.step()
 		mu.Unlock()
@@ -136,16 +133,15 @@ func (h *half) run(stub *toxics.ToxicStub) {
 			stub.Close()
 		}
 		if in == nil && stub.Closed() {
-			h.conn.left()
+			h.conn.pipeEnded()
 			return
 		}
 	}
 }
 
-// offer hands the chunk over if the writer waits for it, which it mostly does:
-// that costs less than to wait for several things at once. It reports false
-// when there is no chunk.
-func offer(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool {
+// tryWrite writes the chunk if the writer is ready, which is the usual case and cheaper than a select with many
+// cases. It returns false if there is no chunk or the writer is busy.
+func tryWrite(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool {
 	select {
 	case output <- chunk:
 		return true
@@ -154,7 +150,7 @@ func offer(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool {
 	}
 }
 
-// hopeless reports whether what is being handed over need not arrive.
-func (h *half) hopeless() bool {
-	return h.conn.board.closed || h.conn.severed && h.dir == frame.FromServer
+// mayAbandonWrite reports whether the pipe may give up its write, because the board is closed or the client is dead.
+func (h *direction) mayAbandonWrite() bool {
+	return h.conn.board.closed || h.conn.clientKilled && h.dir == frame.FromServer
 }

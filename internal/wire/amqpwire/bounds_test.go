@@ -62,8 +62,8 @@ func TestBodiesUnderWayAreBounded(t *testing.T) {
 		all := publish(n, "", "q", 0) + data(n, first, "last")
 		events(t, c, frame.FromClient, all[:len(all)-len(write(bodyFrame, n, "last"))])
 	}
-	if c.bodies != maxBodies {
-		t.Errorf("%d bytes are kept, want %d", c.bodies, maxBodies)
+	if c.bufferedBytes != maxBodies {
+		t.Errorf("%d bytes are kept, want %d", c.bufferedBytes, maxBodies)
 	}
 	// The first finds no room for its end, and makes room for the others'.
 	for n := 1; n <= channels; n++ {
@@ -74,12 +74,12 @@ func TestBodiesUnderWayAreBounded(t *testing.T) {
 		}
 	}
 	play(t, c, "> "+publish(1, "", "q", 0)+write(headerFrame, 1, pack(uint32(0), uint64(9), uint16(0)))+write(bodyFrame, 1, "a"))
-	if c.bodies != 1 {
-		t.Errorf("%d bytes are kept, want 1", c.bodies)
+	if c.bufferedBytes != 1 {
+		t.Errorf("%d bytes are kept, want 1", c.bufferedBytes)
 	}
 	play(t, c, "> "+do(1, 20, 41))
-	if c.bodies != 0 {
-		t.Errorf("%d bytes are kept when nothing is under way", c.bodies)
+	if c.bufferedBytes != 0 {
+		t.Errorf("%d bytes are kept when nothing is under way", c.bufferedBytes)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestLongMessageIsSeenInPart(t *testing.T) {
 		if last.Kind != frame.OneWay {
 			t.Fatalf("%d frames: %v", len(pieces), last)
 		}
-		if d := string(last.Message.Data); strings.Trim(d, "x") != "" || len(d) < frame.MaxRead-prefix || len(d) > frame.MaxRead {
+		if d := string(last.Message.Data); strings.Trim(d, "x") != "" || len(d) < frame.MaxRead-framePrefixLength || len(d) > frame.MaxRead {
 			t.Errorf("%d frames: %d bytes of data", len(pieces), len(d))
 		}
 	}

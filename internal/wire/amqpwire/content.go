@@ -7,26 +7,26 @@ import (
 )
 
 const (
-	// maxBodies bounds the bytes kept of messages that are under way, all channels
-	// together. Of a single message [frame.MaxRead] bytes are kept at most.
+	// maxBodies limits the buffered bytes of incomplete messages, for all channels together. One message keeps at
+	// most [frame.MaxRead] bytes.
 	maxBodies = 16 * frame.MaxRead
-	// maxMarked is how much of its data a message is recognised by.
-	maxMarked = 4096
+	// maxFingerprintBytes is how many bytes of the body go into a message's fingerprint.
+	maxFingerprintBytes = 4096
 )
 
-// content is a message of which not all frames have passed.
+// content is a message whose frames have not all passed yet.
 type content struct {
-	method    method // that it began with
+	method    method // the method that began the message
 	message   *frame.Message
 	mandatory bool
-	reason    string // why it comes back
-	headed    bool   // the header has passed
-	left      uint64 // bytes of the body that have not
-	cut       bool   // the rest of the body is not kept
+	reason    string // why the broker returned the message
+	hasHeader bool   // the header has passed
+	remaining uint64 // bytes of the body that have not passed yet
+	truncated bool   // the rest of the body is not kept
 }
 
-// messageTo is a message that goes to an exchange. To the exchange without a name
-// the key is the queue, which is then where it goes.
+// messageTo returns a message for an exchange. For the default exchange, the routing key is the queue and becomes
+// the subject.
 func messageTo(exchange, key string) *frame.Message {
 	if exchange == "" {
 		return &frame.Message{Subject: key}
@@ -34,72 +34,72 @@ func messageTo(exchange, key string) *frame.Message {
 	return &frame.Message{Subject: exchange, Key: key}
 }
 
-// header takes the frame that tells how long the body is.
-func (c *Conversation) header(ch *channel, dir frame.Direction, a *arguments) {
+// readContentHeader decodes the content header, which gives the length of the body.
+func (c *Conversation) readContentHeader(ch *channel, dir frame.Direction, a *arguments) {
 	x := &ch.contents[dir]
 	a.Take(4) // class and weight
 	size := a.Number(8)
-	if x.message == nil || x.headed || a.Missing {
+	if x.message == nil || x.hasHeader || a.Missing {
 		return
 	}
-	x.headed, x.left = true, size
+	x.hasHeader, x.remaining = true, size
 	x.message.Header = headerOf(*a)
-	c.proceed(ch, dir)
+	c.finishIfComplete(ch, dir)
 }
 
-// body takes a piece of the body.
-func (c *Conversation) body(ch *channel, dir frame.Direction, p piece) {
+// readContentBody adds one frame to the body of a message.
+func (c *Conversation) readContentBody(ch *channel, dir frame.Direction, p parsedFrame) {
 	x := &ch.contents[dir]
-	if !x.headed {
+	if !x.hasHeader {
 		return
 	}
-	if !x.cut {
-		n := min(len(p.payload), frame.MaxRead-len(x.message.Data), maxBodies-c.bodies)
+	if !x.truncated {
+		n := min(len(p.payload), frame.MaxRead-len(x.message.Data), maxBodies-c.bufferedBytes)
 		x.message.Data = append(x.message.Data, p.payload[:n]...)
-		x.cut = n < p.size
-		c.bodies += n
+		x.truncated = n < p.size
+		c.bufferedBytes += n
 	}
-	x.left -= min(x.left, uint64(p.size))
-	c.proceed(ch, dir)
+	x.remaining -= min(x.remaining, uint64(p.size))
+	c.finishIfComplete(ch, dir)
 }
 
-// drop forgets a message that is under way.
-func (c *Conversation) drop(x *content) {
+// dropContent discards an incomplete message.
+func (c *Conversation) dropContent(x *content) {
 	if x.message != nil {
-		c.bodies -= len(x.message.Data)
+		c.bufferedBytes -= len(x.message.Data)
 		*x = content{}
 	}
 }
 
-// forget forgets a channel that is closed on both sides.
-func (c *Conversation) forget(ch *channel) {
+// forgetChannel forgets a channel that is closed on both sides.
+func (c *Conversation) forgetChannel(ch *channel) {
 	for dir := range ch.contents {
-		c.drop(&ch.contents[dir])
+		c.dropContent(&ch.contents[dir])
 	}
 	delete(c.channels, ch.number)
 }
 
-// proceed tells of a message whose last frame this is, and else of a part.
-func (c *Conversation) proceed(ch *channel, dir frame.Direction) {
+// finishIfComplete adds the event for the message if this was its last frame, and otherwise a Part.
+func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 	x := ch.contents[dir]
-	if x.left > 0 {
-		c.part(ch, x.method)
+	if x.remaining > 0 {
+		c.addPart(ch, x.method)
 		return
 	}
-	c.drop(&ch.contents[dir])
+	c.dropContent(&ch.contents[dir])
 	switch x.method {
 	case basicPublish:
 		c.publish(ch, x)
 	case basicReturn:
 		c.out.Begin(frame.Push, "return", x.message)
-		c.returned(ch, x)
+		c.matchReturn(ch, x)
 	default:
-		ch.delivered(x.message)
+		ch.recordDelivery(x.message)
 		if x.method == basicGetOk {
 			if p, found := c.waiting.take(ch.awaits(basicGetOk)); found {
 				e := reply(p)
 				e.Message = x.message
-				c.out.Tell(e)
+				c.out.Add(e)
 				return
 			}
 		}
@@ -107,37 +107,36 @@ func (c *Conversation) proceed(ch *channel, dir frame.Direction) {
 	}
 }
 
-// part tells of a frame that does not complete the message that began with m. Of
-// the answer to a get it is told whose it is: it may not arrive without the rest.
-func (c *Conversation) part(ch *channel, m method) {
+// addPart adds the event for a frame that does not complete its message. A frame of the answer to a get names its
+// exchange, so that the proxy can withhold the whole answer.
+func (c *Conversation) addPart(ch *channel, m method) {
 	e := frame.Event{Kind: frame.Part}
 	if m == basicGetOk {
 		if p := c.waiting.find(ch.awaits(m)); p != nil {
 			e.Exchange = p.exchange
 		}
 	}
-	c.out.Tell(e)
+	c.out.Add(e)
 }
 
-// returned finds the publish that a message comes back from, the oldest where
-// several are alike: the broker returns them in order.
-func (c *Conversation) returned(ch *channel, x content) {
-	mark := c.mark(x.message)
-	p := c.waiting.find(func(p *pending) bool { return p.channel == ch.number && p.mark == mark && p.returned == "" })
+// matchReturn finds the publish that a returned message belongs to. Among equal messages it picks the oldest, because
+// the broker returns them in order.
+func (c *Conversation) matchReturn(ch *channel, x content) {
+	mark := c.fingerprint(x.message)
+	p := c.waiting.find(func(p *pending) bool { return p.channel == ch.number && p.fingerprint == mark && p.returnReason == "" })
 	if p != nil {
-		p.returned = x.reason
+		p.returnReason = x.reason
 	}
 }
 
-// mark is what a mandatory message is recognised by: where it goes and how its
-// data begins.
-func (c *Conversation) mark(m *frame.Message) uint64 {
+// fingerprint returns a hash of a mandatory message's destination and the start of its body.
+func (c *Conversation) fingerprint(m *frame.Message) uint64 {
 	var h maphash.Hash
 	h.SetSeed(c.seed)
 	for _, s := range []string{m.Subject, m.Key} {
 		_, _ = h.WriteString(s)
 		_ = h.WriteByte(0)
 	}
-	_, _ = h.Write(m.Data[:min(len(m.Data), maxMarked)])
+	_, _ = h.Write(m.Data[:min(len(m.Data), maxFingerprintBytes)])
 	return h.Sum64()
 }

@@ -10,15 +10,15 @@ import (
 // Conversation follows one AMQP connection. The zero value is not ready: use
 // [New].
 type Conversation struct {
-	out       frame.Teller
+	out       frame.EventBuffer
 	channels  map[uint16]*channel
-	waiting   waiting
-	closed    bool   // by the server, which hears nothing more
-	heartbeat uint64 // in seconds, as the client has settled it; 0 is none
-	// transactions counts those that were begun on any of the channels.
-	transactions int
-	bodies       int          // bytes kept of messages that are under way
-	seed         maphash.Seed // of the marks of mandatory messages
+	waiting   pendingList
+	closed    bool   // the server has closed the connection and ignores further requests
+	heartbeat uint64 // the interval that the client chose, in seconds; 0 for no heartbeats
+	// transactions counts the transactions that have begun on all channels.
+	transactions  int
+	bufferedBytes int          // buffered bytes of incomplete messages
+	seed          maphash.Seed // for the fingerprints of mandatory messages
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -28,21 +28,20 @@ func New() *Conversation {
 	return &Conversation{channels: map[uint16]*channel{}, seed: maphash.MakeSeed()}
 }
 
-// Heartbeats reports whether the client has agreed to heartbeats, and so misses them.
+// Heartbeats reports whether the client has agreed to heartbeats, so that it notices when they stop.
 func (c *Conversation) Heartbeats() bool { return c.heartbeat > 0 }
 
-// Read takes the meaning of one frame. The slice that it returns is good until
-// the next Read of the same direction.
+// Read decodes one frame. The returned slice is valid until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	return c.out.Collect(dir, func() error { return c.read(dir, f) })
 }
 
 func (c *Conversation) read(dir frame.Direction, f []byte) error {
-	if len(f) == greeting && f[0] == 'A' {
-		c.greeted(dir, f)
+	if len(f) == protocolHeaderLength && f[0] == 'A' {
+		c.readProtocolHeader(dir, f)
 		return nil
 	}
-	p, err := pieceOf(f)
+	p, err := parseFrame(f)
 	if err != nil {
 		return err
 	}
@@ -58,16 +57,16 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 	switch p.kind {
 	case methodFrame:
 		m := method(a.Number(4))
-		c.drop(&ch.contents[dir]) // a message that never became whole
+		c.dropContent(&ch.contents[dir]) // a new method ends an incomplete message
 		if dir == frame.FromClient {
-			c.asked(ch, m, a)
+			c.readClientMethod(ch, m, a)
 		} else {
-			c.answered(ch, m, a)
+			c.readServerMethod(ch, m, a)
 		}
 	case headerFrame:
-		c.header(ch, dir, a)
+		c.readContentHeader(ch, dir, a)
 	case bodyFrame:
-		c.body(ch, dir, p)
+		c.readContentBody(ch, dir, p)
 	}
 	if a.Missing {
 		return fmt.Errorf("amqp: a frame of type %d ends too early: %.20q", p.kind, p.payload)
@@ -75,9 +74,9 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 	return nil
 }
 
-// ask begins an exchange, or tells of a message that nothing answers because
-// the server has closed the channel or the connection.
-func (c *Conversation) ask(ch *channel, p pending, m *frame.Message) {
+// beginExchange begins an exchange. If the server has closed the channel or the connection, no answer will come, and the
+// request becomes a one-way message.
+func (c *Conversation) beginExchange(ch *channel, p pending, m *frame.Message) {
 	if ch.closed && p.reply != channelCloseOk || c.closed && p.reply != connectionCloseOk {
 		c.out.Begin(frame.OneWay, p.label, m)
 		return
@@ -87,24 +86,23 @@ func (c *Conversation) ask(ch *channel, p pending, m *frame.Message) {
 	c.waiting.add(p)
 }
 
-// reply is the end of an exchange.
+// reply returns the event that ends an exchange.
 func reply(p pending) frame.Event {
 	return frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Transaction: p.transaction, Rows: -1}
 }
 
-// greeted takes a protocol header. The client's begins the exchange in which the
-// connection is opened; the server's says that it speaks another version.
-func (c *Conversation) greeted(dir frame.Direction, f []byte) {
+// readProtocolHeader handles a protocol header. The client's header begins the connect exchange. The server sends a header
+// only to say that it speaks another version.
+func (c *Conversation) readProtocolHeader(dir frame.Direction, f []byte) {
 	if dir == frame.FromClient {
-		c.ask(&channel{}, pending{label: "connect", reply: connectionOpenOk}, nil)
+		c.beginExchange(&channel{}, pending{label: "connect", reply: connectionOpenOk}, nil)
 		return
 	}
-	c.end("the server speaks AMQP "+versionOf(f), 0, func(*pending) bool { return true })
+	c.endExchanges("the server speaks AMQP "+versionOf(f), 0, func(*pending) bool { return true })
 }
 
-// end ends all the exchanges that fit: with an error, except for those that the
-// method answers.
-func (c *Conversation) end(text string, m method, fits func(*pending) bool) {
+// endExchanges ends all exchanges that match the filter. Each gets the error text, unless the method m is its answer.
+func (c *Conversation) endExchanges(text string, m method, fits func(*pending) bool) {
 	for {
 		p, found := c.waiting.take(fits)
 		if !found {
@@ -114,6 +112,6 @@ func (c *Conversation) end(text string, m method, fits func(*pending) bool) {
 		if p.reply != m {
 			e.Error = text
 		}
-		c.out.Tell(e)
+		c.out.Add(e)
 	}
 }

@@ -2,7 +2,7 @@
 // connection: where a frame ends, which frames make one exchange, and what became of
 // it. It does no I/O and changes no bytes; [New] gives a [frame.Conversation].
 //
-// A message is told when its last frame passes. The labels are:
+// A message becomes an event when its last frame passes. The labels are:
 //
 //   - connect: from the client's protocol header to connection.open-ok;
 //   - publish: an exchange on a channel with confirms, which the broker's ack or nack
@@ -14,7 +14,7 @@
 //   - ack, nack, reject: one way, with the consumer that the delivery was for;
 //   - any other method by its name, as queue.bind, an exchange when the server answers.
 //
-// Facts it rests on, from the specification of AMQP 0-9-1 and RabbitMQ's documents on its
+// The codec relies on these facts, from the specification of AMQP 0-9-1 and RabbitMQ's documents on its
 // extensions (confirms, basic.nack, connection.blocked):
 //
 //   - A frame is a type, a channel, a length, so many bytes, and 0xCE. A message is a
@@ -25,7 +25,7 @@
 //   - Confirms count the publishes of a channel from 1 since confirm.select, and may say
 //     "all up to this one". A message that is returned is confirmed after its return.
 //   - tx.select begins a transaction on its channel, and each commit and rollback the next
-//     one. Nothing of it is in any queue before tx.commit.
+//     one. No queue has its messages before tx.commit.
 //   - Delivery tags count the deliveries of a channel from 1; an ack carries nothing else.
-//   - Who has closed a channel or a connection ignores all but the answer to that.
+//   - The side that has closed a channel or a connection ignores everything except close-ok.
 package amqpwire

@@ -62,8 +62,8 @@ func check(t *testing.T, c *Conversation) {
 			}
 		}
 	}
-	if kept != c.bodies {
-		t.Fatalf("%d bytes are kept, and %d counted", kept, c.bodies)
+	if kept != c.bufferedBytes {
+		t.Fatalf("%d bytes are kept, and %d counted", kept, c.bufferedBytes)
 	}
 }
 

@@ -8,15 +8,14 @@ import (
 )
 
 const (
-	// maxValues and maxDepth bound what is told of one table: the names of nested
-	// tables are joined, and a small frame could make much of that.
+	// maxValues and maxDepth limit how much of one table is decoded. The names of nested tables are joined, so a
+	// small frame could otherwise produce a lot of text.
 	maxValues = 1024
 	maxDepth  = 8
 )
 
-// headerOf reads the properties of a message and its table of headers as text.
-// Where both have the same name it is the header's. A malformed header tells
-// nothing.
+// headerOf returns the properties and the headers of a message as text. If a property and a header have the same
+// name, the header wins. Malformed input gives no headers.
 func headerOf(a arguments) map[string][]string {
 	names := [...]string{"content-type", "content-encoding", "headers", "delivery-mode", "priority", "correlation-id",
 		"reply-to", "expiration", "message-id", "timestamp", "type", "user-id", "app-id", "cluster-id"}
@@ -27,16 +26,16 @@ func headerOf(a arguments) map[string][]string {
 		switch {
 		case flags&(1<<(15-i)) == 0:
 		case name == "headers":
-			table = a.Long()
+			table = a.LongBytes()
 		case name == "delivery-mode", name == "priority":
 			texts[i] = strconv.FormatUint(a.Number(1), 10)
 		case name == "timestamp":
-			texts[i] = clock(a.Number(8))
+			texts[i] = formatTime(a.Number(8))
 		default:
-			texts[i] = a.Short()
+			texts[i] = a.ShortString()
 		}
 	}
-	h := flat{header: map[string][]string{}}
+	h := flatTable{header: map[string][]string{}}
 	t := arguments{Rest: table}
 	if h.table("", &t, 0); a.Missing || t.Missing {
 		return nil
@@ -52,31 +51,31 @@ func headerOf(a arguments) map[string][]string {
 	return h.header
 }
 
-// flat is a table as text: the fields of a table in it have its name and a dot
-// in front, and the values of an array are the values of one name.
-type flat struct {
+// flatTable collects an AMQP table as text. A field of a nested table is named "table.field", and the elements of an
+// array become several values of one name.
+type flatTable struct {
 	header map[string][]string
 	values int
 }
 
-func (h *flat) table(prefix string, a *arguments, depth int) {
+func (h *flatTable) table(prefix string, a *arguments, depth int) {
 	for len(a.Rest) > 0 && h.values < maxValues {
-		name := prefix + a.Short()
+		name := prefix + a.ShortString()
 		h.value(name, a, depth)
 	}
 }
 
-func (h *flat) array(name string, a *arguments, depth int) {
+func (h *flatTable) array(name string, a *arguments, depth int) {
 	for len(a.Rest) > 0 && h.values < maxValues {
 		h.value(name, a, depth)
 	}
 }
 
-func (h *flat) value(name string, a *arguments, depth int) {
+func (h *flatTable) value(name string, a *arguments, depth int) {
 	h.values++
 	kind := a.Number(1)
 	if kind == 'F' || kind == 'A' {
-		inner := arguments{Rest: a.Long()}
+		inner := arguments{Rest: a.LongBytes()}
 		switch {
 		case depth == maxDepth:
 		case kind == 'F':
@@ -93,11 +92,11 @@ func (h *flat) value(name string, a *arguments, depth int) {
 	}
 }
 
-// textOf reads one value that is no table and no array.
+// textOf reads one value that is neither a table nor an array.
 func textOf(kind byte, a *arguments) string {
 	switch kind {
 	case 'S', 'x':
-		return string(a.Long())
+		return string(a.LongBytes())
 	case 't':
 		return strconv.FormatBool(a.Number(1) != 0)
 	case 'b':
@@ -120,24 +119,23 @@ func textOf(kind byte, a *arguments) string {
 		return strconv.FormatFloat(math.Float64frombits(a.Number(8)), 'g', -1, 64)
 	case 'D':
 		scale := int(a.Number(1))
-		return decimal(int32(a.Number(4)), scale)
+		return formatDecimal(int32(a.Number(4)), scale)
 	case 'T':
-		return clock(a.Number(8))
+		return formatTime(a.Number(8))
 	case 'V':
 		return ""
 	}
-	a.Rest, a.Missing = nil, true // how long it is nobody knows
+	a.Rest, a.Missing = nil, true // the length of an unknown type is unknown too
 	return ""
 }
 
-// decimal writes a number whose last digits, scale of them, are behind the
-// point.
-func decimal(n int32, scale int) string {
+// formatDecimal formats n with scale digits after the decimal point.
+func formatDecimal(n int32, scale int) string {
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil)
 	return new(big.Rat).SetFrac(big.NewInt(int64(n)), unit).FloatString(scale)
 }
 
-// clock writes the seconds since 1970 as a time.
-func clock(seconds uint64) string {
+// formatTime formats a Unix time in seconds.
+func formatTime(seconds uint64) string {
 	return time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339)
 }

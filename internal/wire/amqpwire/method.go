@@ -9,7 +9,7 @@ import (
 // method is the class and the method that a method frame begins with.
 type method uint32
 
-// The methods that mean something of their own here.
+// The methods that the codec handles specially.
 const (
 	connectionTuneOk  method = 10<<16 | 31
 	connectionOpenOk  method = 10<<16 | 41
@@ -40,17 +40,17 @@ const Commit = "tx.commit"
 type call struct {
 	label string
 	reply method
-	// noWait is the bit by which a client asks for no answer, 0 when the method has
-	// none. Its octet stands behind so many others and so many short strings.
+	// noWait is the bit by which a client asks for no answer, or 0 if the method has no such bit. The fields
+	// octets and names count the bytes and short strings before that bit.
 	noWait byte
 	octets uint64
 	names  int
 }
 
-// callOf finds out how the server answers m. The label is empty when it does
-// not, or when m is a part of something else.
+// callOf returns the label of m and the method that answers it. The label is empty if the server does not answer
+// m, or if m is part of another exchange.
 func callOf(m method) call {
-	const ticket = 2 // octets that 0-9-1 has kept of 0-8's access tickets
+	const ticket = 2 // the length of the unused access ticket, which remains from version 0-8
 	ok := m + 1
 	switch m {
 	case connectionClose:
@@ -103,23 +103,23 @@ func callOf(m method) call {
 	return call{}
 }
 
-// silent reads whether the client wants no answer.
-func (c call) silent(a *arguments) bool {
+// wantsNoAnswer reports whether the client has asked for no answer.
+func (c call) wantsNoAnswer(a *arguments) bool {
 	if c.noWait == 0 {
 		return false
 	}
 	a.Take(c.octets)
 	for range c.names {
-		a.Short()
+		a.ShortString()
 	}
 	return byte(a.Number(1))&c.noWait != 0
 }
 
-// arguments are what stands in a payload.
+// arguments are the fields of a frame's payload.
 type arguments = frame.Fields
 
-// reason reads a reply-code and a reply-text: 404: NOT_FOUND - no queue 'x'.
-func reason(a *arguments) string {
+// readReason reads a reply-code and a reply-text: 404: NOT_FOUND - no queue 'x'.
+func readReason(a *arguments) string {
 	code := a.Number(2)
-	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.Short(), frame.MaxText))
+	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.ShortString(), frame.MaxText))
 }

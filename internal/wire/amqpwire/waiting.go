@@ -2,8 +2,8 @@ package amqpwire
 
 import "slices"
 
-// maxWaiting bounds the exchanges that wait for their answer. Beyond it the
-// oldest is forgotten, and its answer then ends nothing.
+// maxWaiting limits the exchanges that wait for an answer. Beyond it the codec forgets the oldest and ignores its
+// answer.
 const maxWaiting = 1 << 14
 
 // pending is an exchange that waits for its answer.
@@ -11,44 +11,43 @@ type pending struct {
 	exchange uint64
 	label    string
 	channel  uint16
-	reply    method // what ends it; for a publish basic.ack, which stands for basic.nack too
-	// writes: when all goes well, the broker has taken messages with it.
+	reply    method // the method that ends the exchange; for a publish, basic.ack stands for basic.nack too
+	// writes is true if a successful answer means that the broker has stored messages.
 	writes bool
-	// transaction is the one that it ends; empty where it ends none.
+	// transaction is the transaction that the request ends, if any.
 	transaction string
-	// Of a publish: its delivery tag, what it is recognised by when it comes back,
-	// and why it came back.
-	tag      uint64
-	mark     uint64
-	returned string
+	// For a publish: its delivery tag, its fingerprint, and the reason if the broker returned it.
+	tag          uint64
+	fingerprint  uint64
+	returnReason string
 }
 
-// waiting holds exchanges in the order of their requests.
-type waiting struct{ list []pending }
+// pendingList holds exchanges in the order of their requests.
+type pendingList struct{ list []pending }
 
-func (w *waiting) add(p pending) {
+func (w *pendingList) add(p pending) {
 	if len(w.list) == maxWaiting {
 		w.list = w.list[1:]
 	}
 	w.list = append(w.list, p)
 }
 
-// find returns the first exchange that fits, or nil.
-func (w *waiting) find(fits func(*pending) bool) *pending {
+// find returns the first exchange that matches the filter, or nil.
+func (w *pendingList) find(fits func(*pending) bool) *pending {
 	if i := w.index(fits); i >= 0 {
 		return &w.list[i]
 	}
 	return nil
 }
 
-// take removes the first exchange that fits.
-func (w *waiting) take(fits func(*pending) bool) (p pending, found bool) {
+// take removes and returns the first exchange that matches the filter.
+func (w *pendingList) take(fits func(*pending) bool) (p pending, found bool) {
 	i := w.index(fits)
 	if i < 0 {
 		return p, false
 	}
 	p = w.list[i]
-	if i == 0 { // mostly, as answers come in order
+	if i == 0 { // the usual case, because answers come in order
 		w.list = w.list[1:]
 	} else {
 		w.list = slices.Delete(w.list, i, i+1)
@@ -56,7 +55,7 @@ func (w *waiting) take(fits func(*pending) bool) (p pending, found bool) {
 	return p, true
 }
 
-func (w *waiting) index(fits func(*pending) bool) int {
+func (w *pendingList) index(fits func(*pending) bool) int {
 	for i := range w.list {
 		if fits(&w.list[i]) {
 			return i

@@ -2,45 +2,46 @@ package frame
 
 import "bytes"
 
-// Editor changes pieces of a stream that arrives in any pieces of its own, and keeps
-// back the beginning of what cannot be decided on yet. The zero value is ready.
+// Editor replaces parts of a byte stream that arrives in chunks of any size. It buffers the bytes that it cannot
+// decide on yet. The zero value is ready to use.
 type Editor struct {
-	kept []byte
-	pass int // bytes that were decided on ahead, and pass without a look
+	buffer   []byte
+	approved int // bytes that were approved before they arrived
 }
 
-// Edit takes what has arrived and returns what may pass: the same slice, or its
-// beginning, where nothing is changed. Next is given the stream from the first byte on
-// that was not decided on. It returns how many bytes are, and what takes their place
-// when they are changed; 0 while there are too few to tell. Bytes that stay as they are
-// may be decided on before they arrive. Neither keeps a reference to p.
+// Edit takes the bytes that have arrived and returns the bytes that may pass. If nothing changes, it returns p or
+// a prefix of p.
+//
+// Edit calls next with the stream from the first undecided byte on. Next returns how many bytes it has decided on,
+// or 0 if it needs more, and their replacement if they change. It may approve unchanged bytes that have not
+// arrived yet. Neither function keeps a reference to p.
 func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []byte {
-	in, own := p, len(e.kept) > 0
+	in, own := p, len(e.buffer) > 0
 	if own {
-		in, e.kept = append(e.kept, p...), nil
+		in, e.buffer = append(e.buffer, p...), nil
 	}
-	// What was changed is in out; what follows it and passes as it is begins at from.
+	// out holds the stream up to the last change. The unchanged bytes after it begin at from.
 	var out []byte
 	from, at := 0, 0
 	for at < len(in) {
-		if e.pass == 0 {
+		if e.approved == 0 {
 			var changed []byte
-			if e.pass, changed = next(in[at:]); e.pass == 0 {
+			if e.approved, changed = next(in[at:]); e.approved == 0 {
 				break
 			}
 			if changed != nil {
-				out, from = append(append(out, in[from:at]...), changed...), at+e.pass
+				out, from = append(append(out, in[from:at]...), changed...), at+e.approved
 			}
 		}
-		n := min(e.pass, len(in)-at)
-		at, e.pass = at+n, e.pass-n
+		n := min(e.approved, len(in)-at)
+		at, e.approved = at+n, e.approved-n
 	}
 	switch {
 	case at == len(in):
 	case own && at == 0:
-		e.kept = in
+		e.buffer = in
 	default:
-		e.kept = bytes.Clone(in[at:])
+		e.buffer = bytes.Clone(in[at:])
 	}
 	if out == nil {
 		return in[:at:at]
@@ -48,12 +49,12 @@ func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []b
 	return append(out, in[from:at]...)
 }
 
-// Kept is how many bytes are kept back.
-func (e *Editor) Kept() int { return len(e.kept) }
+// Buffered returns the number of buffered bytes.
+func (e *Editor) Buffered() int { return len(e.buffer) }
 
-// Rest returns what is kept back, and forgets it.
+// Rest returns the buffered bytes and empties the buffer.
 func (e *Editor) Rest() []byte {
-	kept := e.kept
-	e.kept = nil
+	kept := e.buffer
+	e.buffer = nil
 	return kept
 }

@@ -27,7 +27,7 @@ func TestEditor(t *testing.T) {
 		if want := "one\nchanged\nthree\nchanged\nchanged\nfive\n"; string(out) != want {
 			t.Errorf("in pieces of %d: got %q, want %q", size, out, want)
 		}
-		if n, rest := e.Kept(), e.Rest(); n != 2 || string(rest) != "si" || e.Kept() != 0 {
+		if n, rest := e.Buffered(), e.Rest(); n != 2 || string(rest) != "si" || e.Buffered() != 0 {
 			t.Errorf("in pieces of %d: %d bytes are kept, %q", size, n, rest)
 		}
 	}

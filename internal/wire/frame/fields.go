@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 )
 
-// Fields reads what stands in a message, in order. Beyond its end everything is zero, and Missing is set.
+// Fields reads the fields of a message in order. A read beyond the end returns zero and sets Missing.
 type Fields struct {
 	Rest    []byte
 	Missing bool
@@ -28,8 +28,8 @@ func (f *Fields) Number(size uint64) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// Short reads a string behind its length of one byte.
-func (f *Fields) Short() string { return string(f.Take(f.Number(1))) }
+// ShortString reads a string that has a one-byte length prefix.
+func (f *Fields) ShortString() string { return string(f.Take(f.Number(1))) }
 
-// Long reads bytes behind their length of four bytes.
-func (f *Fields) Long() []byte { return f.Take(f.Number(4)) }
+// LongBytes reads bytes that have a four-byte length prefix.
+func (f *Fields) LongBytes() []byte { return f.Take(f.Number(4)) }

@@ -1,5 +1,5 @@
-// Package frame is what the codecs and the wire say to each other about one
-// connection: where a frame ends, and what a frame means. It holds no I/O.
+// Package frame is the interface between the codecs and the proxy. A codec tells the proxy where a frame ends and
+// what the frame means. The package does no I/O.
 package frame
 
 import "time"
@@ -22,17 +22,16 @@ type Conversation interface {
 	// the frame has not arrived. An error means the stream cannot be read (TLS,
 	// a broken frame): the connection is opaque from here on.
 	Split(dir Direction, p []byte) (n int, err error)
-	// Read takes the meaning of a whole frame that is about to pass. Frames of
-	// one direction are given in order, each exactly once, when they pass and
-	// not when they arrive. For a frame longer than MaxRead only its first
-	// MaxRead bytes are given. The slice it returns may be used again for the
-	// next Read of the same direction; what the events point to may not.
+	// Read decodes a whole frame that is about to pass. The caller passes the frames of one direction in order,
+	// each exactly once, when they pass and not when they arrive. Of a longer frame, Read gets only the first
+	// MaxRead bytes. The next Read of the same direction may reuse the returned slice, but not the data that the
+	// events point to.
 	Read(dir Direction, f []byte) ([]Event, error)
 }
 
 // Heartbeater is a conversation that knows whether its client gives up a silent connection by itself.
 type Heartbeater interface {
-	// Heartbeats reports whether the client does, by the protocol's heartbeats or timeouts.
+	// Heartbeats reports whether the client notices a silent connection, by the protocol's heartbeats or timeouts.
 	Heartbeats() bool
 }
 
@@ -44,16 +43,16 @@ type Kind uint8
 
 // The kinds of an Event.
 const (
-	// Part belongs to an exchange (Exchange != 0) or to none, and neither
-	// starts nor ends it. The start-up, Parse, Bind, Sync, DataRow, PING.
+	// Part is a frame that neither starts nor ends an exchange, such as Parse, DataRow or PING. It belongs to an
+	// exchange if Exchange is not 0.
 	Part Kind = iota
 	// Request starts an exchange; a Reply with the same Exchange ends it.
 	Request
 	// Reply ends an exchange.
 	Reply
-	// OneWay is a client's message that nothing will confirm.
+	// OneWay is a message from the client that gets no reply.
 	OneWay
-	// Push is a server's own message: a delivery, a notification, WAL data.
+	// Push is a message that the server sends unasked: a delivery, a notification or WAL data.
 	Push
 )
 
@@ -67,61 +66,58 @@ type Event struct {
 	// Label is set on Request, OneWay and Push, and repeated on Reply. It has
 	// no suffix "idle"; see Idle.
 	Label string
-	// Idle on a Reply: the statement touched no row and read none, or it read
-	// what it had read before (see Same). On the Request of a commit or a
-	// rollback: the transaction so far was idle (nothing but begin and idle
-	// statements).
+	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as before (see
+	// Same). It is true on the Request of a commit or rollback if the transaction had only idle statements.
 	Idle bool
-	// Same on an idle Reply with rows: the exchange of this connection that
-	// asked for the same the last time and had the same reply, with no change
-	// and no news on the connection since. What the client did on its other
-	// connections meanwhile is not looked at. Else 0.
+	// Same is set on an idle Reply that has rows. It is the last exchange of this connection with the same request
+	// and the same reply, if the connection has seen nothing new since. The client's other connections are
+	// ignored.
 	Same uint64
-	// Begin on a Request: the exchange opens a transaction block, whose
-	// idleness is known only at its end.
+	// Begin is true on a Request that opens a transaction block. Only the end of the block shows whether it was
+	// idle.
 	Begin bool
-	// End on a Request: the exchange ends a transaction block.
+	// End is true on a Request that ends a transaction block.
 	End bool
-	// Ended on a Reply: with it a transaction ended: "commit", "rollback", or
-	// empty. A data-changing statement outside a block ends as "commit".
+	// Ended is "commit" or "rollback" on a Reply that ends a transaction. A statement that changes data outside a
+	// block ends with "commit".
 	Ended string
-	// InTransaction on a Reply: the connection is inside an open transaction.
+	// InTransaction is true on a Reply if the connection is inside an open transaction.
 	InTransaction bool
-	// Transaction on a publish, and on the end of a transaction of the broker: the one
-	// that it belongs to or ends, as the client calls it.
+	// Transaction is the client's name for the broker transaction that a publish belongs to, or that a request
+	// ends.
 	Transaction string
-	// Stored on the Reply to a publish: what the broker calls the message that it keeps for
-	// it, where it tells no position. A repeat is answered with the first one's name.
+	// Stored is the broker's name for a published message, on the Reply of a broker that gives no position. For a
+	// duplicate, the broker answers with the name of the first message.
 	Stored string
-	// Write on a Reply: rows were changed.
+	// Write is true on a Reply if the request changed rows.
 	Write bool
-	// Rows on a Reply: rows returned or changed; -1 when not told.
+	// Rows is the number of rows that a Reply returned or changed, or -1 if the server did not say.
 	Rows int64
-	// Error on a Reply: the server's error, as "23505: duplicate key ...".
+	// Error is the server's error on a Reply, such as "23505: duplicate key ...".
 	Error string
-	// Message on a broker's publish, delivery and ack.
+	// Message is set on a publish, a delivery and an ack.
 	Message *Message
-	// Batch on a publish that is part of one, and on what the broker says of such publishes.
+	// Batch is set on a publish that is part of a batch, and on the broker's answers about such publishes.
 	Batch *Batch
-	// Member on a client's message by which it is a member of a group of consumers.
+	// Member is set on a message by which a client joins, or stays in, a consumer group.
 	Member *Member
-	// Fetch on a client's fetch that begins to take from somewhere.
+	// Fetch is set on a fetch that starts reading at a new position.
 	Fetch *Fetch
-	// Missed on every fetch: the topics that the client wanted to read before they were there.
+	// Missed is set on every fetch. It lists the topics that the client asked for before they existed.
 	Missed []string
-	// Replication on what belongs to a stream of replication: the reply with which
-	// it begins, WAL data, a status.
+	// Replication is set on the messages of a replication stream: the reply that starts it, WAL data, and a status
+	// update.
 	Replication *Replication
-	// Backend is the server's own id of this connection (the Postgres backend
-	// process id, the NATS client id), on the event that tells it; else 0.
+	// Backend is the server's id for this connection, such as the process id of a Postgres backend. It is set only
+	// on the event that carries the id.
 	Backend uint64
-	// Cancel: the connection carries a CancelRequest and is no traffic of the target.
+	// Cancel is true if the connection carries a CancelRequest, which is not traffic of the target.
 	Cancel bool
 }
 
 // Message is what a broker carries. The slices belong to the event.
 type Message struct {
-	// Delay on a refusal: the broker is to deliver it again after so long.
+	// Delay is the time after which the broker is to redeliver a message that the consumer gives back.
 	Delay   time.Duration
 	Subject string
 	// Key is what the broker orders or routes by, where that is not the subject.
@@ -129,49 +125,45 @@ type Message struct {
 	Reply  string
 	Header map[string][]string
 	Data   []byte
-	// Sequence is the broker's own position, when a delivery, an ack or a
-	// publish acknowledgement tells it; else 0.
+	// Sequence is the message's position in the broker's log, or 0 if the frame does not carry it.
 	Sequence uint64
-	// Tag numbers a delivery among those of its connection, on the delivery and on
-	// what the client says of it, where nothing tells the position; else 0.
+	// Tag numbers a delivery within its connection, for brokers that give no position. The consumer's ack has the
+	// same tag.
 	Tag uint64
 	// Consumer is the name of the broker's consumer, when a delivery tells it.
 	Consumer string
 }
 
-// Member is a client as its group of consumers knows it. The broker keeps its place
-// for a while when it has died.
+// Member identifies a client in its consumer group. When the client dies, the broker keeps its membership for a
+// while.
 type Member struct{ Group, ID string }
 
-// Fetch is from where on a client takes what a broker keeps by partition and offset.
+// Fetch says where a client starts reading from a broker that has partitions and offsets.
 type Fetch struct {
 	// Consumer is the name of the broker's consumer; empty where that is not known.
 	Consumer string
-	// From are the places where the connection begins: in a partition that it has not
-	// fetched from before, or goes back in.
+	// From lists the positions where the connection starts reading: in a partition that is new to it, or in which
+	// it moves back.
 	From []Place
 }
 
-// Place is a place in the log of a broker that keeps one by partition.
+// Place is a position in one partition of a topic.
 type Place struct {
 	Topic     string
 	Partition int32
 	Offset    int64
 }
 
-// Replication is what one message of a replication stream tells.
+// Replication is the content of one message of a replication stream.
 type Replication struct {
-	// Slot is the name of the slot, on the reply with which a stream begins; empty
-	// where it has none.
+	// Slot is the name of the stream's slot, if it has one. It is set on the reply that starts the stream.
 	Slot string
-	// Position on WAL data with a row: where the record begins by which the row's
-	// transaction committed. On a status: the position up to which the client has
-	// everything, so that the server may forget it. Else 0.
+	// Position is a position in the server's log. On WAL data with a row, it is where the commit record of the
+	// row's transaction begins. On a status update, the client confirms everything up to it, so that the server
+	// may discard that part of the log.
 	Position uint64
-	// Text is what the row says, its columns joined by newlines; of a long row the
-	// beginning. It belongs to the event.
+	// Text holds the columns of the row, joined by newlines. A long row is truncated.
 	Text string
-	// Unread says why nothing more is told of what the stream carries, on the event
-	// that shows it; else empty.
+	// Unread says why the codec stops decoding the stream. It is set on the event where that happens.
 	Unread string
 }

@@ -1,21 +1,17 @@
 package frame
 
-// Rewriter is a [Conversation] of a protocol in which the server tells its
-// clients where to connect next, and how they may speak: what it tells is changed on
-// the way, or they would go past the proxy, or speak what we cannot read. Nothing else
-// is changed.
+// Rewriter is a [Conversation] for a protocol in which the server tells its clients where to connect and which
+// versions to speak. The proxy changes these answers, because the clients would otherwise bypass it or use a
+// format that it cannot read. It changes nothing else.
 type Rewriter interface {
 	Conversation
-	// Behind tells at which host:port clients reach the proxy. It is called once,
-	// before anything else.
-	Behind(addr string)
-	// Rewrite takes bytes of a direction when they arrive, in order and in any
-	// pieces, and returns those that take their place: the same slice where
-	// nothing is to be changed. It may keep back what it cannot decide on yet,
-	// which then leads what it returns at a later call. Split and Read see only
-	// what it returned. It keeps no reference to p and never changes it.
+	// SetProxyAddress sets the host:port at which clients reach the proxy. It is called once, before any other method.
+	SetProxyAddress(addr string)
+	// Rewrite takes the bytes of one direction as they arrive, in chunks of any size, and returns their
+	// replacement. It returns p itself if nothing changes. It may buffer bytes that it cannot decide on yet, and
+	// returns them first in a later call. Split and Read see only what Rewrite has returned. Rewrite never changes
+	// p and keeps no reference to it.
 	Rewrite(dir Direction, p []byte) []byte
-	// Rest returns what is still kept back when nothing more arrives from a
-	// side: the beginning of a frame whose end never came.
+	// Rest returns the bytes that are still buffered when one side has closed: the start of an incomplete frame.
 	Rest(dir Direction) []byte
 }

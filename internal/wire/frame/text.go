@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// MaxText bounds the words of a server in an event's error, in bytes.
+// MaxText is the longest server error text in an event, in bytes.
 const MaxText = 400
 
 // OneLine makes s one printable line of valid UTF-8, of at most limit bytes.

@@ -6,24 +6,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// committed is where a client is in a partition.
-type committed struct {
-	place
+// committedOffset is the offset that a client has committed for a partition.
+type committedOffset struct {
+	topicPartition
 	offset int64
 }
 
-// ack begins the exchange of an offset commit. Its message is the last record that
-// the client is done with, in the first partition where it has come further.
+// ack begins the exchange of an offset commit. The event's message is the last record that the client has
+// finished, in the first partition whose offset changed.
 func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 	c.link.join(r.Group)
 	var m *frame.Message
 	for _, t := range r.Topics {
 		for _, partition := range t.Partitions {
-			at := place{t.Topic, t.TopicID, partition.Partition}
+			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
 			if was, known := c.offsets[at]; known && was == partition.Offset {
 				continue
 			}
-			p.offsets = append(p.offsets, committed{at, partition.Offset})
+			p.offsets = append(p.offsets, committedOffset{at, partition.Offset})
 			if m == nil {
 				// The offset is that of the next record.
 				topic := c.link.topic(t.Topic, t.TopicID)
@@ -34,20 +34,20 @@ func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 	c.out.Begin(frame.Request, p.label, m)
 }
 
-// acked ends the exchange of an offset commit. It was idle when it told nothing new,
-// as clients commit by the clock.
-func (c *Conversation) acked(r kmsg.Response, p *pending) {
+// endAck ends the exchange of an offset commit. A commit that changes no offset is idle, because clients commit on
+// a timer.
+func (c *Conversation) endAck(r kmsg.Response, p *pending) {
 	e := p.reply(errorOf(r))
 	if e.Error == "" {
 		e.Idle = len(p.offsets) == 0
 		for _, o := range p.offsets {
-			remember(c.offsets, o.place, o.offset)
+			remember(c.offsets, o.topicPartition, o.offset)
 		}
 	}
-	c.out.Tell(e)
+	c.out.Add(e)
 }
 
-// memberOf is the member that a client says it is; nil when it has no id yet.
+// memberOf returns the group member that sends a request, or nil if the client has no member id yet.
 func memberOf(r kmsg.Request) *frame.Member {
 	var m frame.Member
 	switch r := r.(type) {
@@ -66,8 +66,8 @@ func memberOf(r kmsg.Request) *frame.Member {
 	return &m
 }
 
-// member notes the group of a request by which a client is a member of one.
-func (l *Link) member(r kmsg.Request) {
+// recordGroup records the consumer group that a request joins.
+func (l *Link) recordGroup(r kmsg.Request) {
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
 		l.join(r.Group)

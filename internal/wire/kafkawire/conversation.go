@@ -11,30 +11,29 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-var errBare = errors.New("kafka: the client authenticates as it did before Kafka 1.0, in messages without a header")
+var errRawSASL = errors.New("kafka: the client authenticates as it did before Kafka 1.0, in messages without a header")
 
 // Conversation follows one Kafka connection. The zero value is not ready: use
 // [New] or [Link.Conversation].
 type Conversation struct {
 	link      *Link
 	redirect  redirector
-	out       frame.Teller
+	out       frame.EventBuffer
 	begun     bool // the first request has passed
-	waiting   waiting
-	offsets   map[place]int64 // that the client has committed
-	positions map[place]int64 // that the client last fetched from
+	waiting   pendingList
+	offsets   map[topicPartition]int64 // the offsets that the client has committed
+	positions map[topicPartition]int64 // the offsets that the client last fetched from
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection. It does not know what other
-// connections of the client were told; see [Link].
-func New() *Conversation { return new(Link).converse() }
+// New returns the conversation of a fresh connection. It does not know what the client learned on other
+// connections; see [Link].
+func New() *Conversation { return new(Link).newConversation() }
 
-// Read takes the meaning of one message. The slice that it returns is good until
-// the next Read of the same direction.
+// Read decodes one message. The returned slice is valid until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
-	size, err := length(dir, f)
+	size, err := messageLength(dir, f)
 	if err != nil {
 		return nil, err
 	}
@@ -44,17 +43,17 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	f = f[:min(size, len(f))]
 	return c.out.Collect(dir, func() error {
 		if dir == frame.FromClient {
-			return c.asked(f, size)
+			return c.readRequest(f, size)
 		}
-		return c.answered(f, size)
+		return c.readResponse(f, size)
 	})
 }
 
-// asked takes a request, of which f may be the beginning.
-func (c *Conversation) asked(f []byte, size int) error {
+// readRequest decodes a request. The frame f may be truncated.
+func (c *Conversation) readRequest(f []byte, size int) error {
 	p := pending{request: requestOf(f), exchange: c.out.Exchanges + 1}
-	if p.bare() {
-		return errBare
+	if p.startsRawSASL() {
+		return errRawSASL
 	}
 	var body kmsg.Request
 	if p.known() {
@@ -62,7 +61,7 @@ func (c *Conversation) asked(f []byte, size int) error {
 		if body, err = p.body(f); err != nil && p.api == kmsg.Produce && size == len(f) {
 			return err
 		}
-	} else if p.matters() {
+	} else if p.mustBeDecoded() {
 		return fmt.Errorf("kafka: the client speaks %s v%d, which is not known here", p.api.Name(), p.version)
 	}
 	p.label = labelOf(p.request, body)
@@ -73,7 +72,7 @@ func (c *Conversation) asked(f []byte, size int) error {
 	switch r := body.(type) {
 	case *kmsg.ProduceRequest:
 		if size > len(f) {
-			r.Topics = nil // what is there of them may be half of it
+			r.Topics = nil // the topics of a truncated request may be incomplete
 		}
 		if c.publish(r, &p); r.Acks == 0 {
 			return nil
@@ -83,12 +82,12 @@ func (c *Conversation) asked(f []byte, size int) error {
 	case *kmsg.OffsetCommitRequest:
 		c.ack(r, &p)
 	default:
-		p.transaction, p.looks = endedBy(body), onlyLooks(body)
-		c.link.made(body)
-		c.link.member(body)
+		p.transaction, p.createsNoTopics = transactionEndedBy(body), createsNoTopics(body)
+		c.link.recordCreatedTopics(body)
+		c.link.recordGroup(body)
 		if p.label == "" {
 			p.exchange = 0
-			c.out.Tell(frame.Event{Kind: frame.Part, Member: memberOf(body)})
+			c.out.Add(frame.Event{Kind: frame.Part, Member: memberOf(body)})
 		} else {
 			c.out.Begin(frame.Request, p.label, nil).Member = memberOf(body)
 		}
@@ -100,8 +99,8 @@ func (c *Conversation) asked(f []byte, size int) error {
 	return nil
 }
 
-// answered takes a response, of which f may be the beginning.
-func (c *Conversation) answered(f []byte, size int) error {
+// readResponse decodes a response. The frame f may be truncated.
+func (c *Conversation) readResponse(f []byte, size int) error {
 	correlation := int32(binary.BigEndian.Uint32(f[sizeLength:]))
 	at, found := c.waiting.find(correlation)
 	if !found {
@@ -109,49 +108,48 @@ func (c *Conversation) answered(f []byte, size int) error {
 	}
 	p := c.waiting[at]
 	c.waiting.drop(at)
-	if p.advertises() && size > maxKept {
+	if p.hasAddresses() && size > maxBufferedResponse {
 		return fmt.Errorf("kafka: a response %s of %d bytes passed without a look for addresses", p.api.Name(), size)
 	}
 	var r kmsg.Response
 	if p.known() && size == len(f) {
 		var err error
-		if r, _, err = p.response(f); err != nil && p.matters() {
+		if r, _, err = p.response(f); err != nil && p.mustBeDecoded() {
 			return err
 		}
 	}
-	if told, ok := r.(*kmsg.MetadataResponse); ok {
-		c.link.learn(told)
-		if p.looks {
-			c.link.miss(told)
+	if decoded, ok := r.(*kmsg.MetadataResponse); ok {
+		c.link.recordTopicNames(decoded)
+		if p.createsNoTopics {
+			c.link.recordMissingTopics(decoded)
 		}
 	}
 	switch p.api {
 	case kmsg.Produce:
-		told, _ := r.(*kmsg.ProduceResponse)
-		c.published(told, &p)
+		decoded, _ := r.(*kmsg.ProduceResponse)
+		c.endPublishes(decoded, &p)
 	case kmsg.Fetch:
-		told, _ := r.(*kmsg.FetchResponse)
-		c.deliver(told)
+		decoded, _ := r.(*kmsg.FetchResponse)
+		c.deliver(decoded)
 	case kmsg.OffsetCommit:
-		c.acked(r, &p)
+		c.endAck(r, &p)
 	case kmsg.ApiVersions:
 		if p.exchange != 0 && len(f) >= minResponse+2 {
-			// In whatever version it is answered, the error is the first.
-			c.out.Tell(p.reply(failure(int16(binary.BigEndian.Uint16(f[minResponse:])))))
+			// The error code is the first field in every version of this response.
+			c.out.Add(p.reply(errorText(int16(binary.BigEndian.Uint16(f[minResponse:])))))
 		}
 	default:
 		if p.exchange != 0 {
-			c.out.Tell(p.reply(errorOf(r)))
+			c.out.Add(p.reply(errorOf(r)))
 		}
 	}
 	return nil
 }
 
-// errorOf is the first error that a response tells, its own or that of a part of it;
-// empty for none.
+// errorOf returns the first error in a response or in any of its parts, or "" if there is none.
 func errorOf(r kmsg.Response) string {
 	if r == nil {
 		return ""
 	}
-	return failure(errorCode(reflect.ValueOf(r)))
+	return errorText(errorCode(reflect.ValueOf(r)))
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// pull takes a fetch, and notes from where on the client takes records. A fetch
-// names only the partitions that have changed since the one before it (KIP-227).
+// pull decodes a fetch and records the offsets that it starts from. A fetch names only the partitions that have
+// changed since the previous fetch (KIP-227).
 func (c *Conversation) pull(r *kmsg.FetchRequest) {
 	var begins []frame.Place
 	for _, t := range r.Topics {
 		for _, partition := range t.Partitions {
-			at := place{t.Topic, t.TopicID, partition.Partition}
+			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
 			if last, known := c.positions[at]; !known || partition.FetchOffset < last {
 				begins = append(begins, frame.Place{Topic: c.link.topic(t.Topic, t.TopicID), Partition: partition.Partition, Offset: partition.FetchOffset})
 			}
@@ -20,25 +20,25 @@ func (c *Conversation) pull(r *kmsg.FetchRequest) {
 		}
 	}
 	e := c.out.Begin(frame.OneWay, pullLabel, nil)
-	e.Missed = c.link.misses()
+	e.Missed = c.link.missingTopics()
 	if len(begins) > 0 {
 		e.Fetch = &frame.Fetch{Consumer: c.link.consumer(), From: begins}
 	}
 }
 
-// deliver tells of each record of a fetch's response that the client takes. A nil
-// response is too long to be read, so that it has records.
+// deliver adds an event for each fetched record that the client hands to its application. A nil response was too
+// long to decode, which means that it has records.
 func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	if r == nil {
 		c.out.Begin(frame.Push, deliverLabel, nil)
 		return
 	}
-	var all carried
+	var all recordCollector
 	for _, t := range r.Topics {
 		topic := c.link.topic(t.Topic, t.TopicID)
 		for _, partition := range t.Partitions {
-			// Of a batch the client gets all, and leaves out what is ahead of its position.
-			all.from = c.positions[place{t.Topic, t.TopicID, partition.Partition}]
+			// The broker sends a whole batch, and the client skips the records before its position.
+			all.from = c.positions[topicPartition{t.Topic, t.TopicID, partition.Partition}]
 			all.aborted = partition.AbortedTransactions
 			all.add(topic, partition.Partition, partition.RecordBatches)
 		}
@@ -53,9 +53,8 @@ func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	}
 }
 
-// remember keeps an offset. At the bound all are forgotten: more partitions than
-// that no client of ours has.
-func remember(offsets map[place]int64, at place, offset int64) {
+// remember stores an offset. It clears a full map, because no client under test has that many partitions.
+func remember(offsets map[topicPartition]int64, at topicPartition, offset int64) {
 	if len(offsets) >= maxTopics {
 		clear(offsets)
 	}

@@ -1,8 +1,7 @@
 // Package kafkawire reads the Kafka protocol on one connection: where a message
-// ends, which request and response make one exchange, and what became of it. It
-// changes two things of what a broker tells its clients: the addresses where to
-// connect next become that of the proxy, behind which there is one broker, and the
-// newest versions of requests become the newest that we know. It does no I/O;
+// ends, which request and response make one exchange, and what became of it. It changes two things in the responses
+// of the single broker behind the proxy. The addresses become that of the proxy, and the supported
+// versions of requests are lowered to those that the codec knows. It does no I/O;
 // [Link.Conversation] gives a [frame.Rewriter].
 //
 // The exchanges:
@@ -22,19 +21,19 @@
 //   - api and what it is in small letters (api join group, api create topics): what
 //     prepares, or administers.
 //
-// What a client sends by the clock, or as often as it happens to need to, and what
-// changes nothing that outlives it, is a part: metadata, find coordinator, heartbeats,
+// A request that has no lasting effect, and that a client sends on a timer or on demand, is a Part:
+// metadata, find coordinator, heartbeats,
 // telemetry, the rest of the start of a connection. Their number differs from run to run.
 //
 // A message is a record: its subject is the topic, its key the record's. It has no
 // sequence, for Kafka counts by partition; its tag is made of topic, partition and
 // offset, and the ack of a record has the same one. The consumer is the group.
 //
-// What is not told: the records of a frame beyond [frame.MaxRead] bytes, of share
+// The codec does not decode the records of a frame beyond [frame.MaxRead] bytes, of share
 // groups, and in the formats before Kafka 0.11. Where a frame has nothing but such
 // records it is one exchange without a message.
 //
-// Facts it rests on, from the Kafka protocol guide (kafka.apache.org/protocol), the
+// The codec relies on these facts, from the Kafka protocol guide (kafka.apache.org/protocol), the
 // Kafka improvement proposals named, and where they are silent from the broker's
 // message schemas and KafkaApis.scala:
 //
@@ -65,11 +64,9 @@
 //   - A heartbeat of the newer groups also joins (epoch 0) and leaves (below 0) them
 //     (KIP-848, KIP-932, KIP-1071).
 //   - A client speaks the newest version that it and the broker know, by the broker's
-//     ApiVersions (KIP-35). With ours in place of the broker's it does what an older
-//     client does. One that does not ask, and speaks newer versions of what tells
-//     addresses or carries records, cannot be followed: its connection passes as it is
-//     and is opaque, and those that it makes next go past the proxy, where the harness
-//     finds them among the broker's connections.
+//     ApiVersions (KIP-35). With the lowered versions it behaves like an older client. The codec cannot
+//     follow a client that does not ask and uses newer versions for addresses or records. Its
+//     connection is opaque, and its next connections bypass the proxy, which the harness detects.
 //   - After a SaslHandshake v0 the client sends bare tokens (KIP-152). Such a connection
 //     cannot be followed either.
 package kafkawire

@@ -7,8 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// errorCode finds the first error that a response tells, its own or that of a
-// part of it; 0 for none.
+// errorCode returns the first error code in a response or in any of its parts, or 0 if there is none.
 func errorCode(v reflect.Value) int16 {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -37,8 +36,8 @@ func errorCode(v reflect.Value) int16 {
 	return 0
 }
 
-// failure is an error code with Kafka's name for it; empty for none.
-func failure(code int16) string {
+// errorText formats an error code with Kafka's name for it, or returns "" for no error.
+func errorText(code int16) string {
 	known := kerr.TypedErrorForCode(code)
 	switch {
 	case known == nil:

@@ -12,13 +12,12 @@ const (
 	pullLabel    = "pull"
 	deliverLabel = "deliver"
 	ackLabel     = "ack"
-	// apiPrefix begins the label of what only prepares.
+	// apiPrefix begins the label of a request that only sets things up.
 	apiPrefix = "api "
 )
 
-// labelOf names the exchange that a request begins. It is empty for what a client
-// sends by the clock, or as often as it happens to need to, and changes nothing
-// that outlives it.
+// labelOf labels the exchange that a request begins. It returns "" for a request that has no lasting effect and
+// that a client sends on a timer or on demand.
 func labelOf(q request, r kmsg.Request) string {
 	switch q.api {
 	case kmsg.Produce:
@@ -46,11 +45,11 @@ func labelOf(q request, r kmsg.Request) string {
 	if q.api.Request() == nil {
 		return apiPrefix + "other"
 	}
-	return apiPrefix + words(q.api.Name())
+	return apiPrefix + splitCamelCase(q.api.Name())
 }
 
-// memberLabel names what a heartbeat does that also joins and leaves a group, by
-// the epoch that the member gives.
+// memberLabel labels a heartbeat that also joins or leaves a group. The member's epoch shows which of the two it
+// does.
 func memberLabel(r kmsg.Request) string {
 	var epoch int32 = 1
 	switch r := r.(type) {
@@ -70,8 +69,8 @@ func memberLabel(r kmsg.Request) string {
 	return ""
 }
 
-// words parts a name at its capitals: SyncGroup is "sync group".
-func words(name string) string {
+// splitCamelCase splits a name at its capital letters: SyncGroup becomes "sync group".
+func splitCamelCase(name string) string {
 	var b strings.Builder
 	small := false
 	for _, r := range name {

@@ -9,35 +9,34 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxTopics bounds the topics whose names are known by their ids. At the bound
-// all are forgotten; a client asks for them again every few minutes.
+// maxTopics limits the map from topic ids to names. A full map is cleared; a client asks for the names again every
+// few minutes.
 const maxTopics = 1 << 14
 
-// Link is what the connections of one link share: the names of the topics, and the
-// group that the client is in. Since Kafka 4 a client asks for a topic's id on one
-// connection and names the topic by it on another, and it is in its group on a third.
-// It may be used by several goroutines at once. The zero value is ready.
+// Link holds what the connections of one link share: the names of the topics and the client's consumer group.
+// Since Kafka 4 a client learns a topic's id on one connection, uses the id on another, and joins its group on a
+// third. A Link is safe for concurrent use, and its zero value is ready to use.
 type Link struct {
-	mu     sync.Mutex
-	topics map[[16]byte]string
-	missed []string
-	group  string
-	groups bool // it is in several
+	mu              sync.Mutex
+	topics          map[[16]byte]string
+	missed          []string
+	group           string
+	inSeveralGroups bool // the client is in several groups
 }
 
 // Conversation returns the conversation of a fresh connection of the link, a
 // [*Conversation].
-func (l *Link) Conversation() frame.Conversation { return l.converse() }
+func (l *Link) Conversation() frame.Conversation { return l.newConversation() }
 
-func (l *Link) converse() *Conversation {
-	return &Conversation{link: l, offsets: map[place]int64{}, positions: map[place]int64{}}
+func (l *Link) newConversation() *Conversation {
+	return &Conversation{link: l, offsets: map[topicPartition]int64{}, positions: map[topicPartition]int64{}}
 }
 
-// learn takes the names of topics from what a client is told.
-func (l *Link) learn(told *kmsg.MetadataResponse) {
+// recordTopicNames records the topic names in a metadata response.
+func (l *Link) recordTopicNames(decoded *kmsg.MetadataResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, t := range told.Topics {
+	for _, t := range decoded.Topics {
 		if t.Topic == nil || t.TopicID == [16]byte{} {
 			continue
 		}
@@ -48,8 +47,8 @@ func (l *Link) learn(told *kmsg.MetadataResponse) {
 	}
 }
 
-// topic is the name of a topic that a message names, or gives the id of. An id
-// that nobody was told the name of is written as Kafka writes it.
+// topic returns the name of a topic that a message gives by name or by id. An unknown id is formatted as Kafka
+// formats it.
 func (l *Link) topic(name string, id [16]byte) string {
 	if id == [16]byte{} {
 		return name
@@ -66,16 +65,16 @@ func (l *Link) topic(name string, id [16]byte) string {
 func (l *Link) join(group string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.groups = l.groups || l.group != "" && l.group != group
+	l.inSeveralGroups = l.inSeveralGroups || l.group != "" && l.group != group
 	l.group = group
 }
 
-// consumer is the group that records are delivered to; empty when the client is in
-// none that we have seen, or in several, for a fetch does not name it.
+// consumer returns the group that records are delivered to. It returns "" if the client is in no known group or in
+// several, because a fetch does not name its group.
 func (l *Link) consumer() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.groups {
+	if l.inSeveralGroups {
 		return ""
 	}
 	return l.group

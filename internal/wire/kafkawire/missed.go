@@ -7,30 +7,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxMissed bounds the topics that a client is known to miss.
+// maxMissed limits how many missing topics a link remembers.
 const maxMissed = 64
 
-// onlyLooks reports whether a request asks for topics without having them made, as a consumer does. Before
-// version 4 the broker always made them.
-func onlyLooks(r kmsg.Request) bool {
+// createsNoTopics reports whether a metadata request asks for topics without creating them, as a consumer does. Before
+// version 4 the broker always created them.
+func createsNoTopics(r kmsg.Request) bool {
 	m, ok := r.(*kmsg.MetadataRequest)
 	return ok && m.Version >= 4 && !m.AllowAutoTopicCreation
 }
 
-// miss notes the topics that a client looked for in vain. librdkafka tells its group nothing of a subscription
-// to such a topic, and looks again after five minutes: this is the only sign that it will read it.
-func (l *Link) miss(told *kmsg.MetadataResponse) {
+// recordMissingTopics records the topics that a client asked for and that did not exist. librdkafka does not tell its group about
+// a subscription to such a topic, and asks again after five minutes. So this is the only sign that the client will
+// read the topic.
+func (l *Link) recordMissingTopics(decoded *kmsg.MetadataResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, t := range told.Topics {
+	for _, t := range decoded.Topics {
 		if t.Topic != nil && t.ErrorCode == kerr.UnknownTopicOrPartition.Code && len(l.missed) < maxMissed && !slices.Contains(l.missed, *t.Topic) {
 			l.missed = append(l.missed, *t.Topic)
 		}
 	}
 }
 
-// made takes back what miss has noted of the topics that a request makes: the client only looked whether it has to.
-func (l *Link) made(r kmsg.Request) {
+// recordCreatedTopics removes the topics that a request creates from the missing ones: the client only checked whether it had to
+// create them.
+func (l *Link) recordCreatedTopics(r kmsg.Request) {
 	create, ok := r.(*kmsg.CreateTopicsRequest)
 	if !ok {
 		return
@@ -42,7 +44,7 @@ func (l *Link) made(r kmsg.Request) {
 	}
 }
 
-func (l *Link) misses() []string {
+func (l *Link) missingTopics() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.missed)

@@ -8,22 +8,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// place is a partition of a topic, which a message names or gives the id of.
-type place struct {
+// topicPartition identifies a partition. A message gives its topic by name or by id.
+type topicPartition struct {
 	topic     string
 	id        [16]byte
 	partition int32
 }
 
-// share are the exchanges of a produce whose records go to one partition.
-type share struct {
-	place
+// partitionBatch counts the exchanges of a produce request whose records go to one partition.
+type partitionBatch struct {
+	topicPartition
 	exchanges int
 }
 
-// publish begins an exchange for each record of a produce, and one for those of a
-// partition that cannot be read. How a client puts its records together depends on
-// the moment; their number does not.
+// publish begins one exchange for each record of a produce request, and one for a partition whose records cannot
+// be read. How a client groups its records into requests depends on timing, but the number of records does not.
 func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 	kind := frame.Request
 	if r.Acks == 0 {
@@ -32,7 +31,7 @@ func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 	if r.TransactionID != nil {
 		p.transaction = *r.TransactionID
 	}
-	var all carried
+	var all recordCollector
 	for _, t := range r.Topics {
 		topic := c.link.topic(t.Topic, t.TopicID)
 		for _, partition := range t.Partitions {
@@ -40,40 +39,40 @@ func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 			all.add(topic, partition.Partition, partition.Records)
 			messages := all.messages[before:]
 			for _, m := range messages {
-				m.Tag = 0 // the broker has yet to give it an offset
+				m.Tag = 0 // the record has no offset yet
 				c.out.Begin(kind, p.label, m)
 			}
 			if len(messages) == 0 {
 				c.out.Begin(kind, p.label, nil)
 			}
-			p.shares = append(p.shares, share{place{t.Topic, t.TopicID, partition.Partition}, max(len(messages), 1)})
+			p.partitions = append(p.partitions, partitionBatch{topicPartition{t.Topic, t.TopicID, partition.Partition}, max(len(messages), 1)})
 		}
 	}
-	if len(p.shares) == 0 {
+	if len(p.partitions) == 0 {
 		c.out.Begin(kind, p.label, nil)
 	}
 }
 
-// published ends the exchanges of a produce, each with what became of its partition.
-func (c *Conversation) published(r *kmsg.ProduceResponse, p *pending) {
-	answers := map[place]kmsg.ProduceResponseTopicPartition{}
+// endPublishes ends the exchanges of a produce request, each with the result of its partition.
+func (c *Conversation) endPublishes(r *kmsg.ProduceResponse, p *pending) {
+	answers := map[topicPartition]kmsg.ProduceResponseTopicPartition{}
 	if r != nil {
 		for _, t := range r.Topics {
 			for _, partition := range t.Partitions {
-				answers[place{t.Topic, t.TopicID, partition.Partition}] = partition
+				answers[topicPartition{t.Topic, t.TopicID, partition.Partition}] = partition
 			}
 		}
 	}
 	end := func(text, stored string) {
 		e := p.reply(text)
 		e.Write, e.Stored = text == "", stored
-		c.out.Tell(e)
+		c.out.Add(e)
 		p.exchange++
 	}
-	for _, s := range p.shares {
-		answer, told := answers[s.place]
-		text := failure(answer.ErrorCode)
-		if !told {
+	for _, s := range p.partitions {
+		answer, decoded := answers[s.topicPartition]
+		text := errorText(answer.ErrorCode)
+		if !decoded {
 			text = "the broker does not tell what became of it"
 		}
 		for i := range int64(s.exchanges) {
@@ -84,7 +83,7 @@ func (c *Conversation) published(r *kmsg.ProduceResponse, p *pending) {
 			end(text, stored)
 		}
 	}
-	if len(p.shares) == 0 {
+	if len(p.partitions) == 0 {
 		end(errorOf(r), "")
 	}
 }

@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// maxMessages bounds the records of one frame that are told.
+	// maxMessages limits how many records of one frame become events.
 	maxMessages = 4096
-	// maxUnpacked bounds what a batch is unpacked to.
+	// maxUnpacked limits the size of a decompressed batch.
 	maxUnpacked = 8 * frame.MaxRead
 
-	// A batch begins with an offset and the length of what follows. The format is
-	// told at the same place in all of them.
+	// A batch begins with an offset and the length of the rest. The format version is at the same place in every
+	// format.
 	batchPrefix = 12
 	formatAt    = 16
 	format      = 2
@@ -35,20 +35,20 @@ const (
 	control       = 0x20
 )
 
-// carried are the records that a frame carries.
-type carried struct {
-	from     int64   // those with an offset below are left out
-	aborted  aborted // and so are those of these transactions
+// recordCollector collects the records of a frame.
+type recordCollector struct {
+	from     int64               // records below this offset are skipped
+	aborted  abortedTransactions // records of these transactions are skipped
 	messages []*frame.Message
-	unread   bool // there are others
+	unread   bool // some records could not be decoded
 }
 
-// add takes the batches of one partition.
-func (c *carried) add(topic string, partition int32, batches []byte) {
+// add decodes the batches of one partition.
+func (c *recordCollector) add(topic string, partition int32, batches []byte) {
 	for len(batches) > formatAt {
 		size := int64(binary.BigEndian.Uint32(batches[batchPrefix-4:])) + batchPrefix
 		if size > int64(len(batches)) {
-			return // a broker cuts the last one off where the client's limit is
+			return // the broker truncates the last batch at the client's size limit
 		}
 		b := batches[:size]
 		batches = batches[size:]
@@ -68,9 +68,9 @@ func (c *carried) add(topic string, partition int32, batches []byte) {
 	}
 }
 
-// read takes the records of a batch, and reports whether that was all of them.
-func (c *carried) read(topic string, partition int32, batch *kmsg.RecordBatch) bool {
-	// Of a batch that is too long, or damaged, the beginning is there.
+// read decodes the records of a batch, and reports whether it could decode all of them.
+func (c *recordCollector) read(topic string, partition int32, batch *kmsg.RecordBatch) bool {
+	// For a batch that is too long or damaged, unpack still returns the beginning.
 	records, err := unpack(batch.Records, batch.Attributes&compression)
 	for len(records) > 0 {
 		length, n := kbin.Varint(records)
@@ -101,8 +101,8 @@ func message(topic string, r *kmsg.Record) *frame.Message {
 	return m
 }
 
-// tag makes one number of where a record is, the same on its deliveries and on what
-// acknowledges it. Histories are JSON, where numbers are good up to 53 bits.
+// tag hashes a record's position into one number, which is the same on its deliveries and on its ack. The number
+// has 53 bits, because histories are JSON.
 func tag(topic string, partition int32, offset int64) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(topic), uint32(partition)), uint64(offset)))
@@ -122,7 +122,7 @@ func unpack(packed []byte, codec int16) ([]byte, error) {
 		}
 		r = unzip
 	case 2:
-		// No byte of snappy makes more than 22.
+		// One byte of snappy expands to at most 22 bytes.
 		return xerial.DecodeCapped(make([]byte, 0, min(maxUnpacked, 22*len(packed))), packed)
 	case 3:
 		r = lz4.NewReader(bytes.NewReader(packed))

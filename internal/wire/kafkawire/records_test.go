@@ -37,7 +37,7 @@ func TestRecords(t *testing.T) {
 		{"damaged", append(damaged, packed(0)...), true, 2},
 		{"too short", append(binary.BigEndian.AppendUint32(make([]byte, 8), 5), 0, 0, 0, 0, 2, 0, 0, 0), true, 0},
 	} {
-		var got carried
+		var got recordCollector
 		got.add("orders", 1, c.batches)
 		if got.unread != c.unread || len(got.messages) != c.messages {
 			t.Errorf("%s: %d records, others %v, want %d, %v", c.name, len(got.messages), got.unread, c.messages, c.unread)
@@ -59,7 +59,7 @@ func TestRecordsAreBounded(t *testing.T) {
 		many = append(many, record("", "x"))
 	}
 	for codec := range int16(5) {
-		var got carried
+		var got recordCollector
 		for range 2 {
 			got.add("orders", 0, batch(0, codec, many...))
 		}

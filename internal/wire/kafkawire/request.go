@@ -11,8 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// request is what every request says of itself, and what is needed to read its
-// response.
+// request holds the header fields of a request, which are also needed to decode its response.
 type request struct {
 	api         kmsg.Key
 	version     int16
@@ -28,25 +27,25 @@ func requestOf(f []byte) request {
 	}
 }
 
-// known reports whether the request and its response can be taken apart.
+// known reports whether the codec can decode the request and its response.
 func (q request) known() bool {
 	r := q.api.Request()
 	return r != nil && q.version >= 0 && q.version <= r.MaxVersion()
 }
 
-// matters reports whether a connection on which this cannot be read cannot be
-// followed: it tells addresses, or it carries records.
-func (q request) matters() bool {
-	return q.api == kmsg.Produce || q.api == kmsg.Fetch || q.advertises()
+// mustBeDecoded reports whether the codec must decode this request to follow the connection, because it carries records
+// or its response has addresses.
+func (q request) mustBeDecoded() bool {
+	return q.api == kmsg.Produce || q.api == kmsg.Fetch || q.hasAddresses()
 }
 
-// body reads what a request asks for. Of a message that is not whole, what is
-// returned with the error has the fields up to where it ends.
+// body decodes the body of a request. For a truncated message it returns an error, and the fields up to the end of
+// f.
 func (q request) body(f []byte) (kmsg.Request, error) {
 	r := q.api.Request()
 	r.SetVersion(q.version)
 	b := kbin.Reader{Src: f[minRequest:]}
-	b.NullableString() // the client's id, in this form whatever the version
+	b.NullableString() // the client id has this format in every version
 	if r.IsFlexible() {
 		kmsg.SkipTags(&b)
 	}
@@ -56,8 +55,7 @@ func (q request) body(f []byte) (kmsg.Request, error) {
 	return r, nil
 }
 
-// response reads the response f to the request. Head is the length of what
-// stands in front of its body.
+// response decodes the response f to the request. The result head is the length of its header.
 func (q request) response(f []byte) (r kmsg.Response, head int, err error) {
 	r = q.api.Response()
 	r.SetVersion(q.version)
@@ -71,35 +69,34 @@ func (q request) response(f []byte) (r kmsg.Response, head int, err error) {
 	return r, len(f) - len(b.Src), nil
 }
 
-// maxWaiting bounds the requests that wait for their response. A client has a
-// handful of them. Beyond it the oldest is forgotten.
+// maxWaiting limits the requests that wait for a response. Beyond it the codec forgets the oldest. Real clients
+// have only a few.
 const maxWaiting = 4096
 
 // pending is a request that waits for its response.
 type pending struct {
 	request
-	exchange uint64 // the first one that the response ends; 0 for a part
+	exchange uint64 // the first exchange that the response ends, or 0 for a Part
 	label    string
-	// Of a produce, and of what ends a transaction: the name of the transaction.
+	// transaction is the transactional id of a produce request, or of a request that ends a transaction.
 	transaction string
-	// Of a request for metadata: it has no topics made.
-	looks bool
-	// Of a produce: where its records go.
-	shares []share
-	// Of an offset commit: what it tells that is new.
-	offsets []committed
+	// createsNoTopics is true for a metadata request that creates no topics.
+	createsNoTopics bool
+	// partitions are the partitions that a produce request writes to.
+	partitions []partitionBatch
+	// offsets are the offsets that an offset commit changes.
+	offsets []committedOffset
 }
 
-// reply is the end of the exchange.
+// reply returns the event that ends the exchange.
 func (p *pending) reply(failure string) frame.Event {
 	return frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Transaction: p.transaction, Error: failure}
 }
 
-// waiting are the requests of a connection in their order, which is that of their
-// responses.
-type waiting []pending
+// pendingList holds the open requests of a connection. The broker answers them in this order.
+type pendingList []pending
 
-func (w *waiting) add(p pending) {
+func (w *pendingList) add(p pending) {
 	if len(*w) == maxWaiting {
 		*w = (*w)[1:]
 	}
@@ -107,15 +104,14 @@ func (w *waiting) add(p pending) {
 }
 
 // find returns the request that a response answers.
-func (w waiting) find(correlation int32) (at int, found bool) {
+func (w pendingList) find(correlation int32) (at int, found bool) {
 	at = slices.IndexFunc(w, func(p pending) bool { return p.correlation == correlation })
 	return at, at >= 0
 }
 
-// drop forgets a request that was answered, and those in front of it: they never
-// will be.
-func (w *waiting) drop(at int) { *w = slices.Delete(*w, 0, at+1) }
+// drop removes an answered request and all earlier ones, which will never be answered.
+func (w *pendingList) drop(at int) { *w = slices.Delete(*w, 0, at+1) }
 
-// bare reports whether the client goes on in messages that have no header: the
-// tokens of an authentication as it was before Kafka 1.0.
-func (q request) bare() bool { return q.api == kmsg.SASLHandshake && q.version == 0 }
+// startsRawSASL reports whether the client continues with messages that have no header. Before Kafka 1.0, authentication
+// tokens were sent that way.
+func (q request) startsRawSASL() bool { return q.api == kmsg.SASLHandshake && q.version == 0 }

@@ -11,33 +11,33 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxKept bounds what is kept back of a response until it is whole. It is more
-// than a broker with the default fetch.max.bytes sends.
-const maxKept = 1 << 26
+// maxBufferedResponse is the longest response that is buffered until it is complete. It is more than a broker with the default
+// fetch.max.bytes sends.
+const maxBufferedResponse = 1 << 26
 
-// redirector changes the addresses in what a broker says. It follows both
-// directions as the bytes arrive, which is ahead of what [Conversation.Read] sees.
+// redirector replaces the addresses in a broker's responses. It follows both directions as the bytes arrive, which
+// is earlier than [Conversation.Read] sees them.
 type redirector struct {
-	// The proxy's address, as clients find it.
+	// host and port are the address at which clients reach the proxy.
 	host string
 	port int32
-	err  error // it is no address
+	err  error // the proxy's address is invalid
 
-	open waiting
-	// lost: the stream cannot be followed, and all of it passes as it is.
-	lost bool
+	open pendingList
+	// undecodable is true when the stream cannot be decoded. All of it then passes unchanged.
+	undecodable bool
 
-	// Of the request that is arriving: its beginning, and how much follows.
+	// start holds the first begun bytes of the current request, and rest counts its remaining bytes.
 	start [minRequest]byte
 	begun int
 	rest  int
 
-	edit frame.Editor // of the responses
+	edit frame.Editor // edits the responses
 }
 
-// Behind tells the address that takes the place of the broker's. A connection whose
-// proxy has none passes as it is, unread.
-func (c *Conversation) Behind(addr string) {
+// SetProxyAddress sets the address that replaces the broker's. With an invalid address the connection passes unchanged and
+// is not decoded.
+func (c *Conversation) SetProxyAddress(addr string) {
 	r := &c.redirect
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -52,11 +52,11 @@ func (c *Conversation) Behind(addr string) {
 	r.host, r.port = host, int32(n)
 }
 
-// Rewrite notes what the client asks for, and changes the responses that tell an
-// address or the versions of requests. What it returns in place of p is the caller's.
+// Rewrite records the client's requests, and changes the responses that contain an address or the supported
+// versions. The caller owns the returned bytes.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir == frame.FromClient {
-		c.redirect.requests(p)
+		c.redirect.trackRequests(p)
 		return p
 	}
 	return c.redirect.edit.Edit(p, c.redirect.next)
@@ -70,8 +70,8 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.redirect.edit.Rest()
 }
 
-func (r *redirector) requests(p []byte) {
-	for len(p) > 0 && !r.lost {
+func (r *redirector) trackRequests(p []byte) {
+	for len(p) > 0 && !r.undecodable {
 		if r.rest > 0 {
 			n := min(r.rest, len(p))
 			p, r.rest = p[n:], r.rest-n
@@ -83,9 +83,9 @@ func (r *redirector) requests(p []byte) {
 			return
 		}
 		r.begun = 0
-		size, err := length(frame.FromClient, r.start[:])
+		size, err := messageLength(frame.FromClient, r.start[:])
 		q := requestOf(r.start[:])
-		if r.lost = err != nil || q.bare(); r.lost {
+		if r.undecodable = err != nil || q.startsRawSASL(); r.undecodable {
 			return
 		}
 		r.rest = size - len(r.start)
@@ -93,25 +93,25 @@ func (r *redirector) requests(p []byte) {
 	}
 }
 
-// next returns how many bytes from the start of p can be decided on, and what takes their place
-// when they are changed. It returns 0 while p is too short to tell.
+// next returns how many bytes at the start of p it has decided on, and their replacement if they change. It
+// returns 0 if it needs more bytes.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
-	if r.lost {
+	if r.undecodable {
 		return len(p), nil
 	}
 	if len(p) < minResponse {
 		return 0, nil
 	}
-	size, err := length(frame.FromServer, p)
+	size, err := messageLength(frame.FromServer, p)
 	if err != nil {
-		r.lost = true
+		r.undecodable = true
 		return len(p), nil
 	}
 	at, found := r.open.find(int32(binary.BigEndian.Uint32(p[sizeLength:])))
 	if !found {
 		return size, nil
 	}
-	if r.open[at].redirects() && size <= maxKept {
+	if r.open[at].mayNeedRewrite() && size <= maxBufferedResponse {
 		if size > len(p) {
 			return 0, nil
 		}
@@ -121,14 +121,13 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 	return size, changed
 }
 
-// redirects reports whether the response is one that may have to be changed, as far
-// as we can read it.
-func (q request) redirects() bool {
-	return q.advertises() && q.known() || q.api == kmsg.ApiVersions
+// mayNeedRewrite reports whether the response may need a change and the codec can decode it.
+func (q request) mayNeedRewrite() bool {
+	return q.hasAddresses() && q.known() || q.api == kmsg.ApiVersions
 }
 
-// advertises reports whether the response can tell addresses to connect to.
-func (q request) advertises() bool {
+// hasAddresses reports whether the response can contain addresses to connect to.
+func (q request) hasAddresses() bool {
 	switch q.api {
 	case kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.ShareFetch, kmsg.ShareAcknowledge:
 		return true
@@ -140,31 +139,30 @@ func (q request) advertises() bool {
 	return false
 }
 
-// change returns the response f with what has to be changed, or nil when that is
-// nothing, or when it cannot be read.
+// change returns the changed response f, or nil if it needs no change or cannot be decoded.
 func (r *redirector) change(q request, f []byte) []byte {
 	if r.host == "" {
 		return nil
 	}
 	if q.api == kmsg.ApiVersions {
-		return capped(q, f)
+		return limitVersions(q, f)
 	}
 	response, head, err := q.response(f)
 	if err != nil || !r.replace(response) {
 		return nil
 	}
-	return rewritten(f, head, response)
+	return withBody(f, head, response)
 }
 
-// rewritten is the message f with another body behind its head.
-func rewritten(f []byte, head int, body kmsg.Response) []byte {
+// withBody returns the message f with its body replaced.
+func withBody(f []byte, head int, body kmsg.Response) []byte {
 	out := body.AppendTo(append(make([]byte, 0, len(f)+64), f[:head]...))
 	binary.BigEndian.PutUint32(out, uint32(len(out)-sizeLength))
 	return out
 }
 
-// replace changes the addresses of a response, and reports whether any was
-// another one. A coordinator that was not found has no host.
+// replace puts the proxy's address into a response, and reports whether that changed anything. A coordinator that
+// was not found has no host, and keeps none.
 func (r *redirector) replace(response kmsg.Response) (changed bool) {
 	set := func(host *string, port *int32) {
 		if *host != "" && (*host != r.host || *port != r.port) {

@@ -164,7 +164,7 @@ func TestWhatIsKeptBack(t *testing.T) {
 			f := c.answer.f
 			var out []byte
 			for _, end := range []int{3, 7, 9, len(f) - 1, len(f)} {
-				out = append(out, talk.Rewrite(frame.FromServer, f[len(out)+talk.redirect.edit.Kept():end])...)
+				out = append(out, talk.Rewrite(frame.FromServer, f[len(out)+talk.redirect.edit.Buffered():end])...)
 				want := end
 				if end < minResponse || c.kept && end < len(f) {
 					want = 0
@@ -182,16 +182,16 @@ func TestWhatIsKeptBack(t *testing.T) {
 
 func TestRest(t *testing.T) {
 	c := fresh()
-	told := answer(0, 13, metadata("broker", 9092)).f
+	decoded := answer(0, 13, metadata("broker", 9092)).f
 	c.Rewrite(frame.FromClient, ask(0, 13, &kmsg.MetadataRequest{}).f)
-	if got := c.Rewrite(frame.FromServer, told[:20]); len(got) != 0 {
+	if got := c.Rewrite(frame.FromServer, decoded[:20]); len(got) != 0 {
 		t.Errorf("passed: %q", got)
 	}
 	if got := c.Rest(frame.FromClient); len(got) != 0 {
 		t.Errorf("of the client is left %q", got)
 	}
-	if got := c.Rest(frame.FromServer); !bytes.Equal(got, told[:20]) {
-		t.Errorf("left is %q, want %q", got, told[:20])
+	if got := c.Rest(frame.FromServer); !bytes.Equal(got, decoded[:20]) {
+		t.Errorf("left is %q, want %q", got, decoded[:20])
 	}
 	if got := c.Rest(frame.FromServer); len(got) != 0 {
 		t.Errorf("left is still %q", got)
@@ -200,7 +200,7 @@ func TestRest(t *testing.T) {
 
 // TestLost: a stream that cannot be followed passes, and so does what was kept back.
 func TestLost(t *testing.T) {
-	told := answer(0, 13, metadata("broker", 9092)).f
+	decoded := answer(0, 13, metadata("broker", 9092)).f
 	for name, hello := range map[string][]byte{
 		"TLS":         []byte("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\x00"),
 		"bare tokens": ask(1, 0, &kmsg.SASLHandshakeRequest{Mechanism: "PLAIN"}).f,
@@ -208,10 +208,10 @@ func TestLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := fresh()
 			c.Rewrite(frame.FromClient, ask(0, 13, &kmsg.MetadataRequest{}).f)
-			c.Rewrite(frame.FromServer, told[:20])
+			c.Rewrite(frame.FromServer, decoded[:20])
 			c.Rewrite(frame.FromClient, hello)
-			if got := c.Rewrite(frame.FromServer, told[20:]); !bytes.Equal(got, told) {
-				t.Errorf("got %q, want %q", got, told)
+			if got := c.Rewrite(frame.FromServer, decoded[20:]); !bytes.Equal(got, decoded) {
+				t.Errorf("got %q, want %q", got, decoded)
 			}
 			if _, err := c.Read(frame.FromClient, hello); err == nil {
 				t.Error("Read is no error")
@@ -220,7 +220,7 @@ func TestLost(t *testing.T) {
 	}
 	c := fresh()
 	c.Rewrite(frame.FromClient, ask(0, 13, &kmsg.MetadataRequest{}).f)
-	for _, p := range []string{"HTTP", "/1.1 400 Bad Request", string(told)} {
+	for _, p := range []string{"HTTP", "/1.1 400 Bad Request", string(decoded)} {
 		want := p
 		if p == "HTTP" {
 			want = ""
@@ -236,17 +236,17 @@ func TestLost(t *testing.T) {
 func TestAddress(t *testing.T) {
 	for _, addr := range []string{"", "localhost", "localhost:http", "localhost:65536"} {
 		c := New()
-		c.Behind(addr)
+		c.SetProxyAddress(addr)
 		if _, err := c.Split(frame.FromClient, nil); err == nil {
 			t.Errorf("%q is taken for an address", addr)
 		}
 		c.Rewrite(frame.FromClient, ask(0, 13, &kmsg.MetadataRequest{}).f)
-		if told := answer(0, 13, metadata("broker", 9092)).f; !bytes.Equal(c.Rewrite(frame.FromServer, told), told) {
+		if decoded := answer(0, 13, metadata("broker", 9092)).f; !bytes.Equal(c.Rewrite(frame.FromServer, decoded), decoded) {
 			t.Errorf("%q is told to clients", addr)
 		}
 	}
 	c := New()
-	if c.Behind("[::1]:80"); c.redirect.host != "::1" || c.redirect.port != 80 || c.redirect.err != nil {
+	if c.SetProxyAddress("[::1]:80"); c.redirect.host != "::1" || c.redirect.port != 80 || c.redirect.err != nil {
 		t.Errorf("an IPv6 address is %q, %d, %v", c.redirect.host, c.redirect.port, c.redirect.err)
 	}
 }

@@ -27,16 +27,15 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if c.redirect.err != nil {
 		return 0, c.redirect.err
 	}
-	return length(dir, p)
+	return messageLength(dir, p)
 }
 
-// length is that of the message at the start of p with its size, or 0 when p is
-// too short to tell.
-func length(dir frame.Direction, p []byte) (int, error) {
+// messageLength returns the length of the message at the start of p, including its size field, or 0 if p is too short.
+func messageLength(dir frame.Direction, p []byte) (int, error) {
 	if len(p) < sizeLength {
 		return 0, nil
 	}
-	// A TLS record of a handshake or an alert, of version 3.x.
+	// These bytes begin a TLS handshake or alert record of version 3.x.
 	if (p[0] == 0x16 || p[0] == 0x15) && p[1] == 3 {
 		return 0, errTLS
 	}

@@ -43,7 +43,7 @@ func TestOpaque(t *testing.T) {
 	asked := func(key kmsg.Key, version int16) said {
 		return raw(frame.FromClient, string(binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(nil, uint16(key)), uint16(version)))+"\x00\x00\x00\x01")
 	}
-	long := binary.BigEndian.AppendUint32(nil, maxKept)
+	long := binary.BigEndian.AppendUint32(nil, maxBufferedResponse)
 	long = append(append(long, 0, 0, 0, 1), make([]byte, frame.MaxRead-minResponse)...)
 	for _, c := range []struct {
 		name       string
@@ -94,7 +94,7 @@ func TestTopicsAreBounded(t *testing.T) {
 	for i := range maxTopics + 1 {
 		m := metadata("b", 1)
 		binary.BigEndian.PutUint32(m.Topics[0].TopicID[:], uint32(i+1))
-		l.learn(m)
+		l.recordTopicNames(m)
 	}
 	if len(l.topics) != 1 {
 		t.Errorf("%d topics are known", len(l.topics))

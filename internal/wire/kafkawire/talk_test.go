@@ -21,7 +21,7 @@ const proxy = "127.0.0.1:19092"
 // fresh is the conversation of a connection through the proxy.
 func fresh() *Conversation {
 	c := New()
-	c.Behind(proxy)
+	c.SetProxyAddress(proxy)
 	return c
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// endedBy is the transactional id whose open transaction a request ends; empty for none.
-func endedBy(r kmsg.Request) string {
+// transactionEndedBy returns the transactional id whose open transaction the request ends, or "" if there is none.
+func transactionEndedBy(r kmsg.Request) string {
 	switch r := r.(type) {
 	case *kmsg.EndTxnRequest:
 		return r.TransactionalID
@@ -19,13 +19,13 @@ func endedBy(r kmsg.Request) string {
 	return ""
 }
 
-// aborted are the aborted transactions that reach into what a fetch brings of a partition. The
-// broker lists them only for a client that reads what is committed.
-type aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
+// abortedTransactions lists the aborted transactions in the fetched part of a partition. The broker lists them only for a
+// client with the isolation level read_committed.
+type abortedTransactions []kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// hides reports whether the client keeps a batch from its application. It has to be asked of each
-// batch in turn: the list tells where a transaction begins, and its marker in the log where it ends.
-func (a *aborted) hides(b *kmsg.RecordBatch) bool {
+// hides reports whether the client hides a batch from its application. It must be called for each batch in order,
+// because the list shows where a transaction begins and a marker in the log shows where it ends.
+func (a *abortedTransactions) hides(b *kmsg.RecordBatch) bool {
 	begun := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 		return t.ProducerID == b.ProducerID && t.FirstOffset <= b.FirstOffset
 	}

@@ -7,26 +7,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// unsupportedVersion is the error of an ApiVersions in a version that the broker does
-// not know.
+// unsupportedVersion is the error code for an ApiVersions request in a version that the broker does not know.
 const unsupportedVersion = 35
 
-// capped returns the response f to an ApiVersions request with no newer version of
-// anything than we can read, so that the client speaks none: what it would be told in a
-// newer one could lead it past the proxy. It is nil when there is nothing to change.
-func capped(q request, f []byte) []byte {
+// limitVersions lowers the versions in the ApiVersions response f to the newest that the codec can decode. A newer
+// version could carry addresses that lead the client past the proxy. It returns nil if nothing changes.
+func limitVersions(q request, f []byte) []byte {
 	if len(f) < minResponse+2 {
 		return nil
 	}
 	if binary.BigEndian.Uint16(f[minResponse:]) == unsupportedVersion {
-		q.version = 0 // it answers in the oldest one
+		q.version = 0 // the broker then answers in the oldest version
 	}
 	latest := q.api.Response().MaxVersion()
 	newer := q.version > latest
 	q.version = min(q.version, latest)
 	r, head, err := q.response(f)
 	if err != nil || newer && !bytes.Equal(r.AppendTo(nil), f[head:]) {
-		return nil // it is not written as the last version that we know
+		return nil // the response differs from the newest format that we know
 	}
 	changed := false
 	keys := r.(*kmsg.ApiVersionsResponse).ApiKeys
@@ -40,5 +38,5 @@ func capped(q request, f []byte) []byte {
 	if !changed {
 		return nil
 	}
-	return rewritten(f, head, r)
+	return withBody(f, head, r)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// answer is what JetStream says to a publish or to a call of its API.
+// answer is JetStream's response to a publish or to an API call.
 type answer struct {
 	Stream string `json:"stream"`
 	// Seq is a position in the stream or, with a Type, a number within a batch.
@@ -17,7 +17,7 @@ type answer struct {
 	// Batch is the id of a batch that has ended with Count messages.
 	Batch string `json:"batch"`
 	Count uint64 `json:"count"`
-	// Type is ack, gap or err in the course of a fast batch. A gap begins at Expected.
+	// Type is ack, gap or err during a fast batch. A gap begins at Expected.
 	Type     string `json:"type"`
 	Expected uint64 `json:"last_seq"`
 	Error    *struct {
@@ -29,7 +29,7 @@ type answer struct {
 	refusal string
 }
 
-// readAnswer reads a message with its status. What is not JetStream's says nothing.
+// readAnswer parses a message with its status. A body that is not a JetStream response gives an empty answer.
 func readAnswer(body []byte, status string) (a answer) {
 	switch {
 	case status >= "400":
@@ -44,7 +44,7 @@ func readAnswer(body []byte, status string) (a answer) {
 	return a
 }
 
-// reply ends the exchange that waits for m, which says a.
+// reply returns the event that ends the exchange p with the message m and its parsed answer a.
 func reply(p pending, m *frame.Message, a answer) frame.Event {
 	event := frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Message: m, Error: a.refusal}
 	stored := p.label == "publish" && a.Stream != "" && a.refusal == ""
@@ -54,7 +54,7 @@ func reply(p pending, m *frame.Message, a answer) frame.Event {
 	if p.batch != nil {
 		event.Batch = a.covers(p.batch.ID, p.batch.Last)
 		if event.Batch == nil || event.Batch.Last != p.batch.Last {
-			m.Sequence = 0 // the position is that of an earlier message
+			m.Sequence = 0 // the position belongs to an earlier message
 		}
 	}
 	return event

@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// What a message does to its fast batch, as its reply subject says; 0 starts the batch.
+// The operations in the reply subject of a fast batch. The operation 0 starts the batch.
 const (
 	fastAppend = "1"
 	fastCommit = "2"
@@ -37,13 +37,13 @@ func readFast(subject string) (s fastSubject, found bool) {
 
 func (s fastSubject) commits() bool { return s.operation == fastCommit || s.operation == fastEnd }
 
-// end is what the batch's commit waits on, and no subject: a replicated stream may answer the commit
-// on the reply subject of an earlier message.
-func (s fastSubject) end() string { return "end of " + s.id }
+// commitKey returns the key under which the batch's commit waits for its answer. The key is not a subject, because a
+// replicated stream may answer the commit on the reply subject of an earlier message.
+func (s fastSubject) commitKey() string { return "end of " + s.id }
 
-// batched makes a publish a part of its batch, if it has one. It returns what the publish waits on for
-// its answer; empty where none is due.
-func batched(e *frame.Event) (awaits string) {
+// assignBatch adds the batch, if there is one, to the event of a publish. It returns the key under which the publish
+// waits for its answer, or "" if no answer is due.
+func assignBatch(e *frame.Event) (awaits string) {
 	m := e.Message
 	member := func(id string, number uint64, stored bool) {
 		e.Batch = &frame.Batch{ID: id, First: number, Last: number, Key: header(m, "Nats-Msg-Id")}
@@ -54,7 +54,7 @@ func batched(e *frame.Event) (awaits string) {
 	s, fast := readFast(m.Reply)
 	if !fast {
 		if id := header(m, "Nats-Batch-Id"); id != "" {
-			number, _ := strconv.ParseUint(header(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses what is no number
+			number, _ := strconv.ParseUint(header(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses a value that is not a number
 			member(id, number, header(m, "Nats-Batch-Commit") != "eob")
 		}
 		return m.Reply
@@ -66,20 +66,20 @@ func batched(e *frame.Event) (awaits string) {
 	member(s.id, s.number, s.operation != fastEnd)
 	switch {
 	case s.commits():
-		return s.end()
+		return s.commitKey()
 	case s.operation == fastAppend:
 		return ""
 	}
 	return m.Reply
 }
 
-// fastAnswer takes what the server says of a fast batch. Only the start and the commit are sure to
-// be answered, so that all else is the server's own message.
-func (c *Conversation) fastAnswer(s fastSubject, m *frame.Message, status string) frame.Event {
+// readFastBatchAnswer decodes a server message about a fast batch. Only the start and the commit are always answered, so
+// every other message counts as a push.
+func (c *Conversation) readFastBatchAnswer(s fastSubject, m *frame.Message, status string) frame.Event {
 	a := readAnswer(m.Data, status)
 	p, found := c.waiting.take(m.Subject)
 	if !found && a.Type == "" && (s.commits() || a.Batch != "") {
-		p, found = c.waiting.take(s.end())
+		p, found = c.waiting.take(s.commitKey())
 	}
 	if found {
 		return reply(p, m, a)
@@ -89,8 +89,8 @@ func (c *Conversation) fastAnswer(s fastSubject, m *frame.Message, status string
 	return event
 }
 
-// covers is which messages of a batch the answer to the one with the number speaks of; nil where it
-// promises nothing.
+// covers returns the messages of a batch that this answer confirms or refuses, or nil if there are none. The
+// parameter number is that of the answered message.
 func (a answer) covers(id string, number uint64) *frame.Batch {
 	b := &frame.Batch{ID: id, First: 1}
 	switch {
@@ -102,7 +102,7 @@ func (a answer) covers(id string, number uint64) *frame.Batch {
 		b.First, b.Last = a.Seq, a.Seq
 	case a.Batch != "" && a.refusal == "":
 		b.Last = a.Count
-	case a.refusal != "" || a.Stream != "": // a server that knows no batches stores each message at once
+	case a.refusal != "" || a.Stream != "": // a server without batch support stores each message at once
 		b.First, b.Last = number, number
 	}
 	if b.Last < b.First {

@@ -7,25 +7,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// lone makes a server look as if it were of no cluster. A client that has learnt the cluster's
-// addresses goes there when its connection breaks, past the proxy. A server tells them again
-// whenever they change, so all that it says is followed.
-type lone struct {
-	edit frame.Editor
-	lost bool // the stream cannot be read, and passes as it is
+// clusterHider hides the addresses of a cluster from the client. A client that knows them would connect there after a
+// broken connection, and bypass the proxy. The server sends them again whenever they change, so every server
+// message is checked.
+type clusterHider struct {
+	edit        frame.Editor
+	undecodable bool // the stream cannot be decoded, and passes unchanged
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
 
-// Behind has no use for the proxy's address: a client keeps the one that it was given.
-func (c *Conversation) Behind(string) {}
+// SetProxyAddress ignores the proxy's address, because a NATS client keeps the address that it was given.
+func (c *Conversation) SetProxyAddress(string) {}
 
 // Rewrite takes the addresses of the cluster out of every INFO.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromServer {
 		return p
 	}
-	return c.lone.edit.Edit(p, c.lone.next)
+	return c.hider.edit.Edit(p, c.hider.next)
 }
 
 // Rest returns a control line of the server whose end never came.
@@ -33,18 +33,18 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromServer {
 		return nil
 	}
-	return c.lone.edit.Rest()
+	return c.hider.edit.Rest()
 }
 
 // next decides on the message at the start of p, as [frame.Editor.Edit] asks.
-func (s *lone) next(p []byte) (n int, changed []byte) {
-	if s.lost {
+func (s *clusterHider) next(p []byte) (n int, changed []byte) {
+	if s.undecodable {
 		return len(p), nil
 	}
-	l, err := read(frame.FromServer, p)
+	l, err := parseControlLine(frame.FromServer, p)
 	switch {
 	case err != nil:
-		s.lost = true
+		s.undecodable = true
 		return len(p), nil
 	case l.verb == msg || l.verb == hmsg:
 		return l.size + l.data + len("\r\n"), nil
@@ -54,7 +54,7 @@ func (s *lone) next(p []byte) (n int, changed []byte) {
 	return l.size, nil
 }
 
-// withoutCluster is the line of an INFO with these fields but the addresses; nil where it has none.
+// withoutCluster returns the INFO line without the cluster's addresses, or nil if it has none.
 func withoutCluster(text []byte) []byte {
 	var fields map[string]json.RawMessage
 	if !bytes.Contains(text, []byte(`connect_urls"`)) || json.Unmarshal(text, &fields) != nil {
@@ -64,7 +64,7 @@ func withoutCluster(text []byte) []byte {
 	delete(fields, "ws_connect_urls")
 	text, err := json.Marshal(fields)
 	if err != nil {
-		return nil // what was decoded encodes
+		return nil // cannot happen for fields that were just decoded
 	}
 	return append(append([]byte("INFO "), text...), "\r\n"...)
 }

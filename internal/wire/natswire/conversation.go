@@ -16,8 +16,8 @@ type Conversation struct {
 	// connecting is the exchange of a CONNECT that is not confirmed yet.
 	connecting uint64
 	library    bool
-	waiting    waiting
-	lone       lone
+	waiting    pendingBySubject
+	hider      clusterHider
 	scratch    [2][1]frame.Event
 }
 
@@ -26,10 +26,9 @@ var _ frame.Conversation = (*Conversation)(nil)
 // New returns the conversation of a fresh connection.
 func New() *Conversation { return &Conversation{waiting: newWaiting()} }
 
-// Read takes the meaning of one message. The slice that it returns is good
-// until the next Read of the same direction.
+// Read decodes one message. The returned slice is valid until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
-	l, err := read(dir, f)
+	l, err := parseControlLine(dir, f)
 	if err != nil {
 		return nil, err
 	}
@@ -38,41 +37,40 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	}
 	switch l.verb {
 	case info:
-		var told serverInfo
-		_ = json.Unmarshal(l.text, &told) // what cannot be read tells nothing
-		return c.one(dir, frame.Event{Kind: frame.Part, Backend: told.ClientID}), nil
+		var server serverInfo
+		_ = json.Unmarshal(l.text, &server) // an unreadable INFO only lacks the client id
+		return c.singleEvent(dir, frame.Event{Kind: frame.Part, Backend: server.ClientID}), nil
 	case connect:
 		event := c.begin(frame.Request, "connect", nil)
 		c.connecting, c.library = event.Exchange, isLibrary(l.text)
-		return c.one(dir, event), nil
+		return c.singleEvent(dir, event), nil
 	case pong, ok, fail:
 		if dir == frame.FromServer {
-			return c.one(dir, c.connected(l)), nil
+			return c.singleEvent(dir, c.readConnectAnswer(l)), nil
 		}
 	case pub, hpub:
-		return c.one(dir, c.published(l, message(l, f))), nil
+		return c.singleEvent(dir, c.readPublish(l, message(l, f))), nil
 	case msg, hmsg:
-		return c.one(dir, c.delivered(l, message(l, f), f)), nil
+		return c.singleEvent(dir, c.readDelivery(l, message(l, f), f)), nil
 	}
-	return c.one(dir, frame.Event{Kind: frame.Part}), nil
+	return c.singleEvent(dir, frame.Event{Kind: frame.Part}), nil
 }
 
-// one is a single event, in the memory that the direction has for it.
-func (c *Conversation) one(dir frame.Direction, e frame.Event) []frame.Event {
+// singleEvent returns a single event in the direction's reusable slice.
+func (c *Conversation) singleEvent(dir frame.Direction, e frame.Event) []frame.Event {
 	s := &c.scratch[dir]
 	s[0] = e
 	return s[:1:1]
 }
 
-// begin numbers an event.
+// begin returns an event that starts the next exchange.
 func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) frame.Event {
 	c.exchanges++
 	return frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m}
 }
 
-// connected takes PONG, +OK or -ERR, the first of which ends the exchange of
-// CONNECT.
-func (c *Conversation) connected(l line) frame.Event {
+// readConnectAnswer handles PONG, +OK or -ERR. The first of these ends the exchange of CONNECT.
+func (c *Conversation) readConnectAnswer(l controlLine) frame.Event {
 	if c.connecting == 0 {
 		return frame.Event{Kind: frame.Part}
 	}
@@ -84,12 +82,12 @@ func (c *Conversation) connected(l line) frame.Event {
 	return event
 }
 
-// published takes a client's PUB or HPUB.
-func (c *Conversation) published(l line, m *frame.Message) frame.Event {
+// readPublish decodes a client's PUB or HPUB.
+func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event {
 	label, answered := labelOf(m)
 	event, awaits := c.begin(frame.OneWay, label, m), m.Reply
 	if label == "publish" {
-		awaits = batched(&event)
+		awaits = assignBatch(&event)
 	}
 	if answered && awaits != "" {
 		event.Kind = frame.Request
@@ -98,18 +96,18 @@ func (c *Conversation) published(l line, m *frame.Message) frame.Event {
 	return event
 }
 
-// delivered takes a server's MSG or HMSG.
-func (c *Conversation) delivered(l line, m *frame.Message, f []byte) frame.Event {
+// readDelivery decodes a server's MSG or HMSG.
+func (c *Conversation) readDelivery(l controlLine, m *frame.Message, f []byte) frame.Event {
 	status := statusOf(l, f)
 	delivery := strings.HasPrefix(m.Reply, ackPrefix)
 	if !delivery && !strings.HasPrefix(status, "1") {
 		if s, fast := readFast(m.Subject); fast {
-			return c.fastAnswer(s, m, status)
+			return c.readFastBatchAnswer(s, m, status)
 		}
 		if p, found := c.waiting.take(m.Subject); found {
 			body := m.Data
 			if p.label != "publish" && !strings.HasPrefix(p.label, "api ") {
-				body = nil // it is not JetStream that answers
+				body = nil // the answer does not come from JetStream
 			}
 			return reply(p, m, readAnswer(body, status))
 		}
@@ -118,7 +116,7 @@ func (c *Conversation) delivered(l line, m *frame.Message, f []byte) frame.Event
 		return frame.Event{Kind: frame.Part}
 	}
 	if delivery {
-		m.Sequence, m.Consumer = origin(m.Reply)
+		m.Sequence, m.Consumer = parseAckSubject(m.Reply)
 	}
 	return c.begin(frame.Push, "deliver", m)
 }

@@ -240,7 +240,7 @@ func TestOrigin(t *testing.T) {
 		{"$JS.ACK.s.c", 0, ""},
 		{"$JS.ACK." + strings.Repeat("1.", 20), 0, ""},
 	} {
-		if sequence, consumer := origin(c.subject); sequence != c.sequence || consumer != c.consumer {
+		if sequence, consumer := parseAckSubject(c.subject); sequence != c.sequence || consumer != c.consumer {
 			t.Errorf("origin(%q) = %d, %q; want %d, %q", c.subject, sequence, consumer, c.sequence, c.consumer)
 		}
 	}
@@ -266,7 +266,7 @@ func TestWaitingIsBounded(t *testing.T) {
 		play(t, c, "> "+data("PUB o _INBOX.same", "", ""))
 	}
 	total := 0
-	for _, list := range c.waiting.on {
+	for _, list := range c.waiting.bySubject {
 		total += len(list)
 	}
 	if total != maxWaiting || len(c.waiting.ring) != maxWaiting {

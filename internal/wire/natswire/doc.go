@@ -3,7 +3,7 @@
 // became of it. It does no I/O. [New] gives a [frame.Rewriter], which keeps the
 // addresses of a cluster from the client.
 //
-// Facts it rests on, from the NATS documentation ("Client Protocol", "JetStream
+// The codec relies on these facts, from the NATS documentation ("Client Protocol", "JetStream
 // wire API Reference", and the architecture records ADR-4 headers, ADR-15
 // JetStream subject mapping), and where it is silent from nats-server's parser.go,
 // jetstream_api.go, jetstream_batching.go, stream.go and consumer.go:

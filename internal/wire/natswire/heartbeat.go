@@ -2,8 +2,8 @@ package natswire
 
 import "encoding/json"
 
-// Heartbeats reports whether the client is a library. Each of them sends PINGs and gives up a
-// connection that answers none, by default after minutes, which is too seldom for a trial to see.
+// Heartbeats reports whether the client is a NATS library. Every library sends PINGs and closes a connection that
+// does not answer them. By default that takes minutes, which is too long for a trial to observe.
 func (c *Conversation) Heartbeats() bool { return c.library }
 
 // isLibrary reports whether the options of a CONNECT name a language and a version, as libraries do.

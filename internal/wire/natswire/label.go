@@ -12,15 +12,15 @@ import (
 
 const (
 	ackPrefix = "$JS.ACK."
-	// pullWords are the constant words of a pull.
+	// pullWords begins the API subject of a pull.
 	pullWords = "CONSUMER.MSG.NEXT"
 )
 
-// labelOf names what a client publishes. answered says that a reply subject,
-// when there is one, waits for one answer.
+// labelOf labels a message that a client publishes. The result answered is true if the message's reply subject, if
+// it has one, expects exactly one answer.
 func labelOf(m *frame.Message) (label string, answered bool) {
 	if strings.HasPrefix(m.Subject, ackPrefix) {
-		m.Sequence, m.Consumer = origin(m.Subject)
+		m.Sequence, m.Consumer = parseAckSubject(m.Subject)
 		m.Delay = delayOf(m.Data)
 		return ackLabel(m.Data)
 	}
@@ -57,7 +57,7 @@ func ackLabel(data []byte) (label string, answered bool) {
 	return "ack", true
 }
 
-// delayOf is for how long a refusal puts its message off. The server reads a duration in JSON or in words.
+// delayOf returns the redelivery delay that a -NAK asks for. The server accepts the duration as JSON or as text.
 func delayOf(data []byte) time.Duration {
 	text, refuses := bytes.CutPrefix(data, []byte("-NAK"))
 	if !refuses {
@@ -65,14 +65,14 @@ func delayOf(data []byte) time.Duration {
 	}
 	var asked struct{ Delay time.Duration }
 	if json.Unmarshal(text, &asked) != nil {
-		asked.Delay, _ = time.ParseDuration(string(bytes.TrimSpace(text))) // what the server cannot read is no delay
+		asked.Delay, _ = time.ParseDuration(string(bytes.TrimSpace(text))) // the server treats an unreadable duration as no delay
 	}
 	return max(0, asked.Delay)
 }
 
-// origin reads where a delivery comes from off its ack subject. Of a subject
-// of neither form it tells nothing.
-func origin(subject string) (sequence uint64, consumer string) {
+// parseAckSubject reads the stream position and the consumer from the ack subject of a delivery. It returns zero values for
+// a subject in an unknown format.
+func parseAckSubject(subject string) (sequence uint64, consumer string) {
 	tokens := strings.SplitN(subject, ".", 14)
 	const consumerAt, sequenceAt = 3, 5
 	shift := 0
@@ -141,7 +141,7 @@ func apiWords(words []string) int {
 	case "INFO":
 		return 1
 	}
-	// An API of a later server: its first word may be a name, so it is not told.
+	// This is an API of a newer server. Its first word may be a name, so the label leaves it out.
 	words[0] = "other"
 	return 1
 }

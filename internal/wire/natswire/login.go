@@ -7,13 +7,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Login is a conversation that logs in for a client which does not do it itself: some
-// clients, nats.js among them, do not read a user and a password from a URL. Of what
-// the client says only CONNECT is changed, and only one that has no credentials of any kind.
+// Login is a conversation that adds credentials to the client's CONNECT if that has none. Some clients, such as
+// nats.js, ignore the user and password in a URL. Login changes nothing else that the client sends.
 type Login struct {
 	*Conversation
 	user, password string
-	kept           []byte
+	buffer         []byte
 	done           bool
 }
 
@@ -30,17 +29,17 @@ func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromClient || l.done {
 		return l.Conversation.Rewrite(dir, p)
 	}
-	l.kept = append(l.kept, p...)
-	end := bytes.IndexByte(l.kept, '\n')
-	if v, _, maybe := verbOf(dir, l.kept); v == connect && end < 0 && len(l.kept) < maxLine || v == none && maybe {
+	l.buffer = append(l.buffer, p...)
+	end := bytes.IndexByte(l.buffer, '\n')
+	if v, _, maybe := verbOf(dir, l.buffer); v == connect && end < 0 && len(l.buffer) < maxLine || v == none && maybe {
 		return nil
 	}
-	first := l.kept
-	l.kept, l.done = nil, true
+	first := l.buffer
+	l.buffer, l.done = nil, true
 	if end < 0 {
 		return first
 	}
-	return append(l.entered(first[:end+1]), first[end+1:]...)
+	return append(l.withCredentials(first[:end+1]), first[end+1:]...)
 }
 
 // Rest returns a first line whose end never came.
@@ -48,14 +47,14 @@ func (l *Login) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromClient {
 		return l.Conversation.Rest(dir)
 	}
-	kept := l.kept
-	l.kept, l.done = nil, true
+	kept := l.buffer
+	l.buffer, l.done = nil, true
 	return kept
 }
 
-// entered is the line with the credentials in it, if it is a CONNECT without any. The
-// fields are those of https://docs.nats.io/reference/reference-protocols/nats-protocol#connect.
-func (l *Login) entered(first []byte) []byte {
+// withCredentials adds the credentials to the line if it is a CONNECT without any. The fields are described at
+// https://docs.nats.io/reference/reference-protocols/nats-protocol#connect.
+func (l *Login) withCredentials(first []byte) []byte {
 	v, rest, _ := verbOf(frame.FromClient, first)
 	options := map[string]json.RawMessage{}
 	if v != connect || json.Unmarshal(rest, &options) != nil {

@@ -7,9 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// message copies what the frame f with the control line l carries. Of a frame
-// longer than [frame.MaxRead] the data ends early.
-func message(l line, f []byte) *frame.Message {
+// message copies the message out of the frame f, whose control line is l. The data of a frame longer than
+// [frame.MaxRead] is truncated.
+func message(l controlLine, f []byte) *frame.Message {
 	m := &frame.Message{Subject: string(l.fields[0])}
 	numbers := 1
 	if l.verb == hpub || l.verb == hmsg {
@@ -17,7 +17,7 @@ func message(l line, f []byte) *frame.Message {
 	}
 	subjects := l.count - numbers
 	if l.verb == msg || l.verb == hmsg {
-		subjects-- // the subscription's id, behind the subject
+		subjects-- // the subscription's id follows the subject
 	}
 	if subjects == 2 {
 		m.Reply = string(l.last(numbers))
@@ -63,7 +63,7 @@ func parseHeader(b []byte) map[string][]string {
 }
 
 // statusOf is the status of an HMSG, "503" or "404 No Messages", or empty.
-func statusOf(l line, f []byte) string {
+func statusOf(l controlLine, f []byte) string {
 	body := f[min(l.size, len(f)):]
 	body = body[:min(l.header, len(body))]
 	first, _, _ := bytes.Cut(body, []byte("\r\n"))
@@ -75,13 +75,13 @@ func statusOf(l line, f []byte) string {
 	if len(status) < 3 || len(status) > 3 && status[3] != ' ' {
 		return ""
 	}
-	if _, good := number(status[:3]); !good {
+	if _, good := parseByteCount(status[:3]); !good {
 		return ""
 	}
 	return string(status)
 }
 
-// statusError is a status as an error.
+// statusError formats a status as the text of an error.
 func statusError(status string) string {
 	code, text, _ := strings.Cut(status, " ")
 	if text == "" {

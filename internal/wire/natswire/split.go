@@ -47,18 +47,18 @@ type spelling struct {
 	verb verb
 }
 
-// spoken reports the verbs of one side.
-func spoken(dir frame.Direction) []spelling {
+// verbsOf lists the verbs that one side may send.
+func verbsOf(dir frame.Direction) []spelling {
 	if dir == frame.FromClient {
 		return []spelling{{"PUB", pub}, {"HPUB", hpub}, {"SUB", sub}, {"UNSUB", unsub}, {"PING", ping}, {"PONG", pong}, {"CONNECT", connect}}
 	}
 	return []spelling{{"MSG", msg}, {"HMSG", hmsg}, {"PING", ping}, {"PONG", pong}, {"INFO", info}, {"+OK", ok}, {"-ERR", fail}}
 }
 
-// verbOf reads the verb at the start of p. It is none with maybe set while p
-// is too short to tell, and none without it when p begins with no verb.
+// verbOf reads the verb at the start of p. It returns none if there is no verb, and also sets maybe if more bytes
+// could still complete one.
 func verbOf(dir frame.Direction, p []byte) (v verb, rest []byte, maybe bool) {
-	for _, s := range spoken(dir) {
+	for _, s := range verbsOf(dir) {
 		n := min(len(p), len(s.text))
 		if !sameVerb(p[:n], s.text[:n]) {
 			continue
@@ -91,28 +91,27 @@ func sameVerb(p []byte, upper string) bool {
 	return true
 }
 
-// line is a control line taken apart.
-type line struct {
+// controlLine is a parsed control line.
+type controlLine struct {
 	verb   verb
 	fields [6][]byte
 	count  int
-	text   []byte // behind the verb, trimmed
-	size   int    // of the line, with its end
+	text   []byte // the text after the verb, trimmed
+	size   int    // the length of the line, including its line break
 	header int    // bytes of headers, counted in data
-	data   int    // bytes behind the line, without their CR LF
+	data   int    // bytes after the line, without their CR LF
 }
 
 // last returns the field that is n from the end, or nil.
-func (l *line) last(n int) []byte {
+func (l *controlLine) last(n int) []byte {
 	if i := l.count - 1 - n; i >= 0 {
 		return l.fields[i]
 	}
 	return nil
 }
 
-// read takes the control line at the start of p apart. A size of 0 means that p
-// is too short.
-func read(dir frame.Direction, p []byte) (l line, err error) {
+// parseControlLine parses the control line at the start of p. A size of 0 means that the line is not complete yet.
+func parseControlLine(dir frame.Direction, p []byte) (l controlLine, err error) {
 	if len(p) > 0 && p[0] == tlsHandshake {
 		return l, errTLS
 	}
@@ -149,9 +148,8 @@ func read(dir frame.Direction, p []byte) (l line, err error) {
 	return l, nil
 }
 
-// split reads the fields of a line that announces data. One field, the reply
-// subject, may be there or not.
-func (l *line) split(least int) error {
+// split reads the fields of a line that announces data. The reply subject is optional.
+func (l *controlLine) split(least int) error {
 	bad := func() error { return fmt.Errorf("nats: the control line %.80q cannot be read", l.text) }
 	for rest := l.text; len(rest) > 0; {
 		n := bytes.IndexAny(rest, " \t")
@@ -169,19 +167,19 @@ func (l *line) split(least int) error {
 		return bad()
 	}
 	var good bool
-	if l.data, good = number(l.last(0)); !good {
+	if l.data, good = parseByteCount(l.last(0)); !good {
 		return bad()
 	}
 	if l.verb == hpub || l.verb == hmsg {
-		if l.header, good = number(l.last(1)); !good || l.header > l.data {
+		if l.header, good = parseByteCount(l.last(1)); !good || l.header > l.data {
 			return bad()
 		}
 	}
 	return nil
 }
 
-// number reads a byte count.
-func number(b []byte) (n int, good bool) {
+// parseByteCount reads a byte count.
+func parseByteCount(b []byte) (n int, good bool) {
 	if len(b) == 0 || len(b) > 9 {
 		return 0, false
 	}
@@ -197,14 +195,14 @@ func number(b []byte) (n int, good bool) {
 // Split finds the end of the first message of p from its control line alone.
 // It keeps no state.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
-	l, err := read(dir, p)
+	l, err := parseControlLine(dir, p)
 	if err != nil || l.size == 0 {
 		return 0, err
 	}
 	switch l.verb {
 	case info:
-		var told serverInfo
-		if json.Unmarshal(l.text, &told) == nil && told.TLSRequired {
+		var server serverInfo
+		if json.Unmarshal(l.text, &server) == nil && server.TLSRequired {
 			return 0, errTLS
 		}
 	case pub, hpub, msg, hmsg:
@@ -213,7 +211,7 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	return l.size, nil
 }
 
-// serverInfo is what matters of INFO.
+// serverInfo holds the fields of INFO that the codec needs.
 type serverInfo struct {
 	ClientID    uint64 `json:"client_id"`
 	TLSRequired bool   `json:"tls_required"`

@@ -2,10 +2,9 @@ package natswire
 
 import "github.com/outboxtest/outboxtest/internal/wire/frame"
 
-// maxWaiting bounds the exchanges that wait for a reply. Beyond it the oldest
-// is forgotten: its reply is then taken for a delivery. A reply subject longer
-// than maxSubject, which a server with the default max_control_line refuses, is
-// not remembered either.
+// maxWaiting limits the exchanges that wait for a reply. Beyond it the codec forgets the oldest, and takes its
+// reply for a delivery. The codec also ignores a reply subject longer than maxSubject, which a server with the
+// default max_control_line refuses.
 const (
 	maxWaiting = 4096
 	maxSubject = 4096
@@ -15,13 +14,13 @@ const (
 type pending struct {
 	exchange uint64
 	label    string
-	batch    *frame.Batch // of a publish that is part of one
+	batch    *frame.Batch // set for a publish that is part of a batch
 }
 
-// waiting finds exchanges by their reply subject. Several may wait on one
+// pendingBySubject finds exchanges by their reply subject. Several may wait on one
 // subject; they are answered in order.
-type waiting struct {
-	on map[string][]pending
+type pendingBySubject struct {
+	bySubject map[string][]pending
 	// ring holds the last maxWaiting subjects, the oldest at next.
 	ring []slot
 	next int
@@ -32,9 +31,9 @@ type slot struct {
 	exchange uint64
 }
 
-func newWaiting() waiting { return waiting{on: map[string][]pending{}} }
+func newWaiting() pendingBySubject { return pendingBySubject{bySubject: map[string][]pending{}} }
 
-func (w *waiting) add(subject string, p pending) {
+func (w *pendingBySubject) add(subject string, p pending) {
 	if len(subject) > maxSubject {
 		return
 	}
@@ -43,26 +42,26 @@ func (w *waiting) add(subject string, p pending) {
 		w.ring = append(w.ring, s)
 	} else {
 		old := w.ring[w.next]
-		// Within a subject the oldest is first, so it is there or it is gone.
-		if list := w.on[old.subject]; len(list) > 0 && list[0].exchange == old.exchange {
+		// The oldest exchange of a subject is first in its list, unless it was answered already.
+		if list := w.bySubject[old.subject]; len(list) > 0 && list[0].exchange == old.exchange {
 			w.take(old.subject)
 		}
 		w.ring[w.next] = s
 		w.next = (w.next + 1) % maxWaiting
 	}
-	w.on[subject] = append(w.on[subject], p)
+	w.bySubject[subject] = append(w.bySubject[subject], p)
 }
 
 // take returns the exchange that has waited longest on a subject.
-func (w *waiting) take(subject string) (pending, bool) {
-	list := w.on[subject]
+func (w *pendingBySubject) take(subject string) (pending, bool) {
+	list := w.bySubject[subject]
 	if len(list) == 0 {
 		return pending{}, false
 	}
 	if len(list) == 1 {
-		delete(w.on, subject)
+		delete(w.bySubject, subject)
 	} else {
-		w.on[subject] = list[1:]
+		w.bySubject[subject] = list[1:]
 	}
 	return list[0], true
 }

@@ -15,8 +15,8 @@ const (
 	codeGSS    = 80877104
 )
 
-// startup reads an untyped packet.
-func (c *Conversation) startup(f []byte) ([]frame.Event, error) {
+// readStartup reads an untyped packet.
+func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	if len(f) < 8 {
 		return nil, fmt.Errorf("postgres: a start-up packet of %d bytes", len(f))
 	}
@@ -25,8 +25,8 @@ func (c *Conversation) startup(f []byte) ([]frame.Event, error) {
 	}
 	switch code := binary.BigEndian.Uint32(f[4:]); {
 	case code == codeSSL, code == codeGSS:
-		c.asked++
-		return c.part(frame.FromClient, 0), nil
+		c.encryptionRequests++
+		return c.partEvent(frame.FromClient, 0), nil
 	case code == codeCancel:
 		return []frame.Event{{Kind: frame.Part, Cancel: true}}, nil
 	case code>>16 == 3:
@@ -37,18 +37,18 @@ func (c *Conversation) startup(f []byte) ([]frame.Event, error) {
 	}
 }
 
-// client reads a typed message of the client.
-func (c *Conversation) client(tag byte, body []byte) []frame.Event {
+// readClientMessage reads a typed message of the client.
+func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 	c.started = true
 	switch tag {
 	case 'P':
 		name, rest := cstring(body)
 		sql, _ := cstring(rest)
-		remember(c.statements, name, c.statement(sql))
+		remember(c.statements, name, c.parseStatement(sql))
 	case 'B':
 		portal, rest := cstring(body)
 		name, rest := cstring(rest)
-		remember(c.portals, portal, c.bound(c.statements[string(name)], rest))
+		remember(c.portals, portal, c.newPortal(c.statements[string(name)], rest))
 	case 'C':
 		if len(body) > 0 {
 			name, _ := cstring(body[1:])
@@ -62,76 +62,75 @@ func (c *Conversation) client(tag byte, body []byte) []frame.Event {
 	case 'E':
 		name, rest := cstring(body)
 		p, known := c.portals[string(name)]
-		if known && p.asked != 0 {
+		if known && p.requestHash != 0 {
 			again := p
-			again.asked = 0
+			again.requestHash = 0
 			c.portals[string(name)] = again
-			p.asked = c.repeats.mix(p.asked, rest)
+			p.requestHash = c.idleReads.hashBytes(p.requestHash, rest)
 		}
-		return c.request(executing, p.statement, p.asked, "execute")
+		return c.request(executing, p.statement, p.requestHash, "execute")
 	case 'Q':
 		sql, _ := cstring(body)
-		s := c.statement(sql)
-		if s.Label == startReplication && !c.cut {
-			s.stream = startsReplication(string(sql))
+		s := c.parseStatement(sql)
+		if s.Label == startReplication && !c.truncated {
+			s.stream = parseStartReplication(string(sql))
 		}
-		return c.request(querying, s, s.text, "")
+		return c.request(querying, s, s.sqlHash, "")
 	case 'F':
 		return c.request(querying, &Statement{Label: "function call", Changes: true, parts: []trait{changes}}, 0, "")
 	case 'S':
 		if c.unsynced && !c.skipping && c.queue.len() == 0 {
-			return c.syncAlone()
+			return c.startSyncExchange()
 		}
-		return c.part(frame.FromClient, c.sync())
+		return c.partEvent(frame.FromClient, c.sync())
 	case 'd':
 		if !c.streaming {
-			return c.part(frame.FromClient, c.copyExchange())
+			return c.partEvent(frame.FromClient, c.copyExchange())
 		}
 		if len(body) > 0 && body[0] == 'r' {
-			return c.alone(frame.FromClient, c.status(body))
+			return c.oneWayEvent(frame.FromClient, c.readStatusUpdate(body))
 		}
 	case 'c', 'f':
 		c.copyIn = false
-		return c.part(frame.FromClient, c.copyExchange())
+		return c.partEvent(frame.FromClient, c.copyExchange())
 	case 'p':
-		return c.part(frame.FromClient, c.queue.at(0).number())
+		return c.partEvent(frame.FromClient, c.queue.at(0).exchangeID())
 	}
-	return c.part(frame.FromClient, 0)
+	return c.partEvent(frame.FromClient, 0)
 }
 
-// statement reads the SQL of a message.
-func (c *Conversation) statement(sql []byte) *Statement {
+// parseStatement reads the SQL of a message.
+func (c *Conversation) parseStatement(sql []byte) *Statement {
 	s := c.labeller.label(string(sql))
-	if !c.cut {
-		s.text = c.repeats.mix(1, sql)
+	if !c.truncated {
+		s.sqlHash = c.idleReads.hashBytes(1, sql)
 		if s.prepared != nil {
-			s.prepared.text = s.text
+			s.prepared.sqlHash = s.sqlHash
 		}
 	}
 	return &s
 }
 
-// bound is the portal that a Bind makes of a statement and what stands behind
-// its name: the parameters, and the formats.
-func (c *Conversation) bound(s *Statement, parameters []byte) portal {
+// newPortal returns the portal that a Bind creates from a statement, its parameters and their formats.
+func (c *Conversation) newPortal(s *Statement, parameters []byte) portal {
 	p := portal{statement: s}
-	if s != nil && s.text != 0 && !c.cut {
-		p.asked = c.repeats.mix(s.text, parameters)
+	if s != nil && s.sqlHash != 0 && !c.truncated {
+		p.requestHash = c.idleReads.hashBytes(s.sqlHash, parameters)
 	}
 	return p
 }
 
-// request starts an exchange. Asked is a hash of the statement and of its
-// parameters, 0 if not known.
-func (c *Conversation) request(k kind, s *Statement, asked uint64, label string) []frame.Event {
+// request starts an exchange. The parameter asked is a hash of the statement and its parameters, or 0 if they are
+// not known.
+func (c *Conversation) request(k requestKind, s *Statement, requestHash uint64, label string) []frame.Event {
 	if s != nil && s.execute != "" && len(s.parts) == 1 && c.statements[s.execute] != nil {
 		s = c.statements[s.execute]
-		if asked = c.repeats.both(asked, s.text); s.text == 0 {
-			asked = 0
+		if requestHash = c.idleReads.hashPair(requestHash, s.sqlHash); s.sqlHash == 0 {
+			requestHash = 0
 		}
 	}
-	if !s.answers() {
-		asked = 0
+	if !s.onlyReads() {
+		requestHash = 0
 	}
 	if s != nil {
 		label = s.Label
@@ -140,7 +139,7 @@ func (c *Conversation) request(k kind, s *Statement, asked uint64, label string)
 	event := frame.Event{Kind: frame.Request, Exchange: c.exchanges, Label: label}
 	if s != nil {
 		if s.End {
-			event.End, event.Idle = true, c.idle()
+			event.End, event.Idle = true, c.transactionIsIdle()
 			c.open, c.busy = false, false
 			c.transaction++
 		}
@@ -151,38 +150,38 @@ func (c *Conversation) request(k kind, s *Statement, asked uint64, label string)
 				c.transaction++
 			}
 		}
-		c.apply(s)
+		c.updatePrepared(s)
 	}
-	c.queue.push(entry{
+	c.queue.push(pendingRequest{
 		kind: k, exchange: c.exchanges, label: label, statement: s,
-		transaction: c.transaction, rows: -1, asked: asked,
+		transaction: c.transaction, rows: -1, requestHash: requestHash,
 	})
-	return c.one(frame.FromClient, event)
+	return c.singleEvent(frame.FromClient, event)
 }
 
-// apply does what s does to the names of prepared statements. It is done in
-// the order of the requests, as the server will do it.
-func (c *Conversation) apply(s *Statement) {
+// updatePrepared updates the list of prepared statements for a PREPARE or DEALLOCATE. It runs in the order of the requests,
+// as the server does.
+func (c *Conversation) updatePrepared(s *Statement) {
 	if s.prepared != nil {
 		remember(c.statements, []byte(s.prepare), s.prepared)
 	}
-	for _, name := range s.forgets {
+	for _, name := range s.deallocates {
 		delete(c.statements, name)
 	}
-	if s.forgetsAll {
+	if s.deallocatesAll {
 		clear(c.statements)
 	}
 }
 
-// idle reports whether the open transaction has done nothing so far. What is
-// not yet answered may have done something.
-func (c *Conversation) idle() bool {
+// transactionIsIdle reports whether the open transaction has done nothing so far. A statement that is not answered yet counts
+// as work.
+func (c *Conversation) transactionIsIdle() bool {
 	if c.busy {
 		return false
 	}
 	for i := range c.queue.len() {
 		e := c.queue.at(i)
-		if e.kind == syncing || e.kind == spent || e.transaction != c.transaction {
+		if e.kind == syncing || e.kind == alreadyAnswered || e.transaction != c.transaction {
 			continue
 		}
 		if e.statement == nil || !e.statement.Quiet {
@@ -202,13 +201,13 @@ func (c *Conversation) sync() uint64 {
 	if last != nil && last.kind == executing {
 		exchange = last.exchange
 	}
-	c.queue.push(entry{kind: syncing})
+	c.queue.push(pendingRequest{kind: syncing})
 	return exchange
 }
 
-// syncAlone starts the exchange of a Sync whose statements have all been answered, as a driver with
-// a fetch size sends it. It commits them, and ReadyForQuery answers it as it does a simple query.
-func (c *Conversation) syncAlone() []frame.Event {
+// startSyncExchange starts an exchange for a Sync whose statements have all been answered. A driver with a fetch size
+// sends such a Sync. It commits the statements, and the server answers it with ReadyForQuery.
+func (c *Conversation) startSyncExchange() []frame.Event {
 	events := c.request(querying, nil, 0, "sync")
 	events[0].End, events[0].Idle = true, !c.worked
 	return events
@@ -218,5 +217,5 @@ func (c *Conversation) copyExchange() uint64 {
 	if c.copying != 0 {
 		return c.copying
 	}
-	return c.queue.at(0).number()
+	return c.queue.at(0).exchangeID()
 }

@@ -6,32 +6,31 @@ import (
 )
 
 const (
-	// digestAtMost is the longest text, in bytes, that is digested.
-	digestAtMost = 1 << 10
-	// digestsKept bounds the digests of a connection that are remembered.
-	digestsKept = 1 << 8
+	// maxDigestedSQL is the length of the longest SQL text that is cached, in bytes.
+	maxDigestedSQL = 1 << 10
+	// maxCachedDigests is the number of digests that one connection caches.
+	maxCachedDigests = 1 << 8
 )
 
-// memory is what the texts of a connection were found to be. A client that puts
-// its values into the text never sends the same twice; most of them differ in
-// numbers alone, which name nothing.
-type memory struct {
+// statementCache caches the statements of a connection by their digest. A client that puts its values into the SQL never
+// sends the same text twice, but most of its texts differ only in numbers, which no label contains.
+type statementCache struct {
 	statements map[string]Statement // by digest
-	digest     []byte               // of the text asked for last
+	digest     []byte               // the digest of the latest text
 }
 
-// recall returns what a text with the digest of this one was.
-func (m *memory) recall(sql string) (s Statement, known bool) {
+// lookUp returns the cached statement that has the same digest as sql.
+func (m *statementCache) lookUp(sql string) (s Statement, known bool) {
 	if m.digest = digest(m.digest[:0], sql); len(m.digest) > 0 {
 		s, known = m.statements[string(m.digest)]
 	}
 	return s, known
 }
 
-// keep remembers what the text asked for last is. What it prepares is left out:
-// that belongs to one text.
-func (m *memory) keep(s Statement) {
-	if len(m.digest) == 0 || s.prepared != nil || len(m.statements) == digestsKept {
+// store caches the statement for the latest digest. A PREPARE is not cached, because its result belongs to one
+// exact text.
+func (m *statementCache) store(s Statement) {
+	if len(m.digest) == 0 || s.prepared != nil || len(m.statements) == maxCachedDigests {
 		return
 	}
 	if m.statements == nil {
@@ -40,16 +39,15 @@ func (m *memory) keep(s Statement) {
 	m.statements[string(m.digest)] = s
 }
 
-// digest appends sql to d with one 0 for each of its numbers. Digits in names,
-// parameters and the tags of quotes stay. It returns nothing for a text that is
-// long or may have a quoted name.
+// digest appends sql to d, with each number replaced by 0. Digits in names, parameters and dollar-quote tags stay.
+// It returns nothing for a text that is long or may contain a quoted name.
 func digest(d []byte, sql string) []byte {
-	if len(sql) > digestAtMost || strings.IndexByte(sql, '"') >= 0 {
+	if len(sql) > maxDigestedSQL || strings.IndexByte(sql, '"') >= 0 {
 		return d[:0]
 	}
 	d = slices.Grow(d, len(sql))[:len(sql)]
 	n := 0
-	named, number := false, false // the byte before is part of a name, of a number
+	named, number := false, false // whether the previous byte is part of a name, or of a number
 	for i := range len(sql) {
 		b := sql[i]
 		digit := b >= '0' && b <= '9'

@@ -11,7 +11,7 @@ func TestDigest(t *testing.T) {
 		"select $12, a$3, ü4, 5e10 from o_2":       "select $12, a$3, ü4, 0e10 from o_2",
 		"select 'item 12', $a1$ 345 $a1$ -- 6":     "select 'item 0', $a1$ 0 $a1$ -- 0",
 		`select 1 from "order 12"`:                 "",
-		strings.Repeat("1 ", digestAtMost):         "",
+		strings.Repeat("1 ", maxDigestedSQL):       "",
 	} {
 		if got := string(digest(nil, sql)); got != want {
 			t.Errorf("the digest of %q\n is %q\nwant %q", sql, got, want)
@@ -34,17 +34,17 @@ func TestALabellerRemembers(t *testing.T) {
 			t.Errorf("%q is labelled %q, want %q", c.sql, got, c.want)
 		}
 	}
-	if n := len(r.memory.statements); n != 2 {
+	if n := len(r.cache.statements); n != 2 {
 		t.Errorf("%d digests are remembered, want 2", n)
 	}
 	first, second := r.label("prepare p as select 1"), r.label("prepare p as select 2")
 	if first.prepared == second.prepared {
 		t.Error("two texts prepare one statement")
 	}
-	for i := range 2 * digestsKept {
+	for i := range 2 * maxCachedDigests {
 		r.label("truncate t" + strings.Repeat("x", i))
 	}
-	if n := len(r.memory.statements); n != digestsKept {
-		t.Errorf("%d digests are remembered, want %d", n, digestsKept)
+	if n := len(r.cache.statements); n != maxCachedDigests {
+		t.Errorf("%d digests are remembered, want %d", n, maxCachedDigests)
 	}
 }

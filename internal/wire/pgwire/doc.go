@@ -3,7 +3,7 @@
 // does no I/O, keeps no bytes, and changes none; [New] gives a
 // [frame.Conversation].
 //
-// Facts it rests on, from the PostgreSQL manual, part VII "Frontend/Backend
+// The codec relies on these facts, from the PostgreSQL manual, part VII "Frontend/Backend
 // Protocol" (chapters "Message Flow", "Message Formats", "Streaming Replication
 // Protocol"), and where the manual is silent from the server's
 // backend/tcop/postgres.c, backend_startup.c and commands/copyfromparse.c:
@@ -36,11 +36,9 @@
 //   - Protocol 3.2 (PostgreSQL 18) lengthens the secret of BackendKeyData and of
 //     CancelRequest; the process id stays in the first four bytes.
 //
-// What only a reply can tell is on the reply. What a request promises (that it
-// begins or ends a block, that the transaction so far was idle) is on the
-// request, as far as the replies that have passed can tell.
+// The event of a request says whether it begins or ends a transaction block, and whether the
+// transaction was idle so far, judged by the replies that have passed. All else is on the reply.
 //
-// [Label] names SQL. It reads words, names, strings, comments and parentheses,
-// and no more grammar than a name needs; what it does not know is named by its
-// first word.
+// [Label] names SQL. It knows words, names, strings, comments and parentheses, and only as much
+// grammar as a label needs. It names an unknown statement by its first word.
 package pgwire

@@ -2,9 +2,9 @@ package pgwire
 
 import "strings"
 
-// called finds the first function that an expression calls. Finding none it
-// leaves the first table of a sub-query in q.
-func (p *parser) called(q *query, i, end int, known []with) string {
+// firstFunction returns the first function that an expression calls. If there is none, it stores the first table of a
+// sub-query in q.
+func (p *parser) firstFunction(q *query, i, end int, known []withEntry) string {
 	if p.depth++; p.depth > maxDepth {
 		return ""
 	}
@@ -17,14 +17,14 @@ func (p *parser) called(q *query, i, end int, known []with) string {
 		switch p.word(inner) {
 		case "select", "with":
 			if q.table == "" {
-				q.take(p.read(inner, last, known))
+				q.inheritSource(p.readQuery(inner, last, known))
 			}
 		default:
-			if (p.is(j-1, quoted) || p.is(j-1, word) && !construct(p.word(j-1))) && !p.typed(j-1) {
+			if (p.is(j-1, quoted) || p.is(j-1, word) && !isSyntaxWord(p.word(j-1))) && !p.isTypeName(j-1) {
 				text, _, _ := p.name(j - 1)
 				return text
 			}
-			if f := p.called(q, inner, last, known); f != "" {
+			if f := p.firstFunction(q, inner, last, known); f != "" {
 				return f
 			}
 		}
@@ -33,19 +33,18 @@ func (p *parser) called(q *query, i, end int, known []with) string {
 	return q.function
 }
 
-// typed reports whether the name at i is that of a type: x::numeric(10, 2),
+// isTypeName reports whether the name at i is that of a type: x::numeric(10, 2),
 // cast(x as numeric(10, 2)).
-func (p *parser) typed(i int) bool {
-	if p.is(i-1, other) {
+func (p *parser) isTypeName(i int) bool {
+	if p.is(i-1, otherToken) {
 		t := p.tokens[i-1]
 		return strings.HasSuffix(p.sql[t.start:t.end], "::")
 	}
 	return p.word(i-1) == "as"
 }
 
-// construct reports whether a word before a parenthesis is grammar and no
-// function.
-func construct(w string) bool {
+// isSyntaxWord reports whether a word before a parenthesis is SQL syntax and not a function name.
+func isSyntaxWord(w string) bool {
 	switch w {
 	case "", "all", "and", "any", "array", "as", "between", "by", "case", "cast", "coalesce", "collate", "distinct",
 		"else", "except", "exists", "extract", "filter", "greatest", "having", "ilike", "in", "intersect", "is", "isnull",
@@ -56,17 +55,17 @@ func construct(w string) bool {
 	return false
 }
 
-// nature is what is known of the effect of a function.
-type nature uint8
+// functionEffect says what is known about the effect of a function.
+type functionEffect uint8
 
 const (
-	unknownFunction nature = iota // may change data
-	activeFunction                // changes no rows, but has an effect
-	quietFunction                 // has none that outlives the session
+	unknownFunction functionEffect = iota // may change data
+	activeFunction                        // changes no rows, but has an effect
+	quietFunction                         // has no effect that outlives the session
 )
 
-// natureOf knows the server's own functions that outboxes and drivers call.
-func natureOf(function string) nature {
+// effectOf classifies the built-in functions that outboxes and drivers call.
+func effectOf(function string) functionEffect {
 	switch function {
 	case "set_config", "current_setting", "version", "now", "clock_timestamp", "statement_timestamp",
 		"transaction_timestamp", "current_database", "current_schema", "current_schemas", "to_regclass",

@@ -13,85 +13,82 @@ const (
 	maxLabel = 120
 	// maxName is the longest name that Postgres keeps (NAMEDATALEN - 1).
 	maxName = 63
-	// maxListed bounds the statements, and the changes of one statement, that
-	// a label names.
+	// maxListed is how many statements a label lists at most, and how many changes of one statement.
 	maxListed = 4
 )
 
-// Statement is what a text of SQL is called, and what can be known of its
-// effect before the server has run it.
+// Statement holds the label of an SQL text, and what is known about its effect before the server runs it.
 type Statement struct {
-	// Label names it: lower case, without quotes, schema or alias, one line of
-	// valid UTF-8 of at most 120 bytes, never empty. A text of several statements has
-	// their labels joined by "; ", without consecutive repeats, at most four.
+	// Label is in lower case, without quotes, schema or alias. It is one line of valid UTF-8, at most 120 bytes
+	// long and never empty. For several statements it joins up to four labels with "; ", and leaves out a label
+	// that equals the one before.
 	Label string
-	// Begin: it leaves a transaction block open that was not open before.
+	// Begin is true if the text opens a transaction block and leaves it open.
 	Begin bool
-	// End: it ends a transaction block that was open before. A text that holds
-	// its whole block, begin and commit, has neither Begin nor End.
+	// End is true if the text ends a transaction block that was open before. A text that contains both its begin
+	// and its commit has neither Begin nor End.
 	End bool
-	// Changes: it may change data. A query that calls a function of unknown
-	// nature may.
+	// Changes is true if the text may change data. That includes a query that calls an unknown function.
 	Changes bool
-	// Quiet: it does nothing to or with data: begin, set, show, savepoint,
-	// a select without a table, an advisory lock.
+	// Quiet is true if the text neither reads nor changes data, like begin, set, show, savepoint, a select without
+	// a table, or an advisory lock.
 	Quiet bool
 
-	forgetsAll bool // see forgets
+	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
 	// parts are the traits of the single statements.
 	parts []trait
-	// prepare names what SQL PREPARE keeps in prepared; execute what SQL
-	// EXECUTE runs; forgets what DEALLOCATE drops.
-	prepare  string
-	prepared *Statement
-	execute  string
-	forgets  []string
+	// prepare is the name under which an SQL PREPARE stores prepared. execute is the name that an SQL EXECUTE
+	// runs, and forgets are the names that a DEALLOCATE drops.
+	prepare     string
+	prepared    *Statement
+	execute     string
+	deallocates []string
 	// stream is what START_REPLICATION asks for.
 	stream *stream
-	// text is a hash of the SQL, 0 when it is not known whole.
-	text uint64
+	// sqlHash is a hash of the SQL, 0 when it is not known whole.
+	sqlHash uint64
 }
 
-// trait is a set of what one statement is.
+// trait is a set of flags that describe one statement.
 type trait uint8
 
 const (
 	begins     trait = 1 << iota // opens a transaction block
-	ends                         // ends one
-	chain                        // ends one and opens the next: AND CHAIN
+	ends                         // ends a transaction block
+	chain                        // ends a block and opens the next, as AND CHAIN does
 	rollbackTo                   // has the tag ROLLBACK and ends nothing
 	changes                      // may change data
 	uncounted                    // changes rows that its tag does not count
-	quiet                        // does nothing to or with data
-	reads                        // a query that names no change: what it did is in what it returns
+	quiet                        // neither reads nor changes data
+	reads                        // a query without a visible change, whose result shows all that it did
 )
 
-// part is what the i-th statement is, as far as known.
-func (s *Statement) part(i int) trait {
+// traitsAt returns the traits of the i-th statement, or 0 if they are not known.
+func (s *Statement) traitsAt(i int) trait {
 	if s == nil || i >= len(s.parts) {
 		return 0
 	}
 	return s.parts[i]
 }
 
-// Label reads SQL. It never fails: what it does not understand is named by its
-// first word, and a text without any word "statement" or "empty".
+// Label labels an SQL text. It never fails: an unknown statement is named by its first word, and a text without a
+// word is named "statement" or "empty".
 func Label(sql string) Statement { return new(labeller).read(sql) }
 
 // keepTokens is how many tokens a labeller keeps room for.
 const keepTokens = 1 << 10
 
-// labeller labels one text after the other, in the same memory.
+// labeller labels one text after another and reuses its memory.
 type labeller struct {
 	tokens []token
-	memory memory
+	cache  statementCache
 }
 
 func (r *labeller) label(sql string) Statement {
-	s, known := r.memory.recall(sql)
+	s, known := r.cache.lookUp(sql)
 	if !known {
 		s = r.read(sql)
-		r.memory.keep(s)
+		r.cache.store(s)
 	}
 	return s
 }
@@ -139,7 +136,7 @@ func (r *labeller) read(sql string) Statement {
 	return all
 }
 
-// labels collects labels without consecutive repeats, and not too many.
+// labels collects up to maxListed labels, and leaves out a label that equals the one before.
 type labels struct {
 	list [maxListed]string
 	n    int
@@ -162,11 +159,11 @@ func (l *labels) join(by string) string {
 	if l.more {
 		s += by + "..."
 	}
-	return cut(s, maxLabel)
+	return truncate(s, maxLabel)
 }
 
-// cut shortens s to limit bytes, at a rune.
-func cut(s string, limit int) string {
+// truncate shortens s to limit bytes without splitting a rune.
+func truncate(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}
@@ -198,8 +195,8 @@ func lowerASCII(s string) string {
 	return s
 }
 
-// name makes an identifier fit for a label.
-func name(s string) string {
+// normalizeName converts an identifier to the form that labels use.
+func normalizeName(s string) string {
 	plain := len(s) <= maxName
 	for i := 0; plain && i < len(s); i++ {
 		b := s[i]

@@ -207,7 +207,7 @@ func TestUncounted(t *testing.T) {
 		{"copy (delete from t returning 1) to stdout", true},
 	} {
 		s := Label(c.sql)
-		if got := s.part(0)&uncounted != 0; got != c.want {
+		if got := s.traitsAt(0)&uncounted != 0; got != c.want {
 			t.Errorf("%q: uncounted is %v, want %v", c.sql, got, c.want)
 		}
 	}

@@ -5,12 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind is as much as a label needs to know of a token.
+// tokenKind classifies a token as far as a label needs it.
 type tokenKind uint8
 
 const (
-	// other is a run of literals, parameters, commas and operators.
-	other tokenKind = iota
+	// otherToken is a run of literals, parameters, commas and operators.
+	otherToken tokenKind = iota
 	word
 	quoted // a quoted identifier; its text is without the quotes
 	dot
@@ -22,7 +22,8 @@ const (
 type token struct {
 	kind       tokenKind
 	start, end int
-	// match of an opening is the index of its closing, or the number of tokens.
+	// match is the index of the closing parenthesis for an opening one, or the number of tokens if it is never
+	// closed.
 	match int
 }
 
@@ -45,11 +46,11 @@ func (l *lexer) statement(tokens []token) ([]token, bool) {
 			continue // space or a comment
 		}
 		switch kind {
-		case other:
+		case otherToken:
 			if l.sql[start] == ';' && len(open) == 0 && body == 0 {
 				return tokens, true
 			}
-			if n := len(tokens); n > 0 && tokens[n-1].kind == other {
+			if n := len(tokens); n > 0 && tokens[n-1].kind == otherToken {
 				tokens[n-1].end = end
 				continue
 			}
@@ -57,7 +58,7 @@ func (l *lexer) statement(tokens []token) ([]token, bool) {
 			open = append(open, len(tokens))
 		case closing:
 			if len(open) == 0 {
-				kind = other
+				kind = otherToken
 				break
 			}
 			tokens[open[len(open)-1]].match = len(tokens)
@@ -99,11 +100,11 @@ func routineDepth(sql string, tokens []token, w string, depth int) int {
 	return 0
 }
 
-// next cuts one token off. An empty one is space or a comment.
+// next returns the next token. White space and comments give an empty token.
 func (l *lexer) next() (kind tokenKind, start, end int) {
 	s := l.sql
 	start = l.at
-	skip := func(to int) (tokenKind, int, int) { l.at = to; return other, start, start }
+	skip := func(to int) (tokenKind, int, int) { l.at = to; return otherToken, start, start }
 	take := func(k tokenKind, to int) (tokenKind, int, int) { l.at = to; return k, start, to }
 	switch b := s[start]; {
 	case b <= ' ':
@@ -113,13 +114,13 @@ func (l *lexer) next() (kind tokenKind, start, end int) {
 	case b == '/' && strings.HasPrefix(s[start:], "/*"):
 		return skip(commentEnd(s, start))
 	case b == '\'':
-		return take(other, quoteEnd(s, start, '\'', false))
+		return take(otherToken, quoteEnd(s, start, '\'', false))
 	case b == '"':
 		return take(quoted, quoteEnd(s, start, '"', false))
 	case b == '$':
-		return take(other, dollarEnd(s, start))
+		return take(otherToken, dollarEnd(s, start))
 	case b >= '0' && b <= '9':
-		return take(other, wordEnd(s, start, true))
+		return take(otherToken, wordEnd(s, start, true))
 	case b == '.':
 		return take(dot, start+1)
 	case b == '(':
@@ -131,9 +132,9 @@ func (l *lexer) next() (kind tokenKind, start, end int) {
 		if to-start == 1 && to < len(s) {
 			switch prefix := b | 0x20; {
 			case s[to] == '\'' && strings.IndexByte("ebxn", prefix) >= 0:
-				return take(other, quoteEnd(s, to, '\'', prefix == 'e'))
+				return take(otherToken, quoteEnd(s, to, '\'', prefix == 'e'))
 			case prefix == 'u' && strings.HasPrefix(s[to:], "&'"):
-				return take(other, quoteEnd(s, to+1, '\'', false))
+				return take(otherToken, quoteEnd(s, to+1, '\'', false))
 			case prefix == 'u' && strings.HasPrefix(s[to:], `&"`):
 				start = to + 1
 				return take(quoted, quoteEnd(s, start, '"', false))
@@ -141,7 +142,7 @@ func (l *lexer) next() (kind tokenKind, start, end int) {
 		}
 		return take(word, to)
 	}
-	return take(other, start+1)
+	return take(otherToken, start+1)
 }
 
 func wordStart(b byte) bool {
@@ -162,7 +163,7 @@ func lineEnd(s string, i int) int {
 	return len(s)
 }
 
-// commentEnd ends a comment; comments nest.
+// commentEnd returns the offset after the comment that starts at i. Comments can be nested.
 func commentEnd(s string, i int) int {
 	for depth := 0; i < len(s); {
 		switch {
@@ -182,7 +183,7 @@ func commentEnd(s string, i int) int {
 	return len(s)
 }
 
-// quoteEnd ends a string or a quoted identifier; a doubled quote is one quote.
+// quoteEnd returns the offset after a string or quoted identifier. A doubled quote does not end it.
 func quoteEnd(s string, i int, quote byte, backslash bool) int {
 	for i++; i < len(s); i++ {
 		switch {
@@ -198,7 +199,7 @@ func quoteEnd(s string, i int, quote byte, backslash bool) int {
 	return len(s)
 }
 
-// dollarEnd ends $tag$ ... $tag$, or a parameter such as $1.
+// dollarEnd returns the offset after $tag$ ... $tag$, or after a parameter such as $1.
 func dollarEnd(s string, i int) int {
 	tag := i + 1
 	for tag < len(s) && (wordStart(s[tag]) || tag > i+1 && s[tag] >= '0' && s[tag] <= '9') {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// parser names the statement that a list of tokens makes.
+// parser finds the label for the tokens of one statement.
 type parser struct {
 	sql    string
 	lower  string // sql with its ASCII letters lowered, once for all words
@@ -38,13 +38,13 @@ func (p *parser) skip(i int, words ...string) int {
 	return i
 }
 
-// name reads a name, qualified or not, that begins at i. It returns the last
-// part and the index behind it; bare says that there was one part.
+// name reads a possibly qualified name at i. It returns the last part of the name, the index after it, and whether
+// the name was unqualified.
 func (p *parser) name(i int) (text string, next int, bare bool) {
 	bare = true
 	for p.is(i, word) || p.is(i, quoted) {
 		t := p.tokens[i]
-		text = name(p.lower[t.start:t.end])
+		text = normalizeName(p.lower[t.start:t.end])
 		if i++; !p.is(i, dot) {
 			break
 		}
@@ -54,8 +54,8 @@ func (p *parser) name(i int) (text string, next int, bare bool) {
 	return text, i, bare
 }
 
-// named joins a verb and the name at i; without a name the verb stands alone.
-func (p *parser) named(verb string, i int) string {
+// verbAndName joins a verb and the name at i; without a name the verb stands alone.
+func (p *parser) verbAndName(verb string, i int) string {
 	text, _, _ := p.name(i)
 	if text == "" {
 		return verb
@@ -63,8 +63,8 @@ func (p *parser) named(verb string, i int) string {
 	return verb + " " + text
 }
 
-// statement names what begins at i. What it does to the names of prepared
-// statements is noted in all.
+// statement labels the statement that begins at i. It records in all which prepared statements are created or
+// dropped.
 func (p *parser) statement(i int, all *Statement) (string, trait) {
 	switch w := p.word(i); w {
 	case "":
@@ -83,13 +83,13 @@ func (p *parser) statement(i int, all *Statement) (string, trait) {
 	case "set", "show", "reset", "declare", "close":
 		return w, quiet
 	case "lock":
-		return p.named(w, p.skip(i+1, "table", "only")), quiet
+		return p.verbAndName(w, p.skip(i+1, "table", "only")), quiet
 	case "copy":
 		return p.copy(i)
 	case "truncate":
-		return p.named(w, p.skip(i+1, "table", "only")), changes
+		return p.verbAndName(w, p.skip(i+1, "table", "only")), changes
 	case "call":
-		return p.named(w, i+1) + "()", changes
+		return p.verbAndName(w, i+1) + "()", changes
 	case "do":
 		return w, changes
 	case "create", "alter", "drop":
@@ -97,9 +97,9 @@ func (p *parser) statement(i int, all *Statement) (string, trait) {
 	case "explain":
 		return p.explain(i, all)
 	case "prepare", "execute", "deallocate", "discard":
-		return p.prepared(i, w, all)
+		return p.preparedCommand(i, w, all)
 	default:
-		return name(w), 0
+		return normalizeName(w), 0
 	}
 }
 
@@ -137,7 +137,7 @@ func (p *parser) transaction(i int, w string) (string, trait) {
 func (p *parser) copy(i int) (string, trait) {
 	j := p.skip(i+1, "binary")
 	if p.is(j, opening) {
-		q := p.read(j+1, p.tokens[j].match, nil)
+		q := p.readQuery(j+1, p.tokens[j].match, nil)
 		if len(q.changes) > 0 {
 			return q.label(), changes | uncounted
 		}
@@ -146,7 +146,7 @@ func (p *parser) copy(i int) (string, trait) {
 		}
 		return "copy " + q.table, 0
 	}
-	label := p.named("copy", j)
+	label := p.verbAndName("copy", j)
 	_, j, _ = p.name(j)
 	if p.is(j, opening) {
 		j = p.tokens[j].match + 1
@@ -161,14 +161,14 @@ func (p *parser) copy(i int) (string, trait) {
 func (p *parser) definition(i int, verb string) (string, trait) {
 	i = p.skip(i+1, "or", "replace", "global", "local", "temp", "temporary", "unlogged",
 		"unique", "recursive", "trusted", "procedural", "constraint")
-	object := name(p.word(i))
+	object := normalizeName(p.word(i))
 	i++
 	switch object {
 	case "":
 		return verb, changes
 	case "materialized", "foreign", "event":
 		if w := p.word(i); w != "" {
-			object += " " + name(w)
+			object += " " + normalizeName(w)
 			i++
 		}
 	}
@@ -177,12 +177,12 @@ func (p *parser) definition(i int, verb string) (string, trait) {
 		"type", "domain", "schema", "extension", "trigger", "event trigger", "rule", "policy",
 		"publication", "subscription", "database", "role", "user":
 		i = p.skip(i, "if", "not", "exists", "only")
-		return p.named(verb+" "+object, i), changes | uncounted
+		return p.verbAndName(verb+" "+object, i), changes | uncounted
 	}
 	return verb + " " + object, changes
 }
 
-// explain names EXPLAIN and what it explains. With ANALYZE that is run.
+// explain labels EXPLAIN together with its statement. EXPLAIN ANALYZE also runs that statement.
 func (p *parser) explain(i int, all *Statement) (string, trait) {
 	analyze := false
 	for i++; ; i++ {
@@ -211,29 +211,29 @@ func (p *parser) explain(i int, all *Statement) (string, trait) {
 	return "explain " + label, t & (changes | uncounted)
 }
 
-// prepared reads PREPARE, EXECUTE, DEALLOCATE and DISCARD.
-func (p *parser) prepared(i int, w string, all *Statement) (string, trait) {
+// preparedCommand reads PREPARE, EXECUTE, DEALLOCATE and DISCARD.
+func (p *parser) preparedCommand(i int, w string, all *Statement) (string, trait) {
 	i++
 	switch w {
 	case "discard":
-		all.forgetsAll = all.forgetsAll || p.word(i) == "all"
+		all.deallocatesAll = all.deallocatesAll || p.word(i) == "all"
 		return w, quiet
 	case "deallocate":
 		i = p.skip(i, "prepare")
 		if p.word(i) == "all" {
-			all.forgetsAll = true
-		} else if text := p.exact(i); text != "" {
-			all.forgets = append(all.forgets, text)
+			all.deallocatesAll = true
+		} else if text := p.exactName(i); text != "" {
+			all.deallocates = append(all.deallocates, text)
 		}
 		return w, quiet
 	case "execute":
-		all.execute = p.exact(i)
+		all.execute = p.exactName(i)
 		return w, uncounted
 	}
 	if p.word(i) == "transaction" {
 		return "prepare transaction", ends | changes
 	}
-	text := p.exact(i)
+	text := p.exactName(i)
 	_, i, _ = p.name(i)
 	if p.is(i, opening) {
 		i = p.tokens[i].match + 1
@@ -241,14 +241,14 @@ func (p *parser) prepared(i int, w string, all *Statement) (string, trait) {
 	if p.word(i) == "as" && text != "" && i+1 < len(p.tokens) && p.word(i+1) != "prepare" {
 		label, t := p.statement(i+1, &Statement{})
 		all.prepare = text
-		all.prepared = &Statement{Label: cut(label, maxLabel), Changes: t&changes != 0, Quiet: t&quiet != 0, parts: []trait{t}}
+		all.prepared = &Statement{Label: truncate(label, maxLabel), Changes: t&changes != 0, Quiet: t&quiet != 0, parts: []trait{t}}
 	}
 	return w, quiet
 }
 
-// exact is the name at i as the server keeps it, to be compared with the names
+// exactName is the name at i as the server keeps it, to be compared with the names
 // of the protocol's own prepared statements.
-func (p *parser) exact(i int) string {
+func (p *parser) exactName(i int) string {
 	switch {
 	case p.is(i, word):
 		return p.word(i)

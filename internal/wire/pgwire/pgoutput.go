@@ -6,11 +6,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxText is how much of a row is told, in bytes.
+// maxText is how many bytes of a row an event carries at most.
 const maxText = 64 << 10
 
-// walHeader is what stands before the plugin's message in WAL data: w, two
-// positions and a time ("Streaming Replication Protocol").
+// walHeader is the length of the header before the plugin's message in WAL data: w, two positions and a time
+// ("Streaming Replication Protocol").
 const walHeader = 25
 
 const (
@@ -18,26 +18,22 @@ const (
 	unreadMessage  = "the stream has a message that the plugin pgoutput does not send"
 )
 
-// pgoutput reads the messages of the plugin of that name ("Logical Replication
-// Message Formats"). Of a transaction it keeps where it committed, and of its rows
-// nothing.
+// pgoutput decodes the messages of the plugin pgoutput ("Logical Replication Message Formats"). It remembers only
+// the commit position of the current transaction.
 //
-// The position that Begin calls final is where the record of the commit begins, by
-// which the server decides what a restart sends again: a transaction is left out
-// when that is below the confirmed position (replication/logical/decode.c,
-// DecodeCommit; snapbuild.c, SnapBuildXactNeedsSkip). The end of the transaction,
-// which Commit tells as well, is what clients confirm.
+// The "final" position in Begin is where the commit record begins. The server uses it to decide what to send again
+// after a restart: it skips a transaction whose position is below the confirmed one (replication/logical/decode.c,
+// DecodeCommit; snapbuild.c, SnapBuildXactNeedsSkip). Clients confirm the end of the transaction, which Commit
+// carries too.
 //
-// From protocol version 2 on, a transaction may be streamed before it commits, and
-// from 3 on be prepared: its rows then come before anybody knows where it will have
-// committed, and their messages have another form.
+// Protocol version 2 can stream a transaction before it commits, and version 3 can send a prepared one. Such rows
+// arrive before their commit position is known and have another format, so the codec stops there.
 type pgoutput struct {
-	commit uint64 // of the transaction under way; 0 between two
-	ended  bool   // it cannot be read any more
+	commit uint64 // the commit position of the current transaction, or 0 between transactions
+	ended  bool   // the codec has stopped decoding this stream
 }
 
-// read takes the plugin's message. It returns nil for one that says nothing of a
-// row.
+// read decodes one message of the plugin. It returns nil for a message that has no row.
 func (p *pgoutput) read(b []byte) *frame.Replication {
 	if p.ended || len(b) == 0 {
 		return nil
@@ -71,8 +67,8 @@ func (p *pgoutput) read(b []byte) *frame.Replication {
 	return p.end(unreadMessage)
 }
 
-// message reads what pg_logical_emit_message wrote: in a transaction it is as a row
-// of that, and alone a transaction of its own.
+// message decodes what pg_logical_emit_message wrote. A transactional message counts as a row of its transaction,
+// and any other as a transaction of its own.
 func (p *pgoutput) message(r *frame.Fields) *frame.Replication {
 	flags := r.Number(1)
 	position := r.Number(8)
@@ -84,7 +80,7 @@ func (p *pgoutput) message(r *frame.Fields) *frame.Replication {
 	}
 	var text strings.Builder
 	_, r.Rest = cstring(r.Rest) // its prefix
-	column(r, &text)
+	appendColumn(r, &text)
 	return &frame.Replication{Position: position, Text: text.String()}
 }
 
@@ -93,8 +89,8 @@ func (p *pgoutput) end(why string) *frame.Replication {
 	return &frame.Replication{Unread: why}
 }
 
-// rowText reads the columns of an insert, an update or a delete: behind the number of
-// the table, one list of them or two, the old row and the new one.
+// rowText returns the columns of an insert, update or delete. After the table's number come one or two lists of
+// columns: the old row and the new row.
 func rowText(r *frame.Fields) string {
 	var text strings.Builder
 	r.Take(4)
@@ -104,15 +100,15 @@ func rowText(r *frame.Fields) string {
 		}
 		for range r.Number(2) {
 			if kind := r.Number(1); kind == 't' || kind == 'b' {
-				column(r, &text)
+				appendColumn(r, &text)
 			}
 		}
 	}
 }
 
-// column reads a length and as many bytes, and adds them to the text. A column in
-// binary form is added as it stands: that of a text is the text itself.
-func column(r *frame.Fields, text *strings.Builder) {
+// appendColumn appends one length-prefixed column to the text. It appends a binary column unchanged, because the binary
+// form of a text is the text itself.
+func appendColumn(r *frame.Fields, text *strings.Builder) {
 	length := r.Number(4)
 	if r.Missing {
 		return

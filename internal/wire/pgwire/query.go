@@ -1,18 +1,18 @@
 package pgwire
 
-// maxDepth bounds how deep parentheses are followed.
+// maxDepth limits how many levels of parentheses the parser follows.
 const maxDepth = 64
 
-// query is what SELECT, VALUES, TABLE, INSERT, UPDATE, DELETE or MERGE, with
-// its WITH list and in its parentheses, is about.
+// query describes a SELECT, VALUES, TABLE, INSERT, UPDATE, DELETE or MERGE, including its WITH list and
+// sub-queries.
 type query struct {
 	verb string
 	// table is the first table of FROM, or "f()".
 	table   string
 	changes []string // the data-changing parts, in the order of the text
-	// hidden: a part changes rows that the command tag does not tell of.
-	hidden bool
-	// into: SELECT INTO makes a table.
+	// hasHiddenChanges is true if a part changes rows that the command tag does not count.
+	hasHiddenChanges bool
+	// into is true for SELECT INTO, which creates a table.
 	into bool
 	// function is the name of the function when table is one.
 	function string
@@ -32,20 +32,20 @@ func (q query) label() string {
 	return q.verb
 }
 
-// query names the query that begins at i and tells what it is.
+// query returns the label and the traits of the query that begins at i.
 func (p *parser) query(i int) (string, trait) {
-	q := p.read(i, len(p.tokens), nil)
+	q := p.readQuery(i, len(p.tokens), nil)
 	var t trait
 	switch {
 	case len(q.changes) > 0:
 		t = changes
-		if q.hidden {
+		if q.hasHiddenChanges {
 			t |= uncounted
 		}
 	case q.into:
 		t = changes | uncounted
 	case q.function != "":
-		switch natureOf(q.function) {
+		switch effectOf(q.function) {
 		case quietFunction:
 			t = quiet | reads
 		case unknownFunction:
@@ -64,22 +64,22 @@ func (p *parser) query(i int) (string, trait) {
 	return q.label(), t
 }
 
-// read reads the query in tokens[i:end]. outer are the WITH names around it.
-func (p *parser) read(i, end int, outer []with) (q query) {
+// readQuery reads the query in tokens[i:end]. outer are the WITH names around it.
+func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
 	if p.depth++; p.depth > maxDepth {
 		return query{verb: "select"}
 	}
 	defer func() { p.depth-- }()
 	if p.is(i, opening) {
-		return p.read(i+1, min(p.tokens[i].match, end), outer)
+		return p.readQuery(i+1, min(p.tokens[i].match, end), outer)
 	}
-	var list []with
+	var list []withEntry
 	if p.word(i) == "with" {
-		list, i = p.withs(i+1, end, outer)
+		list, i = p.readWithList(i+1, end, outer)
 	}
 	known := append(list, outer...)
 	main := i
-	q.verb = name(p.word(i))
+	q.verb = normalizeName(p.word(i))
 	switch q.verb {
 	case "insert", "update", "delete", "merge":
 		if change := p.change(i); change != "" {
@@ -89,10 +89,10 @@ func (p *parser) read(i, end int, outer []with) (q query) {
 		q.verb = "select"
 		q.table, _, _ = p.name(p.skip(i+1, "only"))
 	case "select":
-		p.selects(&q, i+1, end, known)
+		p.readSelect(&q, i+1, end, known)
 	case "":
 		if p.is(i, opening) && i < end {
-			q = p.read(i, end, known)
+			q = p.readQuery(i, end, known)
 		}
 	}
 	var before []string
@@ -100,7 +100,7 @@ func (p *parser) read(i, end int, outer []with) (q query) {
 		before = append(before, w.query.changes...)
 	}
 	if len(before) > 0 {
-		q.hidden = q.hidden || p.hides(list, main, end)
+		q.hasHiddenChanges = q.hasHiddenChanges || p.hidesChanges(list, main, end)
 		q.changes = append(before, q.changes...)
 	}
 	return q
@@ -135,8 +135,8 @@ func (p *parser) change(i int) string {
 	return verb + " " + text
 }
 
-// selects reads a SELECT from behind its first word.
-func (p *parser) selects(q *query, i, end int, known []with) {
+// readSelect parses a SELECT, starting after its first word.
+func (p *parser) readSelect(q *query, i, end int, known []withEntry) {
 	for j := i; j < end && j < len(p.tokens); j++ {
 		if p.is(j, opening) {
 			j = p.tokens[j].match
@@ -150,17 +150,17 @@ func (p *parser) selects(q *query, i, end int, known []with) {
 			if p.word(j-1) == "distinct" && (p.word(j-2) == "is" || p.word(j-2) == "not") {
 				continue
 			}
-			p.source(q, j+1, end, known)
+			p.readFromItem(q, j+1, end, known)
 			return
 		}
 	}
-	if q.function = p.called(q, i, end, known); q.function != "" {
+	if q.function = p.firstFunction(q, i, end, known); q.function != "" {
 		q.table = q.function + "()"
 	}
 }
 
-// source reads the first item of a FROM list.
-func (p *parser) source(q *query, i, end int, known []with) {
+// readFromItem reads the first item of a FROM list.
+func (p *parser) readFromItem(q *query, i, end int, known []withEntry) {
 	if p.depth++; p.depth > maxDepth {
 		return
 	}
@@ -176,9 +176,9 @@ func (p *parser) source(q *query, i, end int, known []with) {
 		inner, last := i+1, min(p.tokens[i].match, end)
 		switch p.word(inner) {
 		case "select", "with", "values", "table":
-			q.take(p.read(inner, last, known))
+			q.inheritSource(p.readQuery(inner, last, known))
 		default:
-			p.source(q, inner, last, known)
+			p.readFromItem(q, inner, last, known)
 		}
 		return
 	}
@@ -192,14 +192,14 @@ func (p *parser) source(q *query, i, end int, known []with) {
 	}
 	for _, w := range known {
 		if bare && w.name == text {
-			q.take(w.query)
+			q.inheritSource(w.query)
 			return
 		}
 	}
 	q.table = text
 }
 
-// take makes what a sub-query reads its own.
-func (q *query) take(from query) {
+// inheritSource copies the table and the function of a sub-query.
+func (q *query) inheritSource(from query) {
 	q.table, q.function = from.table, from.function
 }

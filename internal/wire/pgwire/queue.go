@@ -1,81 +1,80 @@
 package pgwire
 
-// kind is what waits in the queue for the server's answer.
-type kind uint8
+// requestKind is the type of a request that waits for the server's answer.
+type requestKind uint8
 
 const (
-	connecting kind = iota
-	executing       // an Execute
-	querying        // a simple Query or a FunctionCall
-	syncing         // a Sync: no exchange, but a ReadyForQuery will answer it
-	spent           // a query already replied to, whose ReadyForQuery is still to come
+	connecting      requestKind = iota
+	executing                   // an Execute
+	querying                    // a simple Query or a FunctionCall
+	syncing                     // a Sync: no exchange, but a ReadyForQuery will answer it
+	alreadyAnswered             // a query already replied to, whose ReadyForQuery is still to come
 )
 
-// entry is one exchange, or one Sync, that the server has yet to answer.
-type entry struct {
-	kind     kind
+// pendingRequest is one exchange, or one Sync, that the server has yet to answer.
+type pendingRequest struct {
+	kind     requestKind
 	exchange uint64
 	label    string
 	// statement is nil when the SQL is not known.
 	statement *Statement
-	// next is the statement of a simple query that completes next.
+	// next is the index of the statement in a simple query that completes next.
 	next int
 	// transaction tells apart the replies of successive transactions.
 	transaction uint64
 
-	rows     int64 // -1 until a tag tells
+	rows     int64 // -1 until a command tag gives a count
 	dataRows int64
 	write    bool
 	active   bool // a statement did, or may have done, something
 	ended    string
 	err      string
 
-	// asked is a hash of the request, 0 when its reply tells nothing of its
-	// effect; sum is one of the rows and the tags that came. See [repeats].
-	asked, sum uint64
-	// cut: a part of the reply was too long to be seen whole.
-	cut bool
+	// requestHash is a hash of the request, or 0 if the reply does not show the request's effect. sum is a hash of the
+	// rows and tags of the reply. See [idleReadDetector].
+	requestHash, replyHash uint64
+	// truncated is true if a part of the reply was too long for the codec to see all of it.
+	truncated bool
 }
 
-// number is the exchange that a server's frame belongs to while e is first.
-func (e *entry) number() uint64 {
-	if e == nil || e.kind == syncing || e.kind == spent {
+// exchangeID returns the exchange that a frame from the server belongs to while e is first in the queue.
+func (e *pendingRequest) exchangeID() uint64 {
+	if e == nil || e.kind == syncing || e.kind == alreadyAnswered {
 		return 0
 	}
 	return e.exchange
 }
 
-// withheldBy is the exchange whose answer a server's frame is part of while e
-// is first. The authentication is a dialogue: keeping back its parts until the
-// server is ready would keep the server from ever being ready.
-func (e *entry) withheldBy() uint64 {
+// withholdableExchangeID is like number, but returns 0 during authentication. Authentication is a dialogue, so the server
+// would never become ready if the proxy withheld its messages until then.
+func (e *pendingRequest) withholdableExchangeID() uint64 {
 	if e != nil && e.kind == connecting {
 		return 0
 	}
-	return e.number()
+	return e.exchangeID()
 }
 
-// readies reports whether ReadyForQuery ends e.
-func (e *entry) readies() bool { return e.kind != executing }
+// endsAtReadyForQuery reports whether ReadyForQuery ends e.
+func (e *pendingRequest) endsAtReadyForQuery() bool { return e.kind != executing }
 
 // queue holds what the server has yet to answer, in the order it was asked.
 // The pointers it gives are good until the next push or drop.
 type queue struct {
-	entries []entry
+	entries []pendingRequest
 	first   int
 }
 
 func (q *queue) len() int { return len(q.entries) - q.first }
 
 // at returns the i-th entry from the front, or nil.
-func (q *queue) at(i int) *entry {
+func (q *queue) at(i int) *pendingRequest {
 	if i < 0 || i >= q.len() {
 		return nil
 	}
 	return &q.entries[q.first+i]
 }
 
-func (q *queue) push(e entry) { q.entries = append(q.entries, e) }
+func (q *queue) push(e pendingRequest) { q.entries = append(q.entries, e) }
 
 // drop removes n entries from the front.
 func (q *queue) drop(n int) {
@@ -99,15 +98,15 @@ func (q *queue) dropSyncs() {
 	}
 }
 
-// synced reports whether the i-th entry is directly followed by a Sync: with
-// nothing but parts, such as a Close of the portal, between them.
-func (q *queue) synced(i int) bool {
+// followedBySync reports whether a Sync is the next entry after the i-th one. Messages such as a Close of the portal have
+// no entry.
+func (q *queue) followedBySync(i int) bool {
 	next := q.at(i + 1)
 	return next != nil && next.kind == syncing
 }
 
-// segment is the number of entries before the first Sync.
-func (q *queue) segment() int {
+// countBeforeSync is the number of entries before the first Sync.
+func (q *queue) countBeforeSync() int {
 	for i := range q.len() {
 		if q.at(i).kind == syncing {
 			return i

@@ -6,24 +6,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// replication is what a connection in CopyBoth mode has carried.
+// replication is the state of a connection in CopyBoth mode.
 type replication struct {
-	// unconfirmed: the server has sent data since the client last confirmed a
-	// position.
+	// unconfirmed is true if the server has sent data since the client last confirmed a position.
 	unconfirmed bool
 	confirmed   uint64
 	wal         pgoutput
 }
 
-// follow begins a stream, and returns what the reply tells of it.
-func (r *replication) follow(s stream) *frame.Replication {
+// startStream starts a stream, and returns its description for the reply.
+func (r *replication) startStream(s stream) *frame.Replication {
 	*r = replication{wal: pgoutput{ended: s.unread != ""}}
 	return &frame.Replication{Slot: s.slot, Unread: s.unread}
 }
 
-// replicated reads a message of the server in CopyBoth mode: WAL data, or a
-// keepalive, which tells how far the server has read and changes nothing.
-func (c *Conversation) replicated(body []byte) (event frame.Event, ok bool) {
+// readReplication decodes a server message in CopyBoth mode: WAL data or a keepalive. A keepalive only says how far the
+// server has read.
+func (c *Conversation) readReplication(body []byte) (event frame.Event, ok bool) {
 	switch body[0] {
 	case 'w':
 		c.unconfirmed = true
@@ -38,12 +37,11 @@ func (c *Conversation) replicated(body []byte) (event frame.Event, ok bool) {
 	return frame.Event{}, false
 }
 
-// status reads a standby status update: 'r', then the positions that were written,
-// flushed and applied, 8 bytes each ("Streaming Replication Protocol"). What was
-// flushed the server may forget. The update is idle when it says nothing new, or
-// only that there was no data on the way to its position: a client repeats it to
-// show that it lives, and follows the keepalives of an idle server.
-func (c *Conversation) status(body []byte) frame.Event {
+// readStatusUpdate decodes a standby status update: 'r', then the written, flushed and applied positions, 8 bytes each
+// ("Streaming Replication Protocol"). The server may discard its log up to the flushed position. An update is idle
+// if it confirms no new data. Clients send such updates to show that they are alive, and to follow the keepalives
+// of an idle server.
+func (c *Conversation) readStatusUpdate(body []byte) frame.Event {
 	const flushed, end = 9, 17
 	event := frame.Event{Kind: frame.OneWay, Label: "status", Idle: true}
 	if len(body) < end {

@@ -6,85 +6,85 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// server reads a typed message of the server.
-func (c *Conversation) server(tag byte, body []byte) []frame.Event {
+// readServerMessage reads a typed message of the server.
+func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 	first := c.queue.at(0)
 	switch tag {
 	case 'D':
 		if first != nil {
 			first.dataRows++
-			c.note(first, tag, body)
+			c.hashReplyPart(first, tag, body)
 		}
 	case 'd':
 		if c.streaming && len(body) > 0 {
-			if event, ok := c.replicated(body); ok {
-				return c.alone(frame.FromServer, event)
+			if event, ok := c.readReplication(body); ok {
+				return c.oneWayEvent(frame.FromServer, event)
 			}
 		}
 	case 'N', 'S':
-		return c.part(frame.FromServer, 0)
+		return c.partEvent(frame.FromServer, 0)
 	case 'A':
-		return c.alone(frame.FromServer, frame.Event{Kind: frame.Push, Label: "notify"})
+		return c.oneWayEvent(frame.FromServer, frame.Event{Kind: frame.Push, Label: "notify"})
 	case 'C':
 		text, _ := cstring(body)
-		return c.completed(string(text))
+		return c.completeStatement(string(text))
 	case 'I', 's', 'V':
-		return c.completed("")
+		return c.completeStatement("")
 	case 'E':
-		return c.failed(body)
+		return c.readError(body)
 	case 'Z':
 		status := byte('I')
 		if len(body) > 0 {
 			status = body[0]
 		}
-		return c.ready(status)
+		return c.readReadyForQuery(status)
 	case 'G':
-		c.copyIn, c.copying = true, first.number()
+		c.copyIn, c.copying = true, first.exchangeID()
 		c.queue.dropSyncs()
-		// The client sends the data only when it has this: it is never kept back.
-		return c.part(frame.FromServer, 0)
+		// The client sends its data only after this message, so the proxy must never withhold it.
+		return c.partEvent(frame.FromServer, 0)
 	case 'W':
-		if first.number() != 0 {
+		if first.exchangeID() != 0 {
 			c.streaming = true
-			event := c.reply(first)
-			event.Replication = c.follow(first.statement.starts())
-			first.kind = spent
-			return c.one(frame.FromServer, event)
+			event := c.replyEvent(first)
+			event.Replication = c.startStream(first.statement.requestedStream())
+			first.kind = alreadyAnswered
+			return c.singleEvent(frame.FromServer, event)
 		}
 	case 'K':
 		if len(body) >= 4 {
-			return []frame.Event{{Kind: frame.Part, Exchange: first.withheldBy(), Backend: uint64(binary.BigEndian.Uint32(body))}}
+			return []frame.Event{{Kind: frame.Part, Exchange: first.withholdableExchangeID(), Backend: uint64(binary.BigEndian.Uint32(body))}}
 		}
 	}
-	return c.part(frame.FromServer, first.withheldBy())
+	return c.partEvent(frame.FromServer, first.withholdableExchangeID())
 }
 
-// completed takes the end of one statement: a CommandComplete with its tag, or
-// an EmptyQueryResponse, a PortalSuspended or a FunctionCallResponse without.
-func (c *Conversation) completed(tag string) []frame.Event {
+// completeStatement handles the end of one statement. A CommandComplete has a tag; an EmptyQueryResponse, PortalSuspended
+// or FunctionCallResponse has none.
+func (c *Conversation) completeStatement(tag string) []frame.Event {
 	first := c.queue.at(0)
-	number := first.number()
+	number := first.exchangeID()
 	if number == 0 {
-		return c.part(frame.FromServer, 0)
+		return c.partEvent(frame.FromServer, 0)
 	}
-	c.note(first, 'C', []byte(tag))
-	c.settle(first, tag)
-	if first.kind != executing || c.queue.synced(0) {
-		return c.part(frame.FromServer, number)
+	c.hashReplyPart(first, 'C', []byte(tag))
+	c.recordOutcome(first, tag)
+	if first.kind != executing || c.queue.followedBySync(0) {
+		return c.partEvent(frame.FromServer, number)
 	}
-	event := c.reply(first)
+	event := c.replyEvent(first)
 	// Outside a block the implicit transaction stays open until a Sync, unless
 	// this statement ended it.
-	event.InTransaction = c.block || first.ended == ""
-	c.unsynced, c.worked = event.InTransaction && !c.block, c.worked || !event.Idle
+	event.InTransaction = c.inBlock || first.ended == ""
+	c.unsynced, c.worked = event.InTransaction && !c.inBlock, c.worked || !event.Idle
 	c.queue.drop(1)
-	return c.one(frame.FromServer, event)
+	return c.singleEvent(frame.FromServer, event)
 }
 
-// settle adds the outcome of one statement to its exchange, and to what is
+// recordOutcome adds the outcome of one statement to its exchange, and to what is
 // known of the transaction.
-func (c *Conversation) settle(e *entry, tag string) {
-	t := e.statement.part(e.next)
+func (c *Conversation) recordOutcome(e *pendingRequest, tag string) {
+	t := e.statement.traitsAt(e.next)
 	e.next++
 	verb, rows := readTag(tag)
 	if tag == "" && e.dataRows > 0 {
@@ -97,13 +97,13 @@ func (c *Conversation) settle(e *entry, tag string) {
 	if !untouched && t&quiet == 0 && !quietTag(verb) {
 		e.active = true
 	}
-	wrote := !untouched && (t&changes != 0 || rows > 0 && changingTag(verb))
+	wrote := !untouched && (t&changes != 0 || rows > 0 && tagCountsChanges(verb))
 	e.write = e.write || wrote
 	switch verb {
 	case "BEGIN", "START TRANSACTION":
-		c.block = true
+		c.inBlock = true
 	case "COMMIT":
-		e.ended, c.block, c.wrote = "commit", t&chain != 0, false
+		e.ended, c.inBlock, c.wrote = "commit", t&chain != 0, false
 		return
 	case "COMMIT PREPARED":
 		e.ended = "commit"
@@ -114,37 +114,37 @@ func (c *Conversation) settle(e *entry, tag string) {
 		if e.ended == "" {
 			e.ended = "rollback"
 		}
-		c.block, c.wrote = t&chain != 0, false
+		c.inBlock, c.wrote = t&chain != 0, false
 		return
 	case "ROLLBACK PREPARED":
 		if e.ended == "" {
 			e.ended = "rollback"
 		}
 	case "PREPARE TRANSACTION":
-		c.block, c.wrote = false, false
+		c.inBlock, c.wrote = false, false
 		return
 	}
-	if wrote && !c.block {
+	if wrote && !c.inBlock {
 		c.wrote = true
 	}
 }
 
-// note adds a part of its reply to e.
-func (c *Conversation) note(e *entry, tag byte, body []byte) {
-	if e.asked != 0 {
-		e.sum = c.repeats.mix(e.sum+uint64(tag), body)
-		e.cut = e.cut || c.cut
+// hashReplyPart adds one message of the reply to the hash of e.
+func (c *Conversation) hashReplyPart(e *pendingRequest, tag byte, body []byte) {
+	if e.requestHash != 0 {
+		e.replyHash = c.idleReads.hashBytes(e.replyHash+uint64(tag), body)
+		e.truncated = e.truncated || c.truncated
 	}
 }
 
-// reply is the event that ends e.
-func (c *Conversation) reply(e *entry) frame.Event {
-	same := c.repeats.answered(e, c.block)
+// replyEvent returns the event that ends e.
+func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
+	same := c.idleReads.recordReply(e, c.inBlock)
 	if e.transaction == c.transaction && (e.active && same == 0 || e.err != "") {
 		c.busy = true
 	}
 	event := frame.Event{
-		Kind: frame.Reply, Exchange: e.exchange, Label: e.label, Ended: e.ended, InTransaction: c.block,
+		Kind: frame.Reply, Exchange: e.exchange, Label: e.label, Ended: e.ended, InTransaction: c.inBlock,
 		Error: e.err, Rows: -1,
 	}
 	if e.err == "" {
@@ -156,26 +156,26 @@ func (c *Conversation) reply(e *entry) frame.Event {
 	return event
 }
 
-// failed takes an ErrorResponse.
-func (c *Conversation) failed(body []byte) []frame.Event {
+// readError handles an ErrorResponse.
+func (c *Conversation) readError(body []byte) []frame.Event {
 	text, fatal := errorText(body)
 	first := c.queue.at(0)
-	number := first.number()
+	number := first.exchangeID()
 	switch {
 	case fatal || first != nil && first.kind == connecting:
-		return c.over(text)
-	case first != nil && first.kind == spent:
-		return c.part(frame.FromServer, 0)
+		return c.failAll(text)
+	case first != nil && first.kind == alreadyAnswered:
+		return c.partEvent(frame.FromServer, 0)
 	case first != nil && first.kind == querying:
 		c.copyIn = false
 		if first.err == "" {
 			first.err = text
 		}
-		return c.part(frame.FromServer, number)
+		return c.partEvent(frame.FromServer, number)
 	}
 	c.copyIn, c.wrote = false, false
 	c.skipping, c.skipError = true, text
-	n := c.queue.segment()
+	n := c.queue.countBeforeSync()
 	var events []frame.Event
 	gone := 0
 	for i := range n {
@@ -185,70 +185,69 @@ func (c *Conversation) failed(body []byte) []frame.Event {
 		} else {
 			e.err = "skipped: " + text
 		}
-		if !c.queue.synced(i) {
-			events = append(events, c.reply(e))
+		if !c.queue.followedBySync(i) {
+			events = append(events, c.replyEvent(e))
 			gone++
 		}
 	}
 	c.queue.drop(gone)
 	if events == nil {
-		return c.part(frame.FromServer, number)
+		return c.partEvent(frame.FromServer, number)
 	}
 	return events
 }
 
-// over ends everything: behind a fatal error the server answers nothing.
-func (c *Conversation) over(text string) []frame.Event {
+// failAll ends all open exchanges, because the server answers nothing after a fatal error.
+func (c *Conversation) failAll(text string) []frame.Event {
 	var events []frame.Event
-	c.block = false
+	c.inBlock = false
 	for i := range c.queue.len() {
 		e := c.queue.at(i)
-		if e.number() == 0 {
+		if e.exchangeID() == 0 {
 			continue
 		}
 		e.err = text
 		if len(events) > 0 {
 			e.err = "skipped: " + text
 		}
-		events = append(events, c.reply(e))
+		events = append(events, c.replyEvent(e))
 	}
 	c.queue.drop(c.queue.len())
 	if events == nil {
-		return c.part(frame.FromServer, 0)
+		return c.partEvent(frame.FromServer, 0)
 	}
 	return events
 }
 
-// ready takes a ReadyForQuery, which answers one Sync or one simple query, and
-// with it everything ahead that is still unanswered.
-func (c *Conversation) ready(status byte) []frame.Event {
-	n := c.answered()
-	wasBlock, wrote := c.block, c.wrote
-	c.block, c.wrote = status != 'I', false
+// readReadyForQuery handles a ReadyForQuery. It answers one Sync or one simple query, and all unanswered requests before that.
+func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
+	n := c.countAnswered()
+	wasBlock, wrote := c.inBlock, c.wrote
+	c.inBlock, c.wrote = status != 'I', false
 	c.unsynced, c.worked = false, false
 	events := c.scratch[frame.FromServer][:0]
 	for i := range n {
 		e := c.queue.at(i)
-		if e.number() == 0 {
+		if e.exchangeID() == 0 {
 			continue
 		}
 		if c.skipping && e.err == "" {
 			e.err = "skipped: " + c.skipError
 		}
-		events = append(events, c.reply(e))
+		events = append(events, c.replyEvent(e))
 	}
 	c.queue.drop(n)
 	c.skipping, c.skipError = false, ""
 	c.copying, c.copyIn, c.streaming, c.replication = 0, false, false, replication{}
 	if c.queue.len() == 0 {
-		c.open = c.block
+		c.open = c.inBlock
 	}
 	if len(events) == 0 {
-		return c.one(frame.FromServer, frame.Event{Kind: frame.Part, InTransaction: c.block})
+		return c.singleEvent(frame.FromServer, frame.Event{Kind: frame.Part, InTransaction: c.inBlock})
 	}
 	last := &events[len(events)-1]
 	switch {
-	case last.Ended != "" || c.block:
+	case last.Ended != "" || c.inBlock:
 	case last.Error != "" && wasBlock:
 		last.Ended = "rollback"
 	case last.Error == "" && wrote:
@@ -257,15 +256,15 @@ func (c *Conversation) ready(status byte) []frame.Event {
 	return events
 }
 
-// answered is the number of entries that a ReadyForQuery answers.
-func (c *Conversation) answered() int {
+// countAnswered is the number of entries that a ReadyForQuery answers.
+func (c *Conversation) countAnswered() int {
 	if c.skipping {
-		if n := c.queue.segment(); n < c.queue.len() {
+		if n := c.queue.countBeforeSync(); n < c.queue.len() {
 			return n + 1
 		}
 	}
 	for i := range c.queue.len() {
-		if c.queue.at(i).readies() {
+		if c.queue.at(i).endsAtReadyForQuery() {
 			return i + 1
 		}
 	}

@@ -22,9 +22,8 @@ var (
 	errGSS = errors.New("postgres: the connection goes on in GSS encryption, which cannot be read; connect with gssencmode=disable")
 )
 
-// Split finds the end of the first message of p. It changes nothing: what it
-// needs to know of the past (an SSLRequest that waits for its byte) is
-// remembered by Read.
+// Split finds the end of the first message in p. It changes no state: Read remembers whether an SSLRequest waits
+// for its answer.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -42,7 +41,7 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 		}
 		return splitTyped(p)
 	}
-	if c.asked > 0 {
+	if c.encryptionRequests > 0 {
 		switch p[0] {
 		case 'N':
 			return 1, nil
@@ -80,11 +79,9 @@ func splitTyped(p []byte) (int, error) {
 	return int(n) + 1, nil
 }
 
-// splitBind finds the end of a Bind, and of the Execute behind it, if one follows: they are one
-// frame. The server takes the snapshot of a SELECT when it binds it (PortalStart in its
-// tcop/pquery.c), so an Execute that was held back alone would not see what has committed
-// meanwhile. A client that binds always has something follow: the server answers at a Sync or
-// a Flush only.
+// splitBind joins a Bind and the Execute after it into one frame. The server takes the snapshot of a SELECT at the
+// Bind (PortalStart in tcop/pquery.c), so an Execute that was held back alone would not see later commits. Some
+// message always follows a Bind, because the server answers only at a Sync or a Flush.
 func splitBind(p []byte) (int, error) {
 	bind, err := splitTyped(p)
 	if bind == 0 || err != nil {
@@ -102,7 +99,7 @@ func splitBind(p []byte) (int, error) {
 			return 0, nil
 		}
 		if err != nil || at+n > frame.MaxRead {
-			break // it is told when its turn comes
+			break // the next call of Split deals with that message
 		}
 		if at += n; p[at-n] == 'E' {
 			return at, nil

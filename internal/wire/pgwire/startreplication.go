@@ -5,7 +5,7 @@ import "strings"
 // stream is what START_REPLICATION asks for.
 type stream struct {
 	slot string // empty for none
-	// unread says why what the stream carries cannot be read; empty when it can.
+	// unread says why the codec cannot decode the stream. It is empty if the codec can.
 	unread string
 }
 
@@ -16,15 +16,15 @@ const (
 	unreadPlugin   = "the stream does not show itself as one of the plugin pgoutput, by the options proto_version and publication_names"
 )
 
-// starts is the stream that s asks for, as far as that is known.
-func (s *Statement) starts() stream {
+// requestedStream is the stream that s asks for, as far as that is known.
+func (s *Statement) requestedStream() stream {
 	if s == nil || s.stream == nil {
 		return stream{unread: unreadPlugin}
 	}
 	return *s.stream
 }
 
-// startsReplication reads the command with which a stream begins ("Streaming
+// parseStartReplication reads the command with which a stream begins ("Streaming
 // Replication Protocol"; its words are those of the server's
 // replication/repl_scanner.l):
 //
@@ -37,7 +37,7 @@ func (s *Statement) starts() stream {
 //
 // X/X, from where on the client wants what was committed, is not looked at. It
 // confirms nothing: who asks without it gets what it had left out.
-func startsReplication(sql string) *stream {
+func parseStartReplication(sql string) *stream {
 	s := &stream{unread: unreadPhysical}
 	words := commandWords{sql: sql}
 	words.next() // START_REPLICATION

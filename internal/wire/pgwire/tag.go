@@ -8,8 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// readTag takes a command tag apart: "INSERT 0 1" is INSERT and 1. Rows is -1
-// when the tag tells none.
+// readTag splits a command tag: "INSERT 0 1" gives INSERT and 1. It returns -1 rows for a tag without a count.
 func readTag(tag string) (verb string, rows int64) {
 	i := strings.LastIndexByte(tag, ' ')
 	if i < 0 {
@@ -21,13 +20,13 @@ func readTag(tag string) (verb string, rows int64) {
 	}
 	verb = tag[:i]
 	if strings.HasPrefix(verb, "INSERT ") {
-		verb = "INSERT" // the number between is the oid of old
+		verb = "INSERT" // the first number is an oid, which servers no longer use
 	}
 	return verb, n
 }
 
-// changingTag reports whether the rows that a tag counts were changed.
-func changingTag(verb string) bool {
+// tagCountsChanges reports whether the rows that a tag counts were changed.
+func tagCountsChanges(verb string) bool {
 	switch verb {
 	case "INSERT", "UPDATE", "DELETE", "MERGE":
 		return true
@@ -35,8 +34,8 @@ func changingTag(verb string) bool {
 	return false
 }
 
-// quietTag reports whether a tag tells of a statement without an effect on
-// data, for statements whose SQL is not known.
+// quietTag reports whether a tag belongs to a statement that has no effect on data. It is for statements whose SQL
+// is not known.
 func quietTag(verb string) bool {
 	switch verb {
 	case "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "SHOW":

@@ -3,16 +3,15 @@ package pgwire
 // maxWiths bounds how much of a WITH list is read.
 const maxWiths = 64
 
-// with is one entry of a WITH list.
-type with struct {
+// withEntry is one entry of a WITH list.
+type withEntry struct {
 	name       string
 	query      query
 	start, end int // its body
 }
 
-// withs reads a WITH list from behind WITH, and returns where the main
-// statement begins.
-func (p *parser) withs(i, end int, outer []with) (list []with, main int) {
+// readWithList parses a WITH list, starting after the word WITH, and returns where the main statement begins.
+func (p *parser) readWithList(i, end int, outer []withEntry) (list []withEntry, main int) {
 	i = p.skip(i, "recursive")
 	for i < end && len(list) < maxWiths {
 		text, next, _ := p.name(i)
@@ -26,16 +25,16 @@ func (p *parser) withs(i, end int, outer []with) (list []with, main int) {
 		if !p.is(next, opening) {
 			break
 		}
-		w := with{name: text, start: next + 1, end: min(p.tokens[next].match, end)}
-		w.query = p.read(w.start, w.end, append(list[:len(list):len(list)], outer...))
+		w := withEntry{name: text, start: next + 1, end: min(p.tokens[next].match, end)}
+		w.query = p.readQuery(w.start, w.end, append(list[:len(list):len(list)], outer...))
 		list = append(list, w)
 		i = w.end + 1
-		if !p.is(i, other) || p.sql[p.tokens[i].start] != ',' {
+		if !p.is(i, otherToken) || p.sql[p.tokens[i].start] != ',' {
 			break
 		}
 		i++
 	}
-	// Behind the list there may be a SEARCH or a CYCLE clause.
+	// A SEARCH or CYCLE clause may follow the list.
 	for j := i; j < end; j++ {
 		switch p.word(j) {
 		case "select", "insert", "update", "delete", "merge", "values", "table":
@@ -51,11 +50,10 @@ func (p *parser) withs(i, end int, outer []with) (list []with, main int) {
 	return list, end
 }
 
-// hides reports whether a WITH list changes rows without any trace in the
-// number of rows of the main statement. When the main statement reads, directly
-// or by way of other entries, from each part that changes, no rows there are
-// taken for no rows changed; ON CONFLICT can swallow rows and breaks that.
-func (p *parser) hides(list []with, main, end int) bool {
+// hidesChanges reports whether a WITH list can change rows that the main statement's row count does not show. If the main
+// statement reads from every changing entry, directly or through other entries, then zero rows mean that nothing
+// changed. ON CONFLICT breaks that rule, because it can skip rows.
+func (p *parser) hidesChanges(list []withEntry, main, end int) bool {
 	for j := main; j < end; j++ {
 		if p.word(j) == "conflict" {
 			return true
@@ -87,7 +85,7 @@ func (p *parser) hides(list []with, main, end int) bool {
 // mentions reports whether a name stands anywhere in tokens[i:end].
 func (p *parser) mentions(i, end int, text string) bool {
 	for ; i < end && i < len(p.tokens); i++ {
-		if t := p.tokens[i]; (t.kind == word || t.kind == quoted) && name(p.lower[t.start:t.end]) == text {
+		if t := p.tokens[i]; (t.kind == word || t.kind == quoted) && normalizeName(p.lower[t.start:t.end]) == text {
 			return true
 		}
 	}

@@ -70,18 +70,18 @@ func TestClients(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			talk := New()
-			talk.Behind(proxy)
+			talk.SetProxyAddress(proxy)
 			var got []string
 			for i, action := range actions {
 				head := strings.Split(strings.ReplaceAll(strings.Join(c.head, lineEnd), "ACTION", action), lineEnd)
 				got = append(got, play(t, talk, said{frame.FromClient, sized("POST / HTTP/1.1", c.requests[i], head...)})...)
-				told := answer(200, c.answer[i])
+				decoded := answer(200, c.answer[i])
 				if i == 0 {
-					if text := string(talk.Rewrite(told.dir, []byte(told.text))); !strings.Contains(text, behind) || strings.Contains(text, "//sqs:") {
+					if text := string(talk.Rewrite(decoded.dir, []byte(decoded.text))); !strings.Contains(text, behind) || strings.Contains(text, "//sqs:") {
 						t.Errorf("the client is told %s", text)
 					}
 				}
-				got = append(got, play(t, talk, told)...)
+				got = append(got, play(t, talk, decoded)...)
 			}
 			want := []string{
 				"request #1 api create queue", "reply #1 api create queue",

@@ -21,12 +21,11 @@ const (
 	nackLabel    = "nack"
 )
 
-// Conversation follows one connection. The zero value is ready, for a connection whose
-// server's URLs may pass as they are.
+// Conversation follows one SQS connection. The zero value is ready to use, and leaves the server's URLs unchanged.
 type Conversation struct {
 	redirect redirector
-	out      frame.Teller
-	sides    [2]side
+	out      frame.EventBuffer
+	sides    [2]chunkedMessage
 	waiting  []pending
 }
 
@@ -35,52 +34,52 @@ var _ frame.Rewriter = (*Conversation)(nil)
 // New returns the conversation of a fresh connection.
 func New() *Conversation { return new(Conversation) }
 
-// side is what is under way in one direction: a message whose body comes in chunks.
-type side struct {
-	chunks bool
-	head   head
-	body   []byte // its beginning
-	cut    bool   // that is not all of it
+// chunkedMessage holds the incomplete message of one direction, whose body comes in chunks.
+type chunkedMessage struct {
+	chunks    bool
+	head      head
+	body      []byte // the body so far
+	truncated bool   // the body was too long to keep all of it
 }
 
 // pending is a request that waits for its response.
 type pending struct {
 	label string
 	queue string
-	// first is the number of its first exchange, of which it has one for each of the
-	// ids: the entries of a batch, or one without a name.
+	// The request has one exchange for each id, numbered from first. A batch has one id for each entry, and any
+	// other request has one empty id.
 	first uint64
 	ids   []string
 }
 
-// follow passes an error on. When it is of what the client says the responses cannot
-// be told apart any more.
-func (c *Conversation) follow(dir frame.Direction, err error) error {
+// noteError returns err. After an error in a request, the responses can no longer be matched to their requests, so
+// they pass unchanged.
+func (c *Conversation) noteError(dir frame.Direction, err error) error {
 	if err != nil && dir == frame.FromClient {
-		c.redirect.lost = true
+		c.redirect.undecodable = true
 	}
 	return err
 }
 
-// Read takes the meaning of one message, or of a piece of one. The slice that it
-// returns is good until the next Read of the same direction.
+// Read decodes one message, or one chunk of a message. The returned slice is valid until the next Read of the same
+// direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	return c.out.Collect(dir, func() error {
 		err := c.read(dir, f)
 		if err == nil && len(c.out.Events) == 0 {
-			c.part(dir)
+			c.addPart(dir)
 		}
-		return c.follow(dir, err)
+		return c.noteError(dir, err)
 	})
 }
 
-// part tells of a piece that has no meaning of its own. Of a response it belongs to
-// what is being answered.
-func (c *Conversation) part(dir frame.Direction) {
+// addPart adds the events for a chunk that completes no message. A chunk of a response belongs to the exchanges of
+// the oldest open request.
+func (c *Conversation) addPart(dir frame.Direction) {
 	if dir == frame.FromServer && len(c.waiting) > 0 {
 		p := &c.waiting[0]
 		for i := range p.ids {
-			c.out.Tell(frame.Event{Kind: frame.Part, Exchange: p.first + uint64(i)})
+			c.out.Add(frame.Event{Kind: frame.Part, Exchange: p.first + uint64(i)})
 		}
 	}
 }
@@ -116,19 +115,19 @@ func (c *Conversation) readChunk(dir frame.Direction, f []byte) error {
 	}
 	data := f[from:min(to, len(f))]
 	room := min(frame.MaxRead-len(s.body), len(data))
-	s.body, s.cut = append(s.body, data[:room]...), s.cut || room < to-from
+	s.body, s.truncated = append(s.body, data[:room]...), s.truncated || room < to-from
 	if to > from {
 		return nil
 	}
 	was := *s
-	*s = side{}
-	return c.message(was.head, was.body, !was.cut)
+	*s = chunkedMessage{}
+	return c.message(was.head, was.body, !was.truncated)
 }
 
-// message takes a message of which body may be the beginning.
+// message decodes a complete message, whose body may be truncated.
 func (c *Conversation) message(h head, body []byte, whole bool) error {
 	if h.request != nil {
-		return c.asked(requestOf(h.request, body, whole))
+		return c.readRequest(requestOf(h.request, body, whole))
 	}
 	if h.status < http.StatusOK {
 		return nil
@@ -136,11 +135,11 @@ func (c *Conversation) message(h head, body []byte, whole bool) error {
 	if len(c.waiting) == 0 {
 		return errors.New("sqs: no request waits for a response")
 	}
-	c.answered(h, body, whole)
+	c.readResponse(h, body, whole)
 	return nil
 }
 
-func (c *Conversation) asked(r request) error {
+func (c *Conversation) readRequest(r request) error {
 	if len(c.waiting) >= maxWaiting {
 		return fmt.Errorf("sqs: %d requests wait for a response", len(c.waiting))
 	}
@@ -161,7 +160,7 @@ func (c *Conversation) asked(r request) error {
 			c.out.Begin(frame.Request, p.label, m)
 		}
 		if len(r.entries) == 0 {
-			p.ids = []string{unread}
+			p.ids = []string{undecodedBatchID}
 			c.out.Begin(frame.Request, p.label, nil)
 		}
 	}
@@ -169,17 +168,17 @@ func (c *Conversation) asked(r request) error {
 	return nil
 }
 
-// unread is the id of what stands for a batch whose entries were not read.
-const unread = "\x00"
+// undecodedBatchID is the entry id of a batch whose entries could not be decoded.
+const undecodedBatchID = "\x00"
 
-func (c *Conversation) answered(h head, body []byte, whole bool) {
+func (c *Conversation) readResponse(h head, body []byte, whole bool) {
 	p := c.waiting[0]
 	a := responseOf(h.status, body, whole)
 	switch {
 	case p.label != pullLabel:
 		for i, id := range p.ids {
 			text := a.outcome(id)
-			c.out.Tell(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.stored[id]})
+			c.out.Add(frame.Event{Kind: frame.Reply, Exchange: p.first + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.stored[id]})
 		}
 	case a.unread && a.failure == "":
 		c.out.Begin(frame.Push, deliverLabel, nil)
@@ -193,13 +192,12 @@ func (c *Conversation) answered(h head, body []byte, whole bool) {
 		}
 	}
 	if len(c.out.Events) == 0 {
-		c.out.Tell(frame.Event{Kind: frame.Part})
+		c.out.Add(frame.Event{Kind: frame.Part})
 	}
 	c.waiting = append(c.waiting[:0], c.waiting[1:]...)
 }
 
-// tag makes a number of a receipt handle. Histories are JSON, where numbers are good up
-// to 53 bits.
+// tag hashes a receipt handle into a number. The number has 53 bits, because histories are JSON.
 func tag(receipt string) uint64 {
 	if receipt == "" {
 		return 0

@@ -15,7 +15,7 @@ import (
 // chunks of at most size bytes.
 func feed(script []byte, size int) (out []string, passed [2][]byte) {
 	c := New()
-	c.Behind(proxy)
+	c.SetProxyAddress(proxy)
 	var buffers [2][]byte
 	opaque := false
 	for len(script) > 0 {
@@ -116,7 +116,7 @@ func FuzzConversation(f *testing.F) {
 
 func BenchmarkPublish(b *testing.B) {
 	c := New()
-	c.Behind(proxy)
+	c.SetProxyAddress(proxy)
 	request := ask("SendMessage", `{`+orders+`,"MessageBody":"`+strings.Repeat("x", 200)+`","MessageAttributes":{"event-id":{"DataType":"String","StringValue":"e1"}}}`)
 	response := answer(200, `{"MessageId":"m1","MD5OfMessageBody":"x"}`)
 	b.ReportAllocs()

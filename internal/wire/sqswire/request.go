@@ -18,9 +18,9 @@ const (
 	receiveAction = "ReceiveMessage"
 	batch         = "Batch"
 
-	// maxAction is more than the longest name of an action has.
+	// maxAction is longer than the name of any action.
 	maxAction = 64
-	// maxEntries and maxAttributes are more than SQS takes: 10 of each.
+	// maxEntries and maxAttributes are above the limit of SQS, which is 10 of each.
 	maxEntries    = 100
 	maxAttributes = 100
 )
@@ -28,15 +28,15 @@ const (
 // request is what a client asks for, in either protocol.
 type request struct {
 	action string
-	queue  string // its name
-	// entries are those of a batch, or the request itself. There are none when they
-	// could not be read.
+	queue  string // the queue's name
+	// entries has the entries of a batch, or one entry for any other request. It is empty if they could not be
+	// decoded.
 	entries []entry
 }
 
 // entry is a request for one message, alone or in a batch.
 type entry struct {
-	ID                string `json:"Id"` // of a batch's alone
+	ID                string `json:"Id"` // set only in a batch
 	MessageBody       string
 	MessageGroupID    string `json:"MessageGroupId"`
 	MessageAttributes map[string]attribute
@@ -65,32 +65,32 @@ func headerOf(attributes map[string]attribute) map[string][]string {
 	return h
 }
 
-// requestOf reads a request of which body may be the beginning.
+// requestOf decodes a request. The body may be truncated.
 func requestOf(h *http.Request, body []byte, whole bool) request {
 	if _, action, isJSON := strings.Cut(h.Header.Get("X-Amz-Target"), "."); isJSON {
-		return ofJSON(action, body, whole)
+		return requestFromJSON(action, body, whole)
 	}
-	// What cannot be read of a form is left out of it.
+	// ParseQuery skips the fields that it cannot read.
 	form, _ := url.ParseQuery(string(body))
 	if form.Get("Action") == "" {
 		form = h.URL.Query()
 	}
-	return ofForm(form, h.URL.Path, whole)
+	return requestFromForm(form, h.URL.Path, whole)
 }
 
-func ofJSON(action string, body []byte, whole bool) request {
+func requestFromJSON(action string, body []byte, whole bool) request {
 	r := request{action: action}
-	var told struct {
+	var decoded struct {
 		QueueURL  string `json:"QueueUrl"`
 		QueueName string
 		Entries   []entry
 	}
-	if !whole || json.Unmarshal(body, &told) != nil {
+	if !whole || json.Unmarshal(body, &decoded) != nil {
 		return r
 	}
-	r.queue = nameOf(told.QueueURL, told.QueueName)
+	r.queue = nameOf(decoded.QueueURL, decoded.QueueName)
 	if strings.HasSuffix(action, batch) {
-		r.entries = told.Entries
+		r.entries = decoded.Entries
 		return r
 	}
 	var alone entry
@@ -105,7 +105,7 @@ func ofJSON(action string, body []byte, whole bool) request {
 	return r
 }
 
-func ofForm(form url.Values, where string, whole bool) request {
+func requestFromForm(form url.Values, where string, whole bool) request {
 	r := request{action: form.Get("Action"), queue: nameOf(form.Get("QueueUrl"), form.Get("QueueName"))}
 	if r.queue == "" {
 		r.queue = nameOf(where, "")
@@ -133,7 +133,7 @@ func entryAt(form url.Values, at string) entry {
 		ID: form.Get(at + "Id"), MessageBody: form.Get(at + "MessageBody"), MessageGroupID: form.Get(at + "MessageGroupId"),
 		ReceiptHandle: form.Get(at + "ReceiptHandle"),
 	}
-	e.VisibilityTimeout, _ = strconv.Atoi(form.Get(at + "VisibilityTimeout")) // none is no number, and is refused
+	e.VisibilityTimeout, _ = strconv.Atoi(form.Get(at + "VisibilityTimeout")) // the server refuses a missing or invalid number
 	for i := 1; i <= maxAttributes; i++ {
 		one := at + "MessageAttribute." + strconv.Itoa(i) + "."
 		name := form.Get(one + "Name")
@@ -152,8 +152,7 @@ func entryAt(form url.Values, at string) entry {
 	return e
 }
 
-// nameOf is the name of a queue: the last part of its URL, or what it is called where
-// it has none yet.
+// nameOf returns a queue's name: the last part of its URL, or the given name if there is no URL.
 func nameOf(address, name string) string {
 	if address == "" {
 		return name
@@ -181,11 +180,11 @@ func labelOf(r request) string {
 			return nackLabel
 		}
 	}
-	return "api " + words(r.action)
+	return "api " + actionWords(r.action)
 }
 
-// words writes CreateQueue as create queue. What is no name of an action is other.
-func words(action string) string {
+// actionWords turns CreateQueue into "create queue". It returns "other" for a text that cannot be an action.
+func actionWords(action string) string {
 	if action == "" || len(action) > maxAction {
 		return "other"
 	}

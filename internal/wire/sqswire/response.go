@@ -9,19 +9,19 @@ import (
 	"strings"
 )
 
-// maxText bounds what a server says of a failure.
+// maxText limits the length of a server's error text.
 const maxText = 200
 
 // response is what a server answers, in either protocol.
 type response struct {
-	// failure says why nothing was done; empty when something was.
+	// failure is the error if the whole request failed.
 	failure string
-	// unread: more than that could not be read.
+	// unread is true if the body could not be decoded.
 	unread bool
-	// entries are those of a batch by their ids, each with its failure.
+	// entries maps the id of each batch entry to its error, which is empty on success.
 	entries map[string]string
-	// stored are the ids that the server gives the messages which were sent, by the ids of their
-	// entries; a message that was sent alone has the empty one.
+	// stored maps entry ids to the ids that the server gave to the sent messages. A message outside a batch has
+	// the empty entry id.
 	stored   map[string]string
 	messages []message
 }
@@ -33,7 +33,7 @@ type message struct {
 	MessageAttributes map[string]attribute
 }
 
-// result is what became of an entry of a batch.
+// result is the outcome of one entry of a batch.
 type result struct {
 	ID        string `json:"Id" xml:"Id"`
 	MessageID string `json:"MessageId" xml:"MessageId"`
@@ -41,13 +41,13 @@ type result struct {
 	Message   string
 }
 
-// outcome is the failure of one entry of a batch, or of a request that is none.
+// outcome returns the error of one batch entry, or of a request that is not a batch.
 func (r response) outcome(id string) string {
-	if r.failure != "" || id == "" || id == unread {
+	if r.failure != "" || id == "" || id == undecodedBatchID {
 		return r.failure
 	}
-	text, told := r.entries[id]
-	if !told {
+	text, decoded := r.entries[id]
+	if !decoded {
 		return "the server does not tell what became of it"
 	}
 	return text
@@ -62,11 +62,11 @@ func (r *response) add(succeeded, failed []result) {
 		r.stored[e.ID] = e.MessageID
 	}
 	for _, e := range failed {
-		r.entries[e.ID] = failure(e.Code, e.Message)
+		r.entries[e.ID] = errorText(e.Code, e.Message)
 	}
 }
 
-// responseOf reads a response of which body may be the beginning.
+// responseOf decodes a response. The body may be truncated.
 func responseOf(status int, body []byte, whole bool) response {
 	r := response{stored: map[string]string{}}
 	var code, text string
@@ -83,13 +83,13 @@ func responseOf(status int, body []byte, whole bool) response {
 		if code == "" {
 			code, text = http.StatusText(status), ""
 		}
-		r.failure = failure(code, text)
+		r.failure = errorText(code, text)
 	}
 	return r
 }
 
 func (r *response) readJSON(body []byte) (code, text string) {
-	var told struct {
+	var decoded struct {
 		Type       string `json:"__type"`
 		Message    string `json:"message"`
 		MessageID  string `json:"MessageId"`
@@ -97,19 +97,19 @@ func (r *response) readJSON(body []byte) (code, text string) {
 		Failed     []result
 		Messages   []message
 	}
-	if json.Unmarshal(body, &told) != nil {
+	if json.Unmarshal(body, &decoded) != nil {
 		r.unread = true
 		return "", ""
 	}
-	r.stored[""] = told.MessageID
-	r.add(told.Successful, told.Failed)
-	r.messages = told.Messages
-	return told.Type[strings.LastIndexByte(told.Type, '#')+1:], told.Message
+	r.stored[""] = decoded.MessageID
+	r.add(decoded.Successful, decoded.Failed)
+	r.messages = decoded.Messages
+	return decoded.Type[strings.LastIndexByte(decoded.Type, '#')+1:], decoded.Message
 }
 
 func (r *response) readXML(body []byte) (code, text string) {
 	type field struct{ Name, Value string }
-	var told struct {
+	var decoded struct {
 		Error    result
 		Alone    result   `xml:"SendMessageResult"`
 		Sent     []result `xml:"SendMessageBatchResult>SendMessageBatchResultEntry"`
@@ -125,20 +125,20 @@ func (r *response) readXML(body []byte) (code, text string) {
 				Name  string
 				Value struct {
 					StringValue string
-					BinaryValue *packed
+					BinaryValue *base64Bytes
 				}
 			}
 		} `xml:"ReceiveMessageResult>Message"`
 	}
-	if xml.Unmarshal(body, &told) != nil {
+	if xml.Unmarshal(body, &decoded) != nil {
 		r.unread = true
 		return "", ""
 	}
-	r.stored[""] = told.Alone.MessageID
-	r.add(told.Sent, told.Unsent)
-	r.add(told.Deleted, told.Left)
-	r.add(told.Changed, told.Same)
-	for _, m := range told.Messages {
+	r.stored[""] = decoded.Alone.MessageID
+	r.add(decoded.Sent, decoded.Unsent)
+	r.add(decoded.Deleted, decoded.Left)
+	r.add(decoded.Changed, decoded.Same)
+	for _, m := range decoded.Messages {
 		one := message{ReceiptHandle: m.ReceiptHandle, Body: m.Body, Attributes: map[string]string{}, MessageAttributes: map[string]attribute{}}
 		for _, a := range m.Attribute {
 			one.Attributes[a.Name] = a.Value
@@ -152,11 +152,11 @@ func (r *response) readXML(body []byte) (code, text string) {
 		}
 		r.messages = append(r.messages, one)
 	}
-	return told.Error.Code, told.Error.Message
+	return decoded.Error.Code, decoded.Error.Message
 }
 
-// failure writes an error as "code: text", on one line.
-func failure(code, text string) string {
+// errorText writes an error as "code: text", on one line.
+func errorText(code, text string) string {
 	if text != "" {
 		code += ": " + text
 	}
@@ -170,11 +170,11 @@ func failure(code, text string) string {
 	return code
 }
 
-// packed are bytes that XML has in base64.
-type packed []byte
+// base64Bytes holds bytes that XML carries in base64.
+type base64Bytes []byte
 
-// UnmarshalText unpacks them.
-func (p *packed) UnmarshalText(text []byte) (err error) {
+// UnmarshalText decodes the base64 text.
+func (p *base64Bytes) UnmarshalText(text []byte) (err error) {
 	*p, err = base64.StdEncoding.AppendDecode([]byte{}, bytes.TrimSpace(text))
 	return err
 }

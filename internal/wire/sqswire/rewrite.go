@@ -15,23 +15,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxKept bounds what is kept back of a response until it is whole: more than the URLs
-// of the thousand queues that a server lists at once.
-const maxKept = 1 << 22
+// maxBufferedResponse is the longest response that is buffered until it is complete. It is enough for the thousand queue URLs
+// that a server lists at once.
+const maxBufferedResponse = 1 << 22
 
-// redirector changes the URLs of queues in what a server says. It sees the responses as
-// they arrive, which is ahead of what [Conversation.Read] sees.
+// redirector replaces the queue URLs in a server's responses. It sees the responses as they arrive, which is
+// earlier than [Conversation.Read] sees them.
 type redirector struct {
-	addr string // the proxy's, as clients find it
-	lost bool   // the connection cannot be followed, and all of it passes as it is
-	edit frame.Editor
+	addr        string // the address at which clients reach the proxy
+	undecodable bool   // the connection cannot be decoded, and passes unchanged
+	edit        frame.Editor
 }
 
-// Behind tells the address that takes the place of the server's.
-func (c *Conversation) Behind(addr string) { c.redirect.addr = addr }
+// SetProxyAddress sets the address that replaces the server's.
+func (c *Conversation) SetProxyAddress(addr string) { c.redirect.addr = addr }
 
-// Rewrite changes the responses that tell the URL of a queue. What it returns in place
-// of p is the caller's.
+// Rewrite changes the responses that contain the URL of a queue. The caller owns the returned bytes.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir == frame.FromClient {
 		return p
@@ -47,27 +46,27 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.redirect.edit.Rest()
 }
 
-// next returns how many bytes from the start of p can be decided on, and what takes their place when
-// they are changed. It returns 0 while p is too short to tell.
+// next returns how many bytes at the start of p it has decided on, and their replacement if they change. It
+// returns 0 if it needs more bytes.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
-	if r.lost || r.addr == "" {
+	if r.undecodable || r.addr == "" {
 		return len(p), nil
 	}
 	h, err := headOf(frame.FromServer, p)
 	switch {
 	case err != nil:
-		r.lost = true
+		r.undecodable = true
 		return len(p), nil
 	case h.size == 0:
 		return 0, nil
-	case h.body > maxKept:
+	case h.body > maxBufferedResponse:
 		return h.size + h.body, nil
 	}
 	body, n, err := bodyOf(h, p)
-	// Of one in chunks the length is known at its end, or when it is too long already.
-	tooLong := h.body < 0 && (n > maxKept || n == 0 && len(p) > maxKept)
+	// A chunked body has no known length until it ends, so check what has arrived.
+	tooLong := h.body < 0 && (n > maxBufferedResponse || n == 0 && len(p) > maxBufferedResponse)
 	if err != nil || tooLong {
-		r.lost = true
+		r.undecodable = true
 		return len(p), nil
 	}
 	if n == 0 || h.header.Get("Content-Encoding") != "" {
@@ -79,8 +78,8 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 	return n, withBody(p[:h.size], body)
 }
 
-// bodyOf is the body of the message at the start of p, and the length of the message;
-// 0 while it is not all here.
+// bodyOf returns the body of the message at the start of p, and the length of the whole message. The length is 0
+// until all of it has arrived.
 func bodyOf(h head, p []byte) (body []byte, n int, err error) {
 	if h.body >= 0 {
 		if n = h.size + h.body; n > len(p) {
@@ -100,10 +99,9 @@ func bodyOf(h head, p []byte) (body []byte, n int, err error) {
 	}
 }
 
-// redirect returns a body in which the URLs of queues are the proxy's, or nil when
-// there are none of others.
+// redirect returns the body with the proxy's address in every queue URL, or nil if nothing changes.
 func (r *redirector) redirect(body []byte) []byte {
-	if !bytes.Contains(body, []byte("ueueUrl")) { // queueUrls, too
+	if !bytes.Contains(body, []byte("ueueUrl")) { // matches both QueueUrl and queueUrls
 		return nil
 	}
 	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
@@ -112,14 +110,14 @@ func (r *redirector) redirect(body []byte) []byte {
 	return r.redirectXML(body)
 }
 
-// redirectJSON looks at the outermost names alone: a message may have the same in it.
+// redirectJSON changes only top-level fields, because a message may contain the same field names.
 func (r *redirector) redirectJSON(body []byte) []byte {
-	var told map[string]json.RawMessage
-	if json.Unmarshal(body, &told) != nil {
+	var decoded map[string]json.RawMessage
+	if json.Unmarshal(body, &decoded) != nil {
 		return nil
 	}
 	changed := false
-	for name, value := range told {
+	for name, value := range decoded {
 		var one string
 		var list []string
 		switch {
@@ -131,7 +129,7 @@ func (r *redirector) redirectJSON(body []byte) []byte {
 		}
 		moved := slices.Clone(list)
 		for i := range moved {
-			moved[i] = r.move(moved[i])
+			moved[i] = r.proxyURL(moved[i])
 		}
 		if slices.Equal(moved, list) {
 			continue
@@ -146,20 +144,19 @@ func (r *redirector) redirectJSON(body []byte) []byte {
 		if err != nil {
 			return nil
 		}
-		told[name], changed = text, true
+		decoded[name], changed = text, true
 	}
 	if !changed {
 		return nil
 	}
-	out, err := json.Marshal(told)
+	out, err := json.Marshal(decoded)
 	if err != nil {
 		return nil
 	}
 	return out
 }
 
-// redirectXML looks into the responses that tell the URL of a queue: a message may have
-// the same in it.
+// redirectXML changes only the responses that return queue URLs, because a message may contain the same tags.
 func (r *redirector) redirectXML(body []byte) []byte {
 	switch rootOf(body) {
 	case "CreateQueueResponse", "GetQueueUrlResponse", "ListQueuesResponse", "ListDeadLetterSourceQueuesResponse":
@@ -175,7 +172,7 @@ func (r *redirector) redirectXML(body []byte) []byte {
 		if !found || !closed {
 			break
 		}
-		out = append(append(append(out, before...), begins...), r.move(string(text))...)
+		out = append(append(append(out, before...), begins...), r.proxyURL(string(text))...)
 		rest = after[len(text):]
 	}
 	if out = append(out, rest...); bytes.Equal(out, body) {
@@ -197,8 +194,8 @@ func rootOf(body []byte) string {
 	}
 }
 
-// move returns the URL of a queue behind the proxy; what is none stays as it is.
-func (r *redirector) move(address string) string {
+// proxyURL returns the queue's URL with the proxy's address. A text that is not a URL stays unchanged.
+func (r *redirector) proxyURL(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" {
 		return address
@@ -207,8 +204,7 @@ func (r *redirector) move(address string) string {
 	return u.String()
 }
 
-// withBody is a message with another body behind its head, of which the lines that tell
-// of the body are made anew.
+// withBody returns a message with a new body, and updates the header lines that describe the body.
 func withBody(head, body []byte) []byte {
 	out := make([]byte, 0, len(head)+len(body)+64)
 	for line := range bytes.SplitSeq(bytes.TrimSuffix(head, []byte(lineEnd+lineEnd)), []byte(lineEnd)) {

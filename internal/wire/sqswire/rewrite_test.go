@@ -32,8 +32,8 @@ func TestRewrite(t *testing.T) {
 		"in a message, in XML":  {answer(200, `<ReceiveMessageResponse><Body><QueueUrl>`+there+`</QueueUrl></Body></ReceiveMessageResponse>`).text, ""},
 		"packed":                {sized("HTTP/1.1 200 OK\r\nContent-Encoding: x", `{"QueueUrl":"`+there+`"}`), ""},
 		"no URL":                {answer(200, `{"QueueUrl":"orders","QueueUrls":7}`).text, ""},
-		"long":                  {answer(200, `{"QueueUrl":"`+there+`","x":"`+strings.Repeat("x", maxKept)+`"}`).text, ""},
-		"long chunks":           {chunked("HTTP/1.1 200 OK", `{"QueueUrl":"`+there+`","x":"`, strings.Repeat("x", maxKept), `"}`), ""},
+		"long":                  {answer(200, `{"QueueUrl":"`+there+`","x":"`+strings.Repeat("x", maxBufferedResponse)+`"}`).text, ""},
+		"long chunks":           {chunked("HTTP/1.1 200 OK", `{"QueueUrl":"`+there+`","x":"`, strings.Repeat("x", maxBufferedResponse), `"}`), ""},
 		"no HTTP":               {"hello\r\n\r\n" + there, ""},
 		"a response that stops": {answer(200, `{"QueueUrl":"`+there+`"}`).text[:60], ""},
 	} {
@@ -46,7 +46,7 @@ func TestRewrite(t *testing.T) {
 					continue // of a long one every piece is as every other
 				}
 				talk := New()
-				talk.Behind(proxy)
+				talk.SetProxyAddress(proxy)
 				var got []byte
 				for rest := []byte(c.before); len(rest) > 0; {
 					n := min(size, len(rest))
@@ -64,7 +64,7 @@ func TestRewrite(t *testing.T) {
 // Once a client cannot be followed its responses pass as they come.
 func TestRewriteIsLost(t *testing.T) {
 	c := New()
-	c.Behind(proxy)
+	c.SetProxyAddress(proxy)
 	if _, err := c.Split(frame.FromClient, []byte("HEAD / HTTP/1.1\r\n\r\n")); err == nil {
 		t.Fatal("HEAD can be followed")
 	}

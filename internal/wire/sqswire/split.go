@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// maxHead bounds what stands in front of a body. Servers take less.
+	// maxHead limits the length of the start line and headers. Real servers accept less.
 	maxHead = 1 << 16
-	// maxBody is more than SQS takes or sends: messages of 1 MiB together.
+	// maxBody is above the limit of SQS, which is 1 MiB for the messages of one request.
 	maxBody = 1 << 28
-	// maxLine bounds the line in front of a chunk.
+	// maxLine limits the length of the line before a chunk.
 	maxLine = 1 << 10
 
 	lineEnd = "\r\n"
@@ -27,11 +27,11 @@ var (
 	errEnd = errors.New("sqs: a response that ends with its connection cannot be followed")
 )
 
-// head is everything of a message in front of its body.
+// head is the start line and the headers of an HTTP message.
 type head struct {
-	size    int           // in bytes; 0 while it is not all here
+	size    int           // in bytes; 0 until all of the head has arrived
 	body    int           // the length of the body; -1 when it comes in chunks
-	request *http.Request // nil for a response, which has the others
+	request *http.Request // nil for a response, which sets status and header
 	status  int
 	header  http.Header
 }
@@ -65,7 +65,7 @@ func headOf(dir frame.Direction, p []byte) (h head, err error) {
 		if err != nil {
 			return head{}, fmt.Errorf("sqs: read a response: %w", err)
 		}
-		_ = r.Body.Close() // there is none behind the head: it reads nothing
+		_ = r.Body.Close() // the reader ends after the head, so there is no body to read
 		length, chunks = r.ContentLength, len(r.TransferEncoding) > 0
 		if length < 0 && !chunks || r.StatusCode == http.StatusSwitchingProtocols {
 			return head{}, errEnd
@@ -81,8 +81,8 @@ func headOf(dir frame.Direction, p []byte) (h head, err error) {
 	return h, nil
 }
 
-// chunkOf finds the first chunk at the start of p: its length with all that is around
-// it, or 0 when p is too short to tell, and where its data are. The last has none.
+// chunkOf finds the first chunk in p. It returns the chunk's length with its framing, or 0 if p is too short, and
+// the range of its data. The last chunk has no data.
 func chunkOf(p []byte) (n, from, to int, err error) {
 	end := bytes.Index(p[:min(len(p), maxLine)], []byte(lineEnd))
 	if end < 0 {
@@ -101,7 +101,7 @@ func chunkOf(p []byte) (n, from, to int, err error) {
 		to = from + int(size)
 		return to + len(lineEnd), from, to, nil
 	}
-	// Behind the last there may be more of the head, and then an empty line.
+	// Trailers may follow the last chunk, and then an empty line.
 	if bytes.HasPrefix(p[from:], []byte(lineEnd)) {
 		return from + len(lineEnd), from, from, nil
 	}
@@ -115,16 +115,16 @@ func chunkOf(p []byte) (n, from, to int, err error) {
 	return 0, 0, 0, nil
 }
 
-// Split finds the end of the first message of p, or of the first piece of one whose
-// body comes in chunks: its head, then each chunk.
+// Split finds the end of the first message in p. For a chunked message, the head and each chunk are frames of
+// their own.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if c.sides[dir].chunks {
 		n, _, _, err := chunkOf(p)
-		return n, c.follow(dir, err)
+		return n, c.noteError(dir, err)
 	}
 	h, err := headOf(dir, p)
 	if err != nil || h.size == 0 {
-		return 0, c.follow(dir, err)
+		return 0, c.noteError(dir, err)
 	}
 	return h.size + max(h.body, 0), nil
 }

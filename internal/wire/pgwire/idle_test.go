@@ -300,13 +300,13 @@ func TestALongReplyIsNoRepeat(t *testing.T) {
 
 func TestRepeatsAreBounded(t *testing.T) {
 	k := readyTalk(t)
-	for i := range repeatsAtMost + 10 {
+	for i := range maxRememberedReads + 10 {
 		k.read(fmt.Sprint("select * from outbox where id > ", i), "1", idle)
 	}
-	if n := len(k.c.repeats.seen); n != repeatsAtMost {
-		t.Errorf("%d replies are remembered, want %d", n, repeatsAtMost)
+	if n := len(k.c.idleReads.lastReads); n != maxRememberedReads {
+		t.Errorf("%d replies are remembered, want %d", n, maxRememberedReads)
 	}
-	last := fmt.Sprint("select * from outbox where id > ", repeatsAtMost+9)
+	last := fmt.Sprint("select * from outbox where id > ", maxRememberedReads+9)
 	k.lines = nil
 	k.read(last, "1", idle)
 	k.read("select * from outbox where id > 0", "1", idle)

@@ -6,12 +6,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// asked takes a client's method.
-func (c *Conversation) asked(ch *channel, m method, a *arguments) {
+// readClientMethod decodes a method that the client sent.
+func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 	switch m {
 	case basicPublish:
 		a.Take(2)
-		exchange, key := a.Short(), a.Short()
+		exchange, key := a.ShortString(), a.ShortString()
 		const mandatory = 1
 		ch.contents[frame.FromClient] = content{
 			method:    m,
@@ -20,23 +20,23 @@ func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 		}
 		return
 	case basicAck:
-		c.settled(ch, "ack", a, "multiple")
+		c.readSettlement(ch, "ack", a, "multiple")
 		return
 	case basicNack:
-		c.settled(ch, "nack", a, "multiple", "requeue")
+		c.readSettlement(ch, "nack", a, "multiple", "requeue")
 		return
 	case basicReject:
-		c.settled(ch, "reject", a, "requeue")
+		c.readSettlement(ch, "reject", a, "requeue")
 		return
 	case basicRecoverAsync:
 		c.out.Begin(frame.OneWay, "basic.recover-async", nil)
 		return
 	case connectionTuneOk:
-		a.Take(6) // the most channels, and the longest frame
+		a.Take(6) // channel-max and frame-max
 		c.heartbeat = a.Number(2)
 		return
 	case channelCloseOk:
-		c.forget(ch)
+		c.forgetChannel(ch)
 		return
 	}
 	call := callOf(m)
@@ -48,29 +48,29 @@ func (c *Conversation) asked(ch *channel, m method, a *arguments) {
 	case confirmSelect:
 		ch.confirming = true
 	case txSelect:
-		c.transact(ch)
+		c.beginTransaction(ch)
 	case txCommit, txRollback:
 		p.writes = ch.dirty && m == txCommit
 		p.transaction = ch.transaction
-		c.transact(ch)
+		c.beginTransaction(ch)
 	}
-	if call.silent(a) {
+	if call.wantsNoAnswer(a) {
 		c.out.Begin(frame.OneWay, p.label, nil)
 		return
 	}
-	c.ask(ch, p, nil)
+	c.beginExchange(ch, p, nil)
 }
 
-// transact begins a transaction on a channel, as tx.select does, and the end of the one before.
-// AMQP has no names for them: each has a number on its connection.
-func (c *Conversation) transact(ch *channel) {
+// beginTransaction begins a transaction on a channel. That happens at tx.select, and at the end of the previous
+// transaction. AMQP does not name transactions, so the codec numbers them per connection.
+func (c *Conversation) beginTransaction(ch *channel) {
 	c.transactions++
 	ch.transaction, ch.dirty = strconv.Itoa(c.transactions), false
 }
 
-// settled takes what a client says of a delivery, or of all up to it. Bits names
-// the bits behind the delivery tag; those that are set are told as headers.
-func (c *Conversation) settled(ch *channel, label string, a *arguments, bits ...string) {
+// readSettlement decodes a client's ack, nack or reject. The parameter bits names the flags after the delivery tag, and
+// the flags that are set become headers of the event's message.
+func (c *Conversation) readSettlement(ch *channel, label string, a *arguments, bits ...string) {
 	tag, set := a.Number(8), a.Number(1)
 	m := &frame.Message{Tag: ch.tag(tag), Consumer: ch.consumerOf(ch.tag(tag))}
 	for i, bit := range bits {
@@ -84,7 +84,7 @@ func (c *Conversation) settled(ch *channel, label string, a *arguments, bits ...
 	c.out.Begin(frame.OneWay, label, m)
 }
 
-// publish takes a client's message that is whole.
+// publish handles a complete message from the client.
 func (c *Conversation) publish(ch *channel, x content) {
 	if ch.transaction != "" {
 		ch.dirty = true
@@ -95,9 +95,9 @@ func (c *Conversation) publish(ch *channel, x content) {
 		ch.published++
 		p := pending{label: "publish", reply: basicAck, writes: true, tag: ch.published}
 		if x.mandatory {
-			p.mark = c.mark(x.message)
+			p.fingerprint = c.fingerprint(x.message)
 		}
-		c.ask(ch, p, x.message)
+		c.beginExchange(ch, p, x.message)
 		return
 	}
 	c.out.Begin(frame.OneWay, "publish", x.message)

@@ -62,7 +62,7 @@ func TestNumbers(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			shared := tally{link: scope{}, role: scope{}}
+			shared := linkAndRoleCounters{link: labelCounters{}, role: labelCounters{}}
 			conns := map[byte]*numbering{}
 			open := map[byte]*exchange{}
 			var got []string
@@ -70,11 +70,11 @@ func TestNumbers(t *testing.T) {
 				who, text := step[0], step[2:]
 				c := conns[who]
 				if c == nil {
-					c = &numbering{tally: shared}
+					c = &numbering{linkAndRoleCounters: shared}
 					conns[who] = c
 				}
 				if text == "dies" {
-					c.abandon()
+					c.releaseBegin()
 					continue
 				}
 				if step[1] == '>' {
@@ -117,7 +117,7 @@ func TestCounterGivesBack(t *testing.T) {
 }
 
 func TestWatchMatches(t *testing.T) {
-	n := number{link: 1, role: 3}
+	n := occurrence{link: 1, role: 3}
 	for text, want := range map[string]bool{
 		`relay.0/postgres "insert" #1 before`: true,
 		`relay.0/postgres "insert" #3 before`: false,
