@@ -2,8 +2,8 @@
 version: "2"
 
 run:
-  # Tests that need an engine for containers, a browser, or the clients of other languages.
-  build-tags: [containers, browser, clients]
+  # Tests that need an engine for containers, a browser, or the clients of other languages, and the nightly tests.
+  build-tags: [containers, browser, clients, whole]
 
 linters:
   default: none

@@ -4,18 +4,18 @@ ACTIONLINT    := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # How long `make fuzz` spends on each target.
 FUZZTIME ?= 20s
-# Where the tests are that need a container engine, behind the build tag containers. They
+# The packages whose tests need a container engine (build tag "containers"). These tests
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
-# OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE; else the official ones.
+# OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./harness ./internal/engine ./internal/stack/...
-# What comes before the tests; nothing where the linters have had a look.
+# The check that runs before the tests. CI leaves it out, because its linters include go vet.
 VET ?= go vet ./...
 # More flags for go test: make test TESTFLAGS=-v
 TESTFLAGS ?=
 # How many random scenarios of each reference `make soak` tries, and their seed.
 SOAK ?= 5000
 SEED ?= 1
-# How often `make replays` replays each scenario, and of which mutants; all if empty.
+# How often `make replays` replays each scenario, and for which mutants (empty means all).
 REPLAYS ?= 20
 MUTANTS ?=
 # How many trials `make flat` runs.
@@ -27,48 +27,58 @@ THIRDPARTY ?= --orders 1
 # Flags of outboxtest replay for `make findings`, such as --jobs 10 where the replays mostly wait.
 FINDINGS ?=
 
-# The built-in targets on NATS of which the given verdict is expected; it takes ./outboxtest.
+# Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest.
 on_nats = ./outboxtest list --json - 2>/dev/null | awk -F '"' -v want=$(1) \
 	'$$2 == "name" || $$2 == "faults" {if (mine) print name; name = $$4; mine = 0} $$2 == "expected" {mine = $$4 == want} $$2 == "brokers" {mine = 0} $$2 == "faults" {exit}'
 
 .DEFAULT_GOAL := help
 
 .PHONY: help
-help: ## show what there is to make
+help: ## list the targets of this Makefile
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: run
-run: ## the main job: ten broken outboxes are convicted, a correct one is acquitted
-	@echo "$$(date +%T) building ./outboxtest: the first time takes a minute or two, later it is there at once"
-	@# The compiler collects less garbage that way: the largest package takes a sixth less processor time.
+run: ## the main job: ten broken outboxes fail, and a correct one passes
+	@echo "$$(date +%T) building ./outboxtest: the first time takes a minute or two, later builds are quick"
+	@# With GOGC=400 the compiler needs a sixth less processor time for the largest package.
 	@GOGC=400 $(MAKE) --no-print-directory build
 	@echo "$$(date +%T) built"
 	./outboxtest demo
 
+# Without atexit_sleep_ms, each of the hundreds of test processes would sleep for a second when it exits.
+# More tests run side by side than there are processors, because they wait most of the time.
+# The compiler, the linker and the tests need less processor time with a higher GOGC.
+race_test = GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -parallel $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+
+.PHONY: test-short
+test-short: ## the tests that need no server, in less than a minute
+	go test -short -vet=off $(TESTFLAGS) ./...
+
 .PHONY: test
-test: ## vet, and all tests with the race detector, on real servers; installs what they need
+test: ## vet, and the tests on real servers with the race detector; installs what they need
 	@.ci/needs
 	$(VET)
-	@# The tests start hundreds of processes, each of which would sleep for a second at its end.
-	@# More of them run side by side than there are processors: most of their time they wait.
-	@# The package that takes as long as all others together begins first.
-	@# Compiler, linker and tests take less processor time when they collect less garbage.
-	GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -timeout 40m \
-		-parallel $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(TESTFLAGS) ./harness ./...
+	@# ./harness comes first because it takes as long as all other packages together.
+	$(race_test) -timeout 40m $(TESTFLAGS) ./harness ./...
 
 .PHONY: whole
-whole: ## what make test leaves out for its minutes: the lengthy commands of the pages, and sweeps with all other faults
-	OUTBOXTEST_WHOLE=1 go test -count=1 -timeout 2h -run '^(TestTheCommandsOfThePages|TestFaultsAtWork)$$' $(TESTFLAGS) ./cmd/outboxtest ./harness
+whole: ## make test, plus the slow tests with the build tag "whole"; runs every night
+	@.ci/needs
+	$(race_test) -tags whole -count=1 -timeout 2h $(TESTFLAGS) ./harness ./...
+
+.PHONY: sweep-reference
+sweep-reference: build ## a full sweep of the reference outbox, which must pass: it catches new false alarms
+	./outboxtest run polling
 
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers
 	go vet -tags containers $(CONTAINERS) ./cmd/outboxtest
 	go test -tags containers -count=1 -timeout 20m -run Container $(TESTFLAGS) $(CONTAINERS)
-	@# By itself: it leaves dead runs to doctor --clean, and others would clean up too.
+	@# This package runs alone: its tests leave dead runs for doctor --clean, and other tests would remove them.
 	go test -tags containers -count=1 -timeout 20m -run Container $(TESTFLAGS) ./cmd/outboxtest
 
 .PHONY: test-container-servers
-test-container-servers: ## of those, the ones with Postgres, NATS and RabbitMQ in containers
+test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers
 	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/stack ./internal/stack/natsbroker ./internal/stack/rabbitbroker
 
 .PHONY: test-browser
@@ -76,11 +86,11 @@ test-browser: ## the HTML report in headless Chrome or Chromium, which is on the
 	go test -tags browser -count=1 -v -run Browser ./internal/report
 
 .PHONY: api
-api: ## what other modules can import, held against the last release
+api: ## compare the public packages with the last release
 	.ci/api
 
 .PHONY: install-check
-install-check: ## the module installed and used from outside, as other people do
+install-check: ## install the module and use it from outside, as users do
 	.ci/install-check
 
 .PHONY: lint
@@ -98,7 +108,7 @@ fuzz: ## fuzz every decoder and file format for FUZZTIME each
 	done
 
 .PHONY: bench
-bench: ## the benchmarks of speed, as ratios: docs/benchmarks.md says what they mean
+bench: ## print the speed benchmarks as ratios; docs/benchmarks.md explains them
 	@echo '== One operation: decoders, processes, our toxic'
 	go test -run '^$$' -bench . -benchmem ./internal/proc ./internal/wire/pgwire ./internal/wire/natswire
 	go test -run '^$$' -bench Query -benchmem ./internal/wire
@@ -125,7 +135,7 @@ bench-search: ## how many trials until each mutant is caught: sweep, random mome
 	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./harness
 
 .PHONY: soak
-soak: build ## every reference on NATS swept, and SOAK random scenarios of it from SEED: all must pass
+soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass
 	@set -e; references=$$($(call on_nats,pass)); \
 	[ -n "$$references" ] || { echo "outboxtest list names no reference"; exit 1; }; \
 	status=0; for reference in $$references; do \
@@ -134,7 +144,7 @@ soak: build ## every reference on NATS swept, and SOAK random scenarios of it fr
 	done; exit $$status
 
 .PHONY: replays
-replays: build ## what a run finds in each mutant on NATS, or MUTANTS, and more: each scenario replayed REPLAYS times
+replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and replay each REPLAYS times
 	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; trap 'exit 130' INT TERM; \
 	mutants='$(MUTANTS)'; [ -n "$$mutants" ] || mutants=$$($(call on_nats,fail)); \
 	[ -n "$$mutants" ] || { echo "outboxtest list names no mutant"; exit 1; }; \
@@ -154,29 +164,29 @@ replays: build ## what a run finds in each mutant on NATS, or MUTANTS, and more:
 
 .PHONY: flat
 flat: ## a run of FLAT trials: memory, goroutines, files, processes and databases must not grow
-	OUTBOXTEST_FLAT_TRIALS=$(FLAT) go test -count=1 -v -timeout 60m -run '^TestALongRunIsFlat$$' ./harness
+	OUTBOXTEST_FLAT_TRIALS=$(FLAT) go test -tags whole -count=1 -v -timeout 60m -run '^TestALongRunIsFlat$$' ./harness
 
 .PHONY: third-party third-party-one
-third-party: build ## real libraries swept: the table in targets/thirdparty/README.md
+third-party: build ## sweep real libraries and update the table in targets/thirdparty/README.md
 	go run ./targets/thirdparty/table -- $(THIRDPARTY)
 
-third-party-one: build ## one of them: NAME=river
+third-party-one: build ## sweep one library: NAME=river
 	go run ./targets/thirdparty/table -only '$(NAME)' -- $(THIRDPARTY)
 
 .PHONY: findings
-findings: build ## each finding and its mend replayed: docs/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed
+findings: build ## replay each finding and its fix, and update docs/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed
 	go run ./targets/thirdparty/table -findings docs/findings.md -only '$(NAME)' $(if $(MISSING),-missing) -- $(FINDINGS)
 
 .PHONY: brokers
-brokers: build ## the references and mutants on each broker: the table in docs/brokers.md
+brokers: build ## run the references and mutants on each broker and update the table in docs/brokers.md
 	go run ./docs/brokertable ./outboxtest docs/brokers.md
 
 .PHONY: clients
-clients: ## clients of SQS and Kafka in other languages stay behind the proxies: needs npm, pip and mvn
+clients: ## check that SQS and Kafka clients in other languages stay behind the proxies; needs npm, pip and mvn
 	go test -tags clients -count=1 -v -run '^TestClients$$' ./internal/stack
 
 .PHONY: busy
-busy: ## the main job while every processor is busy with two other things: the verdicts are the same
+busy: ## run the main job on an overloaded machine; the verdicts must stay the same
 	@go build -o /dev/null ./cmd/outboxtest; \
 	n=$$((2 * $$(getconf _NPROCESSORS_ONLN))); i=0; spinners=; \
 	trap 'kill $$spinners' EXIT; trap 'exit 130' INT TERM; \
@@ -188,9 +198,9 @@ busy: ## the main job while every processor is busy with two other things: the v
 	go run ./cmd/outboxtest demo
 
 .PHONY: build
-build: ## the command, as ./outboxtest
+build: ## build the command as ./outboxtest
 	go build -o outboxtest ./cmd/outboxtest
 
 .PHONY: release
-release: ## archives for each system and a container image, made of this commit and tried: dist/
+release: ## build and test the archives and the container image of this commit, in dist/
 	.ci/release

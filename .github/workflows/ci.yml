@@ -14,7 +14,7 @@ concurrency:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 45 # a runner without caches first downloads and compiles everything
     steps:
       - uses: actions/checkout@v5.0.0
         with:
@@ -22,14 +22,13 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
-      # Not as root: the tests see what it is to run without it. What is missing on the
-      # machine is installed by sudo.
+      # The tests run without root, as they do for users. The script installs missing programs with sudo.
       - run: .ci/run
 
   # Servers and roles in containers, of the official images.
   containers:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0

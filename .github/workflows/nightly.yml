@@ -10,7 +10,7 @@ permissions:
 jobs:
   soak:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
@@ -27,7 +27,7 @@ jobs:
 
   flat:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
@@ -37,7 +37,7 @@ jobs:
 
   busy:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
@@ -45,8 +45,8 @@ jobs:
           go-version-file: go.mod
       - run: make busy
 
-  # The commands of the pages that take minutes.
-  pages:
+  # All tests, including the slow ones that pull requests leave out.
+  whole:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -106,7 +106,7 @@ jobs:
 
   clients:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
@@ -123,7 +123,7 @@ jobs:
 
   fuzz:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
