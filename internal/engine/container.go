@@ -61,6 +61,20 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	}
 }
 
+// StartRole is [Engine.Start] for what a manifest describes: no port of it is opened on
+// this machine, and its files may lie in folders that the image does not have.
+func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
+	image, err := e.image(ctx, s.Image)
+	if err != nil {
+		return nil, err
+	}
+	c := &Container{e: e, spec: s}
+	if err := c.launch(ctx, image); err != nil {
+		return nil, errors.Join(fmt.Errorf("a container of %s: %w", image, err), c.Remove())
+	}
+	return c, nil
+}
+
 // launch makes the container, with its files, and starts it.
 func (c *Container) launch(ctx context.Context, image string) error {
 	made, err := c.e.provider.CreateContainer(ctx, c.e.request(c.spec, image, c.ports))
@@ -177,12 +191,6 @@ func (c *Container) Restart(ctx context.Context) error {
 		return fmt.Errorf("start the container of %s again: %w", c.spec.Name, err)
 	}
 	return nil
-}
-
-// Put writes a file into the container, which may be dead. Folders that are
-// not there are made.
-func (c *Container) Put(ctx context.Context, path string, f File) error {
-	return c.PutAll(ctx, map[string]File{path: f})
 }
 
 // Done is closed when the container has ended and its output has been read.

@@ -1,12 +1,11 @@
 package engine
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"net"
+	"maps"
 	"net/netip"
-	"strconv"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
 const loopback = "127.0.0.1"
@@ -20,27 +19,23 @@ func bindTo(host string) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// choose returns the ports with a free one wherever any will do, and says whether it
-// chose one. They are below those that systems give to outgoing connections, so that
-// none of them takes one while the container is dead.
+// choose replaces each host port that is 0 with a free port, and reports whether there was any.
 func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
-	const lowest, highest, tries = 15000, 30000, 1000
-	ports = map[int]int{}
-	taken := map[int]bool{}
-	for inside, here := range asked {
-		for try := 0; here == 0; try++ {
-			if try == tries {
-				return nil, true, fmt.Errorf("find a port between %d and %d: nearly all are taken", lowest, highest)
-			}
-			port := lowest + rand.IntN(highest-lowest)
-			l, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(port)))
-			if err == nil && l.Close() == nil && !taken[port] {
-				here, chose = port, true
-			}
+	ports = maps.Clone(asked)
+	var unassigned []int
+	for inside, hostPort := range asked {
+		if hostPort == 0 {
+			unassigned = append(unassigned, inside)
 		}
-		ports[inside], taken[here] = here, true
 	}
-	return ports, chose, nil
+	if len(unassigned) == 0 {
+		return ports, false, nil
+	}
+	free, err := proc.FreePorts(len(unassigned))
+	for i, port := range free {
+		ports[unassigned[i]] = port
+	}
+	return ports, true, err
 }
 
 // portTaken reads an engine's refusal to start: it has no code for that.

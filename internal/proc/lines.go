@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"iter"
 	"sync"
 )
 
@@ -32,20 +31,6 @@ func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 		return Line{}, errors.New("read a line of " + p.name + ": its Spec did not ask for Stdout")
 	}
 	return p.lines.next(ctx)
-}
-
-// Lines returns the lines of standard output as they come, to the process's end,
-// for a loop in a goroutine of its own. It takes them from the same queue as
-// ReadLine.
-func (p *Process) Lines() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for {
-			line, err := p.ReadLine(context.Background())
-			if err != nil || !yield(line.Text) {
-				return
-			}
-		}
-	}
 }
 
 // lineQueue is between the goroutine that empties the pipe and the caller. It

@@ -79,8 +79,10 @@ func TestEverythingIsReadWithoutABound(t *testing.T) {
 		Name: "flood", Argv: []string{self(t)}, Env: playing("flood", fmt.Sprint("PROC_TEST_LINES=", lines)), Stdout: true,
 	})
 	n := -1
-	for range p.Lines() {
-		n++
+	for ; ; n++ {
+		if _, err := p.ReadLine(t.Context()); err != nil {
+			break
+		}
 	}
 	<-p.Done()
 	if n != lines {

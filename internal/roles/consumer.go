@@ -8,9 +8,11 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/driver"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -44,49 +46,15 @@ func RunConsumer(ctx context.Context) error {
 	}
 	url := os.Getenv(targets.EnvBrokerURL)
 	c := &consumer{db: database{url: os.Getenv(targets.EnvPostgresURL)}, reader: reader}
-	var subscribe func() error
-	switch scheme, _, _ := strings.Cut(url, "://"); scheme {
-	case "nats":
-		js, err := openNATS(url)
-		if err != nil {
-			return err
-		}
-		defer js.Conn().Close()
-		subscribe = func() error { return consumeNATS(ctx, js, os.Getenv(targets.EnvStream), c.apply) }
-	case "amqp":
-		subscribe = func() error { return consumeRabbit(ctx, url, s.Queues, c.apply) }
-	case "kafka":
-		subscribe = func() error { return consumeKafka(ctx, url, c.apply) }
-	case "http": // that of an endpoint of SQS
-		subscribe = func() error { return consumeSQS(ctx, url, c.apply) }
-	default:
+	scheme, _, _ := strings.Cut(url, "://")
+	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientScheme == scheme })
+	if !found {
 		return fmt.Errorf("the harness has no consumer for a broker at %s://: name one in the manifest", scheme)
 	}
-	for {
-		if err := subscribe(); err != nil {
-			slog.Warn("consuming failed, starting again", "err", err)
-		}
-		if sleep(ctx, resubscribeAfter) != nil {
-			return nil
-		}
-	}
+	return driver.Of(d.Kind).Consume(ctx, broker.Subscription{
+		URL: url, Name: ConsumerName, Stream: os.Getenv(targets.EnvStream), Queues: s.Queues, Apply: c.apply,
+	})
 }
-
-// sleep returns the context's error when the context ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
-const (
-	resubscribeAfter = 20 * time.Millisecond
-	// deliverAgainAfter is when a message that could not be applied is asked for again.
-	deliverAgainAfter = 20 * time.Millisecond
-)
 
 type consumer struct {
 	db     database
@@ -95,8 +63,8 @@ type consumer struct {
 
 // apply applies the events of a message, all or none. After an error the message has
 // to come again.
-func (c *consumer) apply(ctx context.Context, m manifest.Message) error {
-	err := c.write(ctx, m)
+func (c *consumer) apply(ctx context.Context, m broker.Message) error {
+	err := c.write(ctx, manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
 	if err != nil {
 		slog.Warn("not applied", "err", err)
 		c.db.disconnect(ctx)

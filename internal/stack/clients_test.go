@@ -4,7 +4,6 @@ package stack
 
 import (
 	"bufio"
-	"context"
 	"log/slog"
 	"maps"
 	"os"
@@ -16,14 +15,11 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
-	"github.com/outboxtest/outboxtest/internal/stack/kafkabroker"
+	"github.com/outboxtest/outboxtest/internal/stack/driver"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
-	"github.com/outboxtest/outboxtest/internal/stack/sqsbroker"
 	"github.com/outboxtest/outboxtest/internal/wire"
-	"github.com/outboxtest/outboxtest/internal/wire/frame"
-	"github.com/outboxtest/outboxtest/internal/wire/kafkawire"
-	"github.com/outboxtest/outboxtest/internal/wire/sqswire"
 )
 
 // foreign is a client that people use and we do not: a folder or a file of
@@ -47,25 +43,23 @@ func inJavaScript(script, module string) foreign {
 // by what the machine has for their languages.
 func TestClients(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		start   func(context.Context, server.Options) (broker.Broker, error)
-		codec   func() frame.Conversation
+		kind    brokers.Kind
 		clients []foreign
 	}{
-		{"SQS", started(sqsbroker.Start), func() frame.Conversation { return sqswire.New() }, []foreign{
+		{brokers.SQS, []foreign{
 			inJavaScript("sqs.mjs", "@aws-sdk/client-sqs"),
 			inPython("Python", "sqs.py", "boto3"),
 			inPython("Python before JSON", "sqs.py", "boto3==1.28.80", "botocore==1.31.80"),
 		}},
-		{"Kafka", started(kafkabroker.Start), new(kafkawire.Link).Conversation, []foreign{
+		{brokers.Kafka, []foreign{
 			inJavaScript("kafka.mjs", "kafkajs"),
 			inPython("Python", "kafka.py", "confluent-kafka"),
 			{"Go", "sarama", [][]string{{"go", "build", "."}}, []string{"./sarama"}},
 			{"Java", "java", nil, []string{"mvn", "--quiet", "--batch-mode", "compile", "org.codehaus.mojo:exec-maven-plugin:3.5.0:java"}},
 		}},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			b, err := c.start(t.Context(), server.Options{Dir: t.TempDir(), RunID: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
+		t.Run(brokers.Of(c.kind).Title, func(t *testing.T) {
+			b, err := driver.Of(c.kind).Start(t.Context(), server.Options{Dir: t.TempDir(), RunID: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,14 +69,10 @@ func TestClients(t *testing.T) {
 				}
 			})
 			for _, client := range c.clients {
-				t.Run(client.name, func(t *testing.T) { testClient(t, b, c.codec, client.installed(t)) })
+				t.Run(client.name, func(t *testing.T) { testClient(t, b, client.installed(t)) })
 			}
 		})
 	}
-}
-
-func started[B broker.Broker](start func(context.Context, server.Options) (B, error)) func(context.Context, server.Options) (broker.Broker, error) {
-	return func(ctx context.Context, o server.Options) (broker.Broker, error) { return start(ctx, o) }
 }
 
 // installed is the program in a folder of its own.
@@ -120,7 +110,7 @@ func (f foreign) installed(t *testing.T) *exec.Cmd {
 	return command(f.program)
 }
 
-func testClient(t *testing.T, b broker.Broker, codec func() frame.Conversation, client *exec.Cmd) {
+func testClient(t *testing.T, b broker.Broker, client *exec.Cmd) {
 	stream := freshStream(t, b)
 	link, err := faults.ParseLink("relay.0/broker")
 	if err != nil {
@@ -134,7 +124,7 @@ func testClient(t *testing.T, b broker.Broker, codec func() frame.Conversation, 
 		seen[o.What+" "+o.Label]++
 	}})
 	t.Cleanup(func() { _ = board.Close() })
-	addr, err := board.Link(link, b.Addr(), codec)
+	addr, err := board.Link(link, b.Addr(), b.Codec())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/engine"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
@@ -41,16 +42,12 @@ func TestContainerServers(t *testing.T) {
 				t.Fatal(err)
 			}
 			testSettings(t, s.Postgres)
-			t.Run("databases", func(t *testing.T) { testDatabases(t, s.Postgres) })
-			t.Run("slots and prepared transactions", func(t *testing.T) { testLeftovers(t, s.Postgres) })
-			t.Run("slots", func(t *testing.T) { testSlots(t, s.Postgres) })
-			t.Run("commits", func(t *testing.T) { testCommits(t, s.Postgres) })
 			t.Run("crashes", func(t *testing.T) { testContainedCrashes(t, s) })
 		})
 	}
 }
 
-func testSettings(t *testing.T, p *Postgres) {
+func testSettings(t *testing.T, p *postgres.Server) {
 	for name, want := range map[string]string{"wal_level": "logical", "synchronous_commit": "on", "work_mem": "7MB", "fsync": "off", "max_connections": "200"} {
 		var got string
 		if err := fresh(t, p).Conn().QueryRow(t.Context(), "SELECT current_setting($1)", name).Scan(&got); err != nil || got != want {
@@ -108,7 +105,7 @@ func TestContainerMissing(t *testing.T) {
 	for _, o := range []Options{
 		{Postgres: Container, PostgresImage: "outboxtest/nothing:1"},
 		{Postgres: Local, Broker: Container, BrokerImage: "outboxtest/nothing:1"},
-		{Postgres: Local, Broker: Container, Kind: broker.SQS},
+		{Postgres: Local, Broker: Container, Kind: string(brokers.SQS)},
 	} {
 		o.Guard, o.Role = g, role
 		o.Engine = func(context.Context) (*engine.Engine, error) { return e, nil }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 )
 
 func TestMain(m *testing.M) {
@@ -95,14 +97,20 @@ func standIn(ctx context.Context) error {
 		return err
 	}
 	err = json.NewEncoder(os.Stdout).Encode(traces{
-		Dir: own.Dir(), Data: own.Postgres.Started.(*cluster).data, Database: db.Name, Stream: stream.Name(),
-		PID: own.Postgres.Started.(*cluster).Process().Pid(), Broker: own.Broker.Addr(),
+		Dir: own.Dir(), Data: dataDir(own), Database: db.Name, Stream: stream.Name(),
+		PID: postgresPID(own), Broker: own.Broker.Addr(),
 	})
 	if err != nil {
 		return err
 	}
 	<-g.Done() // for ever
 	return nil
+}
+
+func dataDir(s *Stack) string { return filepath.Join(s.Dir(), "postgres") }
+
+func postgresPID(s *Stack) int {
+	return s.Postgres.Started.(interface{ Process() *proc.Process }).Process().Pid()
 }
 
 func schema(ctx context.Context, conn *pgx.Conn) error {
@@ -132,12 +140,15 @@ func startGuard(t *testing.T) (*proc.Guard, func(string) ([]string, []string)) {
 
 func startStack(t *testing.T, o Options) *Stack {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	began := time.Now()
 	s, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("started in %v at %s: Postgres %s, %s %s", time.Since(began).Round(time.Millisecond), s.Dir(), s.Postgres.Version(), s.Broker.Title(), s.Broker.Version())
+	t.Logf("started in %v at %s: Postgres %s, %s %s", time.Since(began).Round(time.Millisecond), s.Dir(), s.Postgres.Version(), s.Broker.Descriptor().Title, s.Broker.Version())
 	t.Cleanup(func() {
 		began := time.Now()
 		if err := s.Close(); err != nil {
@@ -154,7 +165,7 @@ func startStack(t *testing.T, o Options) *Stack {
 	return s
 }
 
-func fresh(t *testing.T, p *Postgres) *Database {
+func fresh(t *testing.T, p *postgres.Server) *postgres.Database {
 	t.Helper()
 	db, err := p.Database(t.Context())
 	if err != nil {
@@ -169,7 +180,7 @@ func fresh(t *testing.T, p *Postgres) *Database {
 }
 
 // write executes a statement in the database, over a connection of its own.
-func write(t *testing.T, db *Database, sql string) {
+func write(t *testing.T, db *postgres.Database, sql string) {
 	t.Helper()
 	conn, err := db.Connect(t.Context())
 	if err != nil {

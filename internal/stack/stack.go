@@ -13,18 +13,20 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/engine"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 // The values of Options.Postgres and Options.Broker that are no URL.
 const (
-	Auto      = "auto"
-	Local     = "local"
-	Container = "container"
-	Embedded  = "embedded"
+	Auto      = server.Auto
+	Local     = server.Local
+	Container = server.Container
+	Embedded  = server.Embedded
 )
 
 // Options say what to start.
@@ -39,7 +41,7 @@ type Options struct {
 	// synchronous_commit: off.
 	PostgresSettings map[string]string
 	// Seed is what own servers on this machine begin with; nil makes everything anew.
-	Seed *Seed
+	Seed *postgres.Seed
 	// Broker is local: a server of its Kind as a child process; container: in a
 	// container; auto (or empty): the former, then the latter; or a URL.
 	Broker string
@@ -72,7 +74,7 @@ type Options struct {
 
 // Stack is one Postgres and one broker.
 type Stack struct {
-	Postgres *Postgres
+	Postgres *postgres.Server
 	Broker   broker.Broker
 
 	options Options
@@ -111,7 +113,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	var servers sync.WaitGroup
 	var errPostgres, errBroker error
 	servers.Go(func() {
-		if s.Postgres, errPostgres = startPostgres(starting, s); errPostgres != nil {
+		if s.Postgres, errPostgres = s.startPostgres(starting); errPostgres != nil {
 			time.AfterFunc(lastWord, giveUp)
 		}
 	})
@@ -133,6 +135,14 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+func (s *Stack) startPostgres(ctx context.Context) (*postgres.Server, error) {
+	o := s.options
+	return postgres.Start(ctx, postgres.Options{
+		Options: server.Options{Dir: s.dir, Image: o.PostgresImage, MaxLog: o.MaxLog, Guard: o.Guard, RunID: o.RunID},
+		Where:   o.Postgres, BinDir: o.PostgresBin, Settings: o.PostgresSettings, Seed: o.Seed, FindEngine: s.engine,
+	})
 }
 
 // makeDir makes the stack's folder, known to the guard before it is there.
@@ -162,12 +172,12 @@ func (s *Stack) makeDir() error {
 // Use has the broker be of a kind, one of the constants of the room broker. One of
 // another kind is ended with all that it holds. The context bounds the start only.
 func (s *Stack) Use(ctx context.Context, kind string) error {
-	if s.Broker != nil && s.Broker.Kind() == kind {
+	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
 	}
 	if s.Broker != nil {
 		if err := s.Broker.Close(); err != nil {
-			return fmt.Errorf("end %s: %w", s.Broker.Title(), err)
+			return fmt.Errorf("end %s: %w", s.Broker.Descriptor().Title, err)
 		}
 	}
 	s.options.Kind = kind
@@ -192,7 +202,7 @@ func (s *Stack) Close() error {
 			errs = append(errs, s.Broker.Close())
 		}
 		if s.Postgres != nil {
-			errs = append(errs, s.Postgres.close())
+			errs = append(errs, s.Postgres.Close())
 		}
 		if err := os.RemoveAll(s.dir); err != nil {
 			errs = append(errs, fmt.Errorf("remove the stack's folder: %w", err))
@@ -212,4 +222,10 @@ func (s *Stack) Check() error {
 	return errors.Join(s.Postgres.Check(), s.Broker.Check())
 }
 
-func isURL(text string) bool { return strings.Contains(text, "://") }
+// engine returns the container engine for a server, which is looked for at the first call.
+func (s *Stack) engine(ctx context.Context) (*engine.Engine, error) {
+	if s.options.Engine == nil {
+		return nil, errors.New("the stack was given no container engine")
+	}
+	return s.options.Engine(ctx)
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
@@ -27,16 +29,9 @@ func TestStack(t *testing.T) {
 	if err := s.Postgres.Template(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
-	data := s.Postgres.Started.(*cluster).data
+	data := dataDir(s)
 	first := segmentOf(t, data)
-	t.Run("databases", func(t *testing.T) { testDatabases(t, s.Postgres) })
-	t.Run("backends", func(t *testing.T) { testBackends(t, s.Postgres) })
-	t.Run("slots and prepared transactions", func(t *testing.T) { testLeftovers(t, s.Postgres) })
-	t.Run("slots", func(t *testing.T) { testSlots(t, s.Postgres) })
-	t.Run("commits", func(t *testing.T) { testCommits(t, s.Postgres) })
-	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, s.Postgres) })
 	t.Run("crashes", func(t *testing.T) { testCrashes(t, s) })
-	t.Run("port taken", func(t *testing.T) { testTaken(t, s) })
 	t.Run("by URL", func(t *testing.T) { testGiven(t, s, g) })
 	t.Run("secrets", func(t *testing.T) { testSecrets(t, s) })
 	t.Run("kill -9", func(t *testing.T) { testNothingIsLeft(t, s) })
@@ -80,7 +75,7 @@ func testCrashes(t *testing.T, s *Stack) {
 	addr := s.Postgres.Addr()
 
 	busy := busyBackend(t, db)
-	pid := s.Postgres.Started.(*cluster).Process().Pid()
+	pid := postgresPID(s)
 	if err := errors.Join(s.Postgres.Kill(), s.Broker.Kill()); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +115,7 @@ func testCrashes(t *testing.T, s *Stack) {
 
 // busyBackend is the number of a backend that computes and looks at nothing
 // else: by itself it would not notice the death of its server.
-func busyBackend(t *testing.T, db *Database) int {
+func busyBackend(t *testing.T, db *postgres.Database) int {
 	t.Helper()
 	conn, err := db.Connect(t.Context())
 	if err != nil {
@@ -131,7 +126,7 @@ func busyBackend(t *testing.T, db *Database) int {
 		defer close(ended)
 		_, _ = conn.Exec(context.Background(), "SELECT sum(a) FROM generate_series(1, 1000000000) AS a")
 	}()
-	t.Cleanup(func() { <-ended; bye(conn) })
+	t.Cleanup(func() { <-ended; _ = conn.Close(context.Background()) })
 	eventually(t, "the backend to work", func() bool {
 		var active bool
 		err := db.Conn().QueryRow(t.Context(), "SELECT state = 'active' FROM pg_stat_activity WHERE pid = $1", conn.PgConn().PID()).Scan(&active)
@@ -186,7 +181,6 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 	if got, err := logOf(t, stream); err != nil || len(got) != 1 {
 		t.Errorf("%d messages, %v", len(got), err)
 	}
-	testMadeLate(t, given.Postgres)
 	if err := errors.Join(copied.Drop(t.Context()), stream.Drop(t.Context()), given.Close()); err != nil {
 		t.Error(err)
 	}
@@ -205,53 +199,6 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 	}
 }
 
-// testMadeLate has the guard drop a database that the server has yet to make, for a run
-// that is dead.
-func testMadeLate(t *testing.T, p *Postgres) {
-	name := p.name()
-	maker, err := pgx.ConnectConfig(t.Context(), p.make.config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dropped := make(chan error, 1)
-	go func() { dropped <- dropDatabase(t.Context(), p.config.Copy(), name) }()
-	eventually(t, "the guard to wait or to be through", func() bool {
-		var waits bool
-		err := p.watch.do(t.Context(), func(conn *pgx.Conn) error {
-			return conn.QueryRow(t.Context(), "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted)").Scan(&waits)
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return waits || len(dropped) > 0
-	})
-	if _, err := maker.Exec(t.Context(), "CREATE DATABASE "+name+" TEMPLATE template0"); err != nil {
-		t.Error(err)
-	}
-	bye(maker)
-	p.make.close()
-	if err := <-dropped; err != nil || slices.Contains(databases(t, p), name) {
-		t.Errorf("the database %s is left (%v)", name, err)
-	}
-}
-
-func databases(t *testing.T, p *Postgres) []string {
-	t.Helper()
-	var names []string
-	err := p.watch.do(t.Context(), func(conn *pgx.Conn) error {
-		rows, err := conn.Query(t.Context(), "SELECT datname FROM pg_database ORDER BY 1")
-		if err != nil {
-			return err
-		}
-		names, err = pgx.CollectRows(rows, pgx.RowTo[string])
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return names
-}
-
 // testSecrets looks into the logs that the tests before filled.
 func testSecrets(t *testing.T, s *Stack) {
 	_, password := s.Postgres.Credentials()
@@ -266,7 +213,7 @@ func testSecrets(t *testing.T, s *Stack) {
 			t.Errorf("%s is empty or holds a password", file)
 		}
 	}
-	wrong := strings.Replace(s.Postgres.url, password, "hunter2", 1)
+	wrong := strings.Replace(s.Postgres.URL("postgres", ""), password, "hunter2", 1)
 	_, err := Start(t.Context(), Options{Postgres: wrong, Broker: strings.Replace(address.URL, second, "hunter2", 1)})
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v", err)
@@ -293,7 +240,7 @@ func testNothingIsLeft(t *testing.T, s *Stack) {
 	}
 	harness, err := proc.Start(t.Context(), proc.Spec{
 		Name: "harness", Argv: []string{exe}, Stdout: true,
-		Env: append(os.Environ(), roles.Variable+"=harness", "STACK_TEST_POSTGRES="+s.Postgres.url, "STACK_TEST_BROKER="+address),
+		Env: append(os.Environ(), roles.Variable+"=harness", "STACK_TEST_POSTGRES="+s.Postgres.URL("postgres", ""), "STACK_TEST_BROKER="+address),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -335,7 +282,7 @@ func running(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return false
 	}
-	text, err := os.ReadFile("/proc/" + itoa(pid) + "/stat")
+	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	return err != nil || !strings.Contains(string(text), ") Z ")
 }
 
@@ -347,4 +294,17 @@ func segmentOf(t *testing.T, data string) string {
 	}
 	fields := strings.Fields(strings.Split(string(text), "\n")[6])
 	return fields[len(fields)-1]
+}
+
+func databases(t *testing.T, p *postgres.Server) (names []string) {
+	t.Helper()
+	conn, err := pgx.Connect(t.Context(), p.URL("postgres", ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = conn.QueryRow(t.Context(), "SELECT array_agg(datname::text) FROM pg_database").Scan(&names)
+	if err := errors.Join(err, conn.Close(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	return names
 }

@@ -6,22 +6,19 @@ package broker
 import (
 	"context"
 	"time"
-)
 
-// The kinds of broker, as manifests name them.
-const (
-	NATS     = "nats"
-	RabbitMQ = "rabbitmq"
-	Kafka    = "kafka"
-	SQS      = "sqs"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // Broker is a job's broker. Its methods may be called from several goroutines.
 type Broker interface {
-	// Kind is one of the constants.
-	Kind() string
-	// Title is the name of the product: NATS.
-	Title() string
+	// Descriptor returns the facts about this kind of broker.
+	Descriptor() brokers.Descriptor
+	// Codec returns a function that makes the decoder for each connection of one link.
+	// Call Codec once for each link: the connections of a link may share state.
+	Codec() func() frame.Conversation
+	legacy
 	// Version is the server's.
 	Version() string
 	// Addr is the server's own host:port.

@@ -32,19 +32,9 @@ func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive)
 		return "", fmt.Errorf("prepare the cache folder: %w", err)
 	}
 	o.Log.Info("fetching archives by mvn, once for all runs", "first", list[0].Artifact, "version", list[0].Version, "to", libs)
-	p, err := proc.Start(ctx, proc.Spec{Name: "mvn", Guard: o.Guard, Dir: cache, Argv: []string{
-		mvn, "--batch-mode", "--quiet", "--file", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory=" + partial,
-	}})
-	if err != nil {
+	argv := []string{mvn, "--batch-mode", "--quiet", "--file", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory=" + partial}
+	if err := server.Run(ctx, proc.Spec{Name: "mvn", Guard: o.Guard, Dir: cache, Argv: argv}, 0); err != nil {
 		return "", err
-	}
-	select {
-	case <-p.Done():
-	case <-ctx.Done():
-		return "", errors.Join(fmt.Errorf("mvn: %w", ctx.Err()), p.Kill())
-	}
-	if state := p.State(); state.Code != 0 {
-		return "", fmt.Errorf("mvn %s: %s", state, server.LastLines(p.Tail()))
 	}
 	if err := os.Rename(partial, libs); err != nil {
 		return "", fmt.Errorf("keep the archives: %w", err)

@@ -39,15 +39,3 @@ func Find(ctx context.Context) (program string, err error) {
 	}
 	return program, nil
 }
-
-// Flags are Java's for a server that lives for minutes, whose start costs processor time for
-// reading, checking and compiling classes, and little else. The archive is that of [Classes];
-// empty for none.
-func Flags(classes string) []string {
-	flags := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
-	if classes != "" {
-		// Java leaves it alone when it does not fit.
-		flags = append(flags, "-Xshare:auto", "-XX:SharedArchiveFile="+classes, "-Xlog:cds=off", "-Xlog:cds+dynamic=off")
-	}
-	return flags
-}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/stack/java"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
@@ -24,11 +25,12 @@ type child struct {
 }
 
 // startChild starts a broker with fresh storage in the stack's folder, with more flags for Java.
-func startChild(ctx context.Context, kit kit, o server.Options, flags ...string) (*child, error) {
+func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	dir := filepath.Join(o.Dir, "kafka")
+	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
 	c := &child{spec: proc.Spec{
 		Name: "kafka", Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog, Guard: o.Guard,
-		Argv: slices.Concat([]string{kit.java}, kit.flags(), flags, []string{"-cp", kit.classpath, "kafka.Kafka", propertiesIn(dir)}),
+		Argv: in.Command(flags, "kafka.Kafka", propertiesIn(dir)),
 	}}
 	first := c.spec
 	first.Argv = slices.Concat(first.Argv, []string{"--override", patient})

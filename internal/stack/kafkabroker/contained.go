@@ -45,9 +45,9 @@ func (k *Kafka) contain(ctx context.Context, o server.Options) error {
 		if err != nil {
 			return err
 		}
-		k.Started, k.addr, k.version = c, c.Container().Addr(p.clients), unknownVersion
+		k.Started, k.ServerAddr = c, c.Container().Addr(p.clients)
 		if found := tagVersion.FindStringSubmatch(o.Image); found != nil {
-			k.version = found[1]
+			k.ServerVersion = found[1]
 		}
 		return nil
 	})

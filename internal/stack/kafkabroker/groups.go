@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
@@ -170,3 +172,52 @@ func (g *group) describeNewer(ctx context.Context, admin *kadm.Client) error {
 // broker tells a member's id, client id and host, and nothing by which it could be told
 // from one that lives (not its connection, nor when it was last heard of).
 func (s *Stream) Hasten(context.Context, time.Duration) error { return nil }
+
+// Expel has dead members leave their groups, whose partitions go to those that are
+// left. One that the broker has given up already is no error.
+func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
+	if len(dead) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	defer cancel()
+	client, _, err := s.k.links()
+	if err != nil {
+		return err
+	}
+	groups, err := groupsOf(ctx, kadm.NewClient(client))
+	if err != nil {
+		return fmt.Errorf("expel dead members: %w", err)
+	}
+	for _, g := range groups {
+		g.members = slices.DeleteFunc(g.members, func(id string) bool { return !slices.Contains(dead, broker.Member{Group: g.name, ID: id}) })
+		if err := g.empty(ctx, client); err != nil {
+			return fmt.Errorf("expel dead members of the group %s: %w", g.name, err)
+		}
+	}
+	return nil
+}
+
+// empty has all members leave a group. Their ids are enough for that, from any
+// connection: an administrator's tool does the same (KIP-345).
+func (g group) empty(ctx context.Context, client *kgo.Client) error {
+	for _, id := range g.members {
+		if g.newer {
+			leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+			leave.Group, leave.MemberID, leave.MemberEpoch = g.name, id, -1
+			if _, err := leave.RequestWith(ctx, client); err != nil {
+				return err
+			}
+			continue
+		}
+		leave := kmsg.NewPtrLeaveGroupRequest()
+		leave.Group = g.name
+		member := kmsg.NewLeaveGroupRequestMember()
+		member.MemberID = id
+		leave.Members = append(leave.Members, member)
+		if _, err := leave.RequestWith(ctx, client); err != nil {
+			return err
+		}
+	}
+	return nil
+}

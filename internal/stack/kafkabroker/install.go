@@ -5,83 +5,76 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
-	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/outboxtest/outboxtest/internal/stack/java"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-const (
-	// version is the Kafka that is fetched, logVersion that of the small logger which
-	// its API asks for.
-	version    = "4.4.0"
-	logVersion = "1.7.36"
-	// fetchPatience bounds what is done once a user.
-	fetchPatience = 10 * time.Minute
-	// homeVariable names the folder of an unpacked Kafka.
-	homeVariable = "KAFKA_HOME"
-)
+// homeVariable can point to an unpacked Kafka.
+const homeVariable = "KAFKA_HOME"
 
-// kit is what a broker is started from.
-type kit struct {
-	java      string
-	classpath string
-	version   string
-	// classes is the archive of classes that Java has read and checked before; empty
-	// where it could not be made, and a start takes three times as long.
-	classes string
+// javaServer describes the Kafka that the harness downloads, with the small logger that Kafka needs.
+//
+// On two busy cores with Java 17, a start takes 10.4 s of processor time with Java's
+// defaults, 5.8 s with the simple compiler and collector, and 2.5 s with the class archive too.
+func javaServer() java.Server {
+	return java.Server{
+		Name: "Kafka", HomeVariable: homeVariable, Train: train,
+		Archives: []java.Archive{
+			{Group: "org.apache.kafka", Artifact: "kafka_2.13", Version: "4.4.0"},
+			{Group: "org.slf4j", Artifact: "slf4j-simple", Version: "1.7.36"},
+		},
+		Alternative: "have " + homeVariable + " name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port",
+	}
 }
 
-// install finds a Java and Kafka's archives, and fetches these once into the user's
-// cache folder where they are not at hand.
-func install(ctx context.Context, o server.Options) (kit, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchPatience)
-	defer cancel()
-	cache, unlock, err := java.Cache(ctx, "kafka-"+version)
+// train runs a broker that does what brokers do.
+func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
+	o.Log.Info("preparing Kafka's classes, once for all runs")
+	dir, err := os.MkdirTemp(o.Dir, "kafka-train-")
 	if err != nil {
-		return kit{}, err
+		return fmt.Errorf("make a folder: %w", err)
 	}
-	defer unlock()
-	var k kit
-	var tried []server.Attempt
-	if k.java, err = java.Find(ctx); err != nil {
-		tried = append(tried, server.Attempt{Way: fmt.Sprintf("Java %d or newer", java.Least), Err: err})
+	o.Dir = dir
+	c, err := startChild(ctx, in, o, flag)
+	if err != nil {
+		return err
 	}
-	libs, way := "", "the libs folder of "+homeVariable
-	if home := os.Getenv(homeVariable); home != "" {
-		libs = filepath.Join(home, "libs")
-	} else if way = "Kafka's archives by mvn"; len(tried) == 0 {
-		libs, err = java.Fetch(ctx, cache, o,
-			java.Archive{Group: "org.apache.kafka", Artifact: "kafka_2.13", Version: version},
-			java.Archive{Group: "org.slf4j", Artifact: "slf4j-simple", Version: logVersion})
+	return errors.Join(exercise(ctx, c.addr), java.End(ctx, c.Process()), os.RemoveAll(dir))
+}
+
+// exercise publishes and consumes, so that the classes for it are read.
+func exercise(ctx context.Context, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
+	defer cancel()
+	const topic = "exercise"
+	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics(),
+		kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit())
+	if err != nil {
+		return err
 	}
-	if err == nil && libs != "" {
-		k.version, err = versionIn(libs)
+	defer client.Close()
+	if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte(topic)}).FirstErr(); err != nil {
+		return fmt.Errorf("publish: %w", err)
 	}
-	if err != nil && len(tried) == 0 {
-		tried = append(tried, server.Attempt{Way: way, Err: err})
-	}
-	if len(tried) > 0 {
-		return k, &server.MissingError{
-			What: "Kafka", Tried: tried,
-			Mend: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), have %s name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port", java.Least, homeVariable),
+	for {
+		got := client.PollFetches(ctx)
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("consume: %w", err)
+		}
+		if got.NumRecords() > 0 {
+			break
 		}
 	}
-	k.classpath = filepath.Join(libs, "*")
-	if k.classes, err = java.Classes(k.java, libs, cache, func(flag string) error { return train(ctx, k, o, flag) }); err != nil {
-		o.Log.Warn("Kafka will start slowly", "err", err)
+	if err := client.CommitUncommittedOffsets(ctx); err != nil {
+		return fmt.Errorf("commit offsets: %w", err)
 	}
-	return k, nil
-}
-
-// versionIn is the version of the Kafka in a folder of archives.
-func versionIn(libs string) (string, error) {
-	const begins = "kafka_2.13-"
-	found, err := filepath.Glob(filepath.Join(libs, begins+"[0-9]*.jar"))
-	if err != nil || len(found) == 0 {
-		return "", errors.Join(fmt.Errorf("there is no %s*.jar in %s", begins, libs), err)
+	if err := client.LeaveGroupContext(ctx); err != nil {
+		return fmt.Errorf("leave the group: %w", err)
 	}
-	return strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[0]), begins), ".jar"), nil
+	_, err = kadm.NewClient(client).DeleteTopics(ctx, topic)
+	return err
 }

@@ -17,22 +17,19 @@ import (
 	"fmt"
 	"net/url"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/kafkawire"
 )
 
 const (
-	scheme      = "kafka"
-	defaultPort = "9092"
-	// unknownVersion is that of a broker which tells none.
-	unknownVersion = "unknown"
 	// retryFirst and retryMost are how long our client waits until it tries again.
 	retryFirst = 10 * time.Millisecond
 	retryMost  = 250 * time.Millisecond
@@ -42,12 +39,7 @@ const (
 
 // Kafka is the job's broker.
 type Kafka struct {
-	server.Life
-	addr    string
-	version string
-	guard   *proc.Guard
-	runID   string
-	serial  atomic.Int64
+	broker.Base
 
 	mu     sync.Mutex
 	client *kgo.Client
@@ -59,7 +51,7 @@ type Kafka struct {
 // archives with mvn, which takes a minute or more. The error is a
 // [*server.MissingError] where this machine lacks what it takes.
 func Start(ctx context.Context, o server.Options) (*Kafka, error) {
-	k := &Kafka{guard: o.Guard, runID: o.RunID}
+	k := &Kafka{Base: broker.NewBase(brokers.Kafka, o)}
 	var err error
 	switch {
 	case o.URL != "":
@@ -90,39 +82,37 @@ func (k *Kafka) find(address string) error {
 	if u.User != nil {
 		return fmt.Errorf("the broker's URL %s has a user: give the address of a listener without credentials (PLAINTEXT)", server.RedactURL(address))
 	}
-	if k.addr, k.version = u.Host, unknownVersion; u.Port() == "" {
-		k.addr += ":" + defaultPort
-	}
+	k.ServerAddr = k.HostPort(u)
 	return nil
 }
 
 // startHere starts a broker on this machine.
 func (k *Kafka) startHere(ctx context.Context, o server.Options) error {
-	kit, err := install(ctx, o)
+	in, err := javaServer().Install(ctx, o)
 	if err != nil {
 		return err
 	}
-	c, err := startChild(ctx, kit, o)
+	c, err := startChild(ctx, in, o)
 	if err != nil {
 		return err
 	}
-	k.Started, k.addr, k.version = c, c.addr, kit.version
+	k.Started, k.ServerAddr, k.ServerVersion = c, c.addr, in.Version
 	return nil
 }
 
 // connect makes the harness's own client, in place of an earlier one, and returns
 // when the broker serves.
 func (k *Kafka) connect(ctx context.Context) error {
-	client, err := dial(k.addr)
+	client, err := dial(k.Addr())
 	if err != nil {
-		return fmt.Errorf("connect to the broker at %s: %w", k.addr, err)
+		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()
 	node, err := k.greet(ctx, client)
 	if err != nil {
 		client.Close()
-		return fmt.Errorf("connect to the broker at %s: %w", k.addr, err)
+		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
 	}
 	k.disconnect()
 	k.mu.Lock()
@@ -135,12 +125,12 @@ func (k *Kafka) connect(ctx context.Context) error {
 // cluster of several the proxies would hide all but one.
 func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err error) {
 	for {
-		brokers, err := kadm.NewClient(client).ListBrokers(ctx)
+		nodes, err := kadm.NewClient(client).ListBrokers(ctx)
 		switch {
-		case err == nil && len(brokers) == 1:
-			return brokers[0].NodeID, nil
-		case err == nil && len(brokers) > 1:
-			return 0, fmt.Errorf("it is one of %d brokers: give the URL of one that is alone", len(brokers))
+		case err == nil && len(nodes) == 1:
+			return nodes[0].NodeID, nil
+		case err == nil && len(nodes) > 1:
+			return 0, fmt.Errorf("it is one of %d brokers: give the URL of one that is alone", len(nodes))
 		case !k.Own() && err != nil:
 			return 0, err
 		}
@@ -190,32 +180,13 @@ func (k *Kafka) admin() (*kadm.Client, error) {
 	return kadm.NewClient(client), nil
 }
 
-// Addr is the broker's own host:port.
-func (k *Kafka) Addr() string { return k.addr }
-
-// Version is that of an own broker; a given one does not tell it.
-func (k *Kafka) Version() string { return k.version }
-
-// Kind is [broker.Kafka].
-func (k *Kafka) Kind() string { return broker.Kafka }
-
-// Title is Kafka.
-func (k *Kafka) Title() string { return "Kafka" }
+// Codec implements [broker.Broker].
+func (k *Kafka) Codec() func() frame.Conversation { return new(kafkawire.Link).Conversation }
 
 // URL is how to connect to the broker itself: kafka://host:port.
-func (k *Kafka) URL() string { return urlOf(k.addr) }
+func (k *Kafka) URL() string { return urlOf(k.Addr()) }
 
-func urlOf(addr string) string { return scheme + "://" + addr }
-
-// Strangers are the connections to an own broker that are not this process's. It has
-// listeners of its own for what it says to itself. The error wraps server.ErrUnknown
-// for a broker given by URL.
-func (k *Kafka) Strangers(context.Context, []uint64) ([]string, error) {
-	if !k.Own() {
-		return nil, fmt.Errorf("list the connections of the broker at %s: %w", k.addr, server.ErrUnknown)
-	}
-	return server.Strangers(k.addr)
-}
+func urlOf(addr string) string { return "kafka://" + addr }
 
 // Restart is that of [server.Life], after which the harness connects again.
 func (k *Kafka) Restart(ctx context.Context) error {

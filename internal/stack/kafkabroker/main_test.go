@@ -29,6 +29,9 @@ func options(t *testing.T) server.Options {
 
 // One broker for all that can share it.
 func TestKafka(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	began := time.Now()
 	k, err := Start(t.Context(), options(t))
 	if err != nil {
@@ -142,7 +145,7 @@ func testGiven(t *testing.T, k *Kafka) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{s.Name(): "", "theirs": "it is not ours"} {
-		err := Undo(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, k.URL(), name))
+		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, k.URL(), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}

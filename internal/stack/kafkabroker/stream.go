@@ -5,10 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -43,13 +41,11 @@ type Stream struct {
 func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	s := &Stream{k: k, Names: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
 	if !s.named {
-		s.Names = []string{server.Prefix + k.runID + "_" + strconv.FormatInt(k.serial.Add(1), 10)}
-		if !k.Own() {
-			var err error
-			if s.release, err = server.UndoThing(k.guard, UndoDrop, server.Thing{URL: k.URL(), Name: s.Name()}); err != nil {
-				return nil, err
-			}
+		name, release, err := k.ReserveStream(k.URL())
+		if err != nil {
+			return nil, err
 		}
+		s.Names, s.release = []string{name}, release
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerPatience)
 	defer cancel()
@@ -142,17 +138,10 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 	return err
 }
 
-// pause waits a moment before a question is asked again.
-func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(retryFirst):
-		return nil
-	}
-}
+// pause waits before a request is sent again.
+func pause(ctx context.Context) error { return server.Sleep(ctx, retryFirst) }
 
 // Address is how to connect through the given host:port; empty is the broker's own.
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.Address{URL: urlOf(cmp.Or(addr, s.k.addr))}
+	return broker.Address{URL: urlOf(cmp.Or(addr, s.k.Addr()))}
 }

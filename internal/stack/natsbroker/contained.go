@@ -1,13 +1,10 @@
 package natsbroker
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"path/filepath"
-	"strings"
 
 	"github.com/nats-io/nats.go"
 
@@ -37,29 +34,12 @@ func (n *NATS) contain(ctx context.Context, o server.Options) error {
 		Name: "nats", Image: o.Image, Command: []string{"--config", containedConfig}, Ports: map[int]int{nats.DefaultPort: 0},
 		Files: map[string]engine.File{containedConfig: {Text: file, Mode: 0o644}},
 		Log:   filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},
-	}, greets)
+	}, func(ctx context.Context, c *engine.Container) error {
+		return server.ExpectGreeting(ctx, c.Addr(nats.DefaultPort), "", "INFO ")
+	})
 	if err != nil {
 		return err
 	}
 	n.owns(own, own.Container().Addr(nats.DefaultPort), c)
 	return nil
-}
-
-// greets waits for the server's first words, which it says when it is ready.
-func greets(ctx context.Context, c *engine.Container) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.Addr(nats.DefaultPort))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetReadDeadline(deadline); err != nil {
-			return err
-		}
-	}
-	line, err := bufio.NewReader(conn).ReadString('\n')
-	if err == nil && !strings.HasPrefix(line, "INFO ") {
-		err = fmt.Errorf("it says %.40q, as no NATS does", line)
-	}
-	return err
 }

@@ -11,24 +11,34 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// UndoDrop is the kind of undoing that drops a stream on a server given by URL.
-const UndoDrop = "drop-stream"
-
-// Undo is the guard's undoer for [UndoDrop].
-func Undo(ctx context.Context, arg string) error {
-	return server.OnThing(arg, func(t server.Thing) error { return dropStream(ctx, t.URL, t.Name) })
+// Drop deletes the stream with its consumers. A second call does nothing.
+func (s *Stream) Drop(ctx context.Context) error {
+	_, js, _ := s.n.links()
+	if js == nil {
+		return fmt.Errorf("drop the stream %s: the stack is closed", s.name)
+	}
+	if err := deleteStream(ctx, js, s.name); err != nil {
+		return err
+	}
+	s.release()
+	return nil
 }
 
-func dropStream(ctx context.Context, address, name string) error {
-	nc, err := nats.Connect(address, nats.Name(server.Application))
+// Drop deletes a stream that a killed harness has left on an external server.
+func Drop(ctx context.Context, stream server.Thing) error {
+	conn, err := nats.Connect(stream.URL, nats.Name(server.Application))
 	if err != nil {
-		return fmt.Errorf("connect to %s to drop the stream %s: %w", server.RedactURL(address), name, err)
+		return fmt.Errorf("connect to %s to drop the stream %s: %w", server.RedactURL(stream.URL), stream.Name, err)
 	}
-	defer nc.Close()
-	js, err := jetstream.New(nc)
+	defer conn.Close()
+	js, err := jetstream.New(conn)
 	if err != nil {
-		return fmt.Errorf("drop the stream %s: %w", name, err)
+		return fmt.Errorf("drop the stream %s: %w", stream.Name, err)
 	}
+	return deleteStream(ctx, js, stream.Name)
+}
+
+func deleteStream(ctx context.Context, js jetstream.JetStream, name string) error {
 	if err := js.DeleteStream(ctx, name); err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return fmt.Errorf("drop the stream %s: %w", name, err)
 	}

@@ -100,7 +100,7 @@ func gaps(messages []broker.Message, first, last uint64) []uint64 {
 // batch reads some messages from a sequence on, none after last. An empty batch
 // is the end.
 func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
-	if !direct || !readsBatches(s.n.version) {
+	if !direct || !readsBatches(s.n.ServerVersion) {
 		return one(ctx, conn, s.name, from, last)
 	}
 	inbox := conn.NewRespInbox()

@@ -43,6 +43,9 @@ func options(t *testing.T) server.Options {
 
 // One server for all that can share it.
 func TestNATS(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	n, err := Start(t.Context(), options(t))
 	if err != nil {
 		t.Fatal(err)

@@ -8,27 +8,23 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/natswire"
 )
 
 // NATS is the job's broker, a NATS server with JetStream.
 type NATS struct {
-	server.Life
+	broker.Base
 	address *url.URL // with credentials
-	version string
-	guard   *proc.Guard
-	runID   string
-	serial  atomic.Int64
 	// operator logs in to the system account of an own server.
 	operator *url.Userinfo
 
@@ -41,7 +37,7 @@ type NATS struct {
 // Start starts a server, or connects to the one given. The context bounds the
 // start only; the caller closes what is returned.
 func Start(ctx context.Context, o server.Options) (*NATS, error) {
-	n := &NATS{guard: o.Guard, runID: o.RunID}
+	n := &NATS{Base: broker.NewBase(brokers.NATS, o)}
 	var err error
 	switch {
 	case o.URL != "":
@@ -66,16 +62,14 @@ func (n *NATS) find(address string) error {
 	if err != nil {
 		return fmt.Errorf("read the broker's URL %s: write it as nats://user:password@host:port", server.RedactURL(address))
 	}
-	if u.Port() == "" {
-		u.Host += ":" + strconv.Itoa(nats.DefaultPort)
-	}
-	n.address = u
+	u.Host = n.HostPort(u)
+	n.address, n.ServerAddr = u, u.Host
 	return nil
 }
 
 // owns takes over a server that runs.
 func (n *NATS) owns(o server.Own, addr string, c config) {
-	n.Started, n.operator = o, url.UserPassword(c.SystemUser, c.SystemPassword)
+	n.Started, n.ServerAddr, n.operator = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
 	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
 }
 
@@ -107,7 +101,7 @@ func (n *NATS) connect(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.conn, n.js, n.system = conn, js, system
-	n.version = conn.ConnectedServerVersion()
+	n.ServerVersion = conn.ConnectedServerVersion()
 	return nil
 }
 
@@ -136,17 +130,15 @@ func (n *NATS) links() (conn *nats.Conn, js jetstream.JetStream, system *nats.Co
 	return n.conn, n.js, n.system
 }
 
-// Addr is the server's own host:port.
-func (n *NATS) Addr() string { return n.address.Host }
-
-// Version is the server's version.
-func (n *NATS) Version() string { return n.version }
-
-// Kind is [broker.NATS].
-func (n *NATS) Kind() string { return broker.NATS }
-
-// Title is NATS.
-func (n *NATS) Title() string { return "NATS" }
+// Codec implements [broker.Broker]. On a managed server the codec logs in for clients that
+// send no credentials.
+func (n *NATS) Codec() func() frame.Conversation {
+	if !n.Own() {
+		return func() frame.Conversation { return natswire.New() }
+	}
+	login := broker.AddressOf(n.address)
+	return func() frame.Conversation { return natswire.NewLogin(login.User, login.Password) }
+}
 
 // URL is how to connect to the server itself.
 func (n *NATS) URL() string { return n.address.String() }

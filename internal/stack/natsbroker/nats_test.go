@@ -73,9 +73,9 @@ func testStreams(t *testing.T, n *NATS) {
 		t.Errorf("from the end: %+v, %v", log, err)
 	}
 	// One by one, as servers before 2.11 are read.
-	version := n.version
-	n.version = "2.10.4"
-	defer func() { n.version = version }()
+	version := n.ServerVersion
+	n.ServerVersion = "2.10.4"
+	defer func() { n.ServerVersion = version }()
 	if log, err = s.Log(t.Context(), count-5); err != nil || len(log.Messages) != 4 || nats.Header(log.Messages[0].Header).Get("Event-Id") == "" {
 		t.Errorf("from an older server: %+v, %v", log, err)
 	}

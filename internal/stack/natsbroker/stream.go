@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
-	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 // Stream is the JetStream stream of one trial.
@@ -38,23 +36,21 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 		}
 		return &Stream{name: l.Stream, subjects: l.Topics, n: n, release: func() {}, theirs: true}, nil
 	}
-	s := &Stream{name: server.Prefix + n.runID + "_" + strconv.FormatInt(n.serial.Add(1), 10), subjects: l.Topics, n: n, release: func() {}}
+	name, release, err := n.ReserveStream(n.URL())
+	if err != nil {
+		return nil, err
+	}
+	s := &Stream{name: name, subjects: l.Topics, n: n, release: release}
 	if len(l.Topics) == 0 {
 		s.subjects = []string{s.name + ".events"}
 	}
-	if !n.Own() {
-		var err error
-		if s.release, err = server.UndoThing(n.guard, UndoDrop, server.Thing{URL: n.address.String(), Name: s.name}); err != nil {
-			return nil, err
-		}
-	}
 	_, js, _ := n.links()
-	_, err := js.CreateStream(ctx, jetstream.StreamConfig{
+	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
 		// For reading the log without a consumer.
 		AllowDirect: true,
 		// A relay that publishes in batches has a stream that takes them. Older servers refuse these keys.
-		AllowAtomicPublish: since(n.version, 12), AllowBatchPublish: since(n.version, 14),
+		AllowAtomicPublish: since(n.ServerVersion, 12), AllowBatchPublish: since(n.ServerVersion, 14),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make the stream %s for %s: %w", s.name, strings.Join(s.subjects, ", "), err)
@@ -75,8 +71,7 @@ func (s *Stream) Topic() string { return publishSubject(s.subjects) }
 func (s *Stream) Address(addr string) broker.Address {
 	u := *s.n.address
 	u.Host = cmp.Or(addr, u.Host)
-	password, _ := u.User.Password()
-	return broker.Address{URL: u.String(), User: u.User.Username(), Password: password}
+	return broker.AddressOf(&u)
 }
 
 // publishSubject is the subject to give to who publishes to a stream: its first
@@ -141,17 +136,4 @@ func (s *Stream) consumers(ctx context.Context) (list []*jetstream.ConsumerInfo,
 // absent reports whether an error says that the roles have not made their stream yet.
 func (s *Stream) absent(err error) bool {
 	return s.theirs && errors.Is(err, jetstream.ErrStreamNotFound)
-}
-
-// Drop deletes the stream with its consumers. Calling it again does nothing.
-func (s *Stream) Drop(ctx context.Context) error {
-	_, js, _ := s.n.links()
-	if js == nil {
-		return fmt.Errorf("drop the stream %s: the stack is closed", s.name)
-	}
-	if err := js.DeleteStream(ctx, s.name); err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
-		return fmt.Errorf("drop the stream %s: %w", s.name, err)
-	}
-	s.release()
-	return nil
 }

@@ -28,8 +28,7 @@ type child struct {
 	password string
 	cookie   string // whoever has it may do anything to an Erlang node
 	log      string
-	maxLog   int64
-	guard    *proc.Guard
+	options  server.Options
 	mapper   server.Child
 	trimmed  bool // see trim
 }
@@ -46,7 +45,7 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 	}
 	c := &child{
 		programs: found, dir: filepath.Join(o.Dir, "rabbitmq"), password: rand.Text(), cookie: rand.Text(),
-		log: filepath.Join(o.Dir, "rabbitmq.log"), maxLog: o.MaxLog, guard: o.Guard,
+		log: filepath.Join(o.Dir, "rabbitmq.log"), options: o,
 	}
 	if err := server.OnFreePorts(ctx, 4, func(free []int) error {
 		c.ports = choose(free)
@@ -60,7 +59,7 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 
 // startAll starts the mapper and the server. After an error neither runs.
 func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
-	r.at(server.Loopback(c.ports.amqp), server.Loopback(c.ports.management), c.password)
+	r.setManagedAddresses(server.Loopback(c.ports.amqp), server.Loopback(c.ports.management), c.password)
 	c.api = r.api
 	if err := errors.Join(os.RemoveAll(c.dir), c.furnish(), c.trace(ctx, nil)); err != nil {
 		return err
@@ -68,14 +67,14 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	// A server that finds no mapper listening starts one.
 	if err := c.mapper.Start(ctx, proc.Spec{
 		Name: mapperProgram, Argv: []string{c.programs.mapper, "-port", strconv.Itoa(c.ports.mapper), "-address", "127.0.0.1"},
-		Env: c.environment(), Log: c.log, MaxLog: c.maxLog, Guard: c.guard,
+		Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
 	}, server.Listens(server.Loopback(c.ports.mapper))); err != nil {
 		return err
 	}
 	c.trimmed = c.trim() == nil // or all of it is started
 	err := c.Restart(ctx)
 	if err != nil && c.trimmed && ctx.Err() == nil && !server.Taken(c.ports.amqp, c.ports.management, c.ports.distribution) {
-		r.log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
+		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
 		c.trimmed = false
 		err = c.Restart(ctx)
 	}
@@ -96,8 +95,8 @@ func (c *child) trace(_ context.Context, vhosts []string) error {
 // Restart is that of [server.Own]. The mapper has outlived the kill, as it does a crash.
 func (c *child) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
-		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.maxLog,
-		Guard: c.guard, Secrets: []string{c.password, c.cookie},
+		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog,
+		Guard: c.options.Guard, Secrets: []string{c.password, c.cookie},
 	}, func(ctx context.Context, p *proc.Process) error {
 		if err := server.Listens(server.Loopback(c.ports.amqp))(ctx, p); err != nil {
 			return err

@@ -3,9 +3,6 @@ package rabbitbroker
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
-	"io"
-	"net"
 	"path/filepath"
 
 	"github.com/outboxtest/outboxtest/internal/engine"
@@ -36,9 +33,10 @@ func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
 		Log:   filepath.Join(o.Dir, "rabbitmq.log"), MaxLog: o.MaxLog, Secrets: []string{b.password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		if r.api == nil {
-			r.at(c.Addr(defaultPort), c.Addr(managementPort), b.password)
+			r.setManagedAddresses(c.Addr(defaultPort), c.Addr(managementPort), b.password)
 		}
-		if err := greets(ctx, r.Addr()); err != nil {
+		// The listener for clients opens last, so any answer to the protocol header means ready.
+		if err := server.ExpectGreeting(ctx, r.Addr(), "AMQP\x00\x00\x09\x01", ""); err != nil {
 			return err
 		}
 		_, err := r.api.version(ctx)
@@ -60,26 +58,4 @@ func (b box) config(traced []string) engine.File {
 
 func (b box) trace(ctx context.Context, vhosts []string) error {
 	return b.Container().Put(ctx, containedConfig, b.config(vhosts))
-}
-
-// greets waits until a server answers the protocol's header, which it does when it is
-// ready, as the listener for clients is the last to open.
-func greets(ctx context.Context, addr string) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetDeadline(deadline); err != nil {
-			return err
-		}
-	}
-	if _, err := io.WriteString(conn, "AMQP\x00\x00\x09\x01"); err != nil {
-		return err
-	}
-	if _, err := io.ReadFull(conn, make([]byte, 1)); err != nil {
-		return fmt.Errorf("wait for its greeting: %w", err)
-	}
-	return nil
 }

@@ -11,6 +11,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 	"go.uber.org/goleak"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
@@ -21,7 +22,7 @@ const guardVariable = "RABBITBROKER_TEST_GUARD"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(guardVariable) != "" {
-		if err := proc.GuardMain(os.Stdin, os.Stdout, map[string]proc.Undoer{UndoDrop: Undo}); err != nil {
+		if err := proc.GuardMain(os.Stdin, os.Stdout, map[string]proc.Undoer{broker.UndoKind(brokers.RabbitMQ): server.Undoer(Drop)}); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -55,6 +56,9 @@ func startGuard(t *testing.T) *proc.Guard {
 
 // One server for all that can share it.
 func TestRabbitMQ(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	o := options(t)
 	o.Guard = startGuard(t)
 	began := time.Now()

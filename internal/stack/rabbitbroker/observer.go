@@ -155,7 +155,7 @@ func (o *observer) settle(ctx context.Context) error {
 		if err := o.v.r.api.trace(ctx, o.v.name); err != nil {
 			return fmt.Errorf("trace the virtual host %s again: %w", o.v.name, err)
 		}
-		o.v.r.log.Warn("the broker had stopped to trace what is published", "vhost", o.v.name)
+		o.v.r.Options.Log.Warn("the broker had stopped to trace what is published", "vhost", o.v.name)
 		o.ledger.lost()
 		return nil
 	case <-over:

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
@@ -20,7 +22,7 @@ func TestAPortIsTaken(t *testing.T) {
 			defer func() { _ = stranger.Close() }()
 			chosen := 0
 			o := options(t)
-			r := &RabbitMQ{log: o.Log}
+			r := &RabbitMQ{Base: broker.NewBase(brokers.RabbitMQ, o)}
 			err = r.startChild(t.Context(), o, func(free []int) ports {
 				if chosen++; chosen == 1 {
 					free[place] = stranger.Addr().(*net.TCPAddr).Port

@@ -9,6 +9,7 @@
 package rabbitbroker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,12 +21,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/wire/amqpwire"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 const (
@@ -38,14 +40,9 @@ const (
 
 // RabbitMQ is the job's broker, a RabbitMQ server with its management plugin.
 type RabbitMQ struct {
-	server.Life
+	broker.Base
 	address *url.URL // with credentials, without a virtual host
 	api     *api
-	version string
-	guard   *proc.Guard
-	log     *slog.Logger
-	runID   string
-	serial  atomic.Int64
 	// trace has an own server trace these virtual hosts from the first moment of its next start.
 	trace func(ctx context.Context, vhosts []string) error
 
@@ -70,10 +67,8 @@ type RabbitMQ struct {
 //
 //	amqp://user:password@host:5672/?management=http://other:15672
 func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
-	r := &RabbitMQ{guard: o.Guard, log: o.Log, runID: o.RunID, vhosts: map[string]*vhost{}}
-	if r.log == nil {
-		r.log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	r := &RabbitMQ{Base: broker.NewBase(brokers.RabbitMQ, o), vhosts: map[string]*vhost{}}
 	r.ctx, r.endWork = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
 	switch {
@@ -88,18 +83,22 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 		r.endWork()
 		return nil, err
 	}
-	if r.version, err = r.api.version(ctx); err != nil {
+	if r.ServerVersion, err = r.api.version(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its version: %w", r.Addr(), err), r.Close())
 	}
 	r.prepare()
 	return r, nil
 }
 
-// at says where an own server is, and its management API.
-func (r *RabbitMQ) at(addr, management, password string) {
-	user := url.UserPassword(server.User, password)
-	r.address = &url.URL{Scheme: "amqp", User: user, Host: addr}
-	r.api = newAPI(&url.URL{Scheme: "http", Host: management}, user)
+// setAddresses records where the server and its management API listen.
+func (r *RabbitMQ) setAddresses(addr string, management *url.URL, user *url.Userinfo) {
+	r.ServerAddr, r.address = addr, &url.URL{Scheme: "amqp", User: user, Host: addr}
+	r.api = newAPI(management, user)
+}
+
+// setManagedAddresses is setAddresses for a server that the harness starts.
+func (r *RabbitMQ) setManagedAddresses(addr, management, password string) {
+	r.setAddresses(addr, &url.URL{Scheme: "http", Host: management}, url.UserPassword(server.User, password))
 }
 
 // find reads the URL of a server given.
@@ -125,38 +124,17 @@ func (r *RabbitMQ) find(text string) error {
 			return wrong("the management API is asked with the broker's own credentials")
 		}
 	}
-	if u.Port() == "" {
-		u.Host = net.JoinHostPort(u.Hostname(), strconv.Itoa(defaultPort))
-	}
-	r.address = &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}
-	r.api = newAPI(management, u.User)
+	r.setAddresses(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(defaultPort))), management, u.User)
 	return nil
 }
 
-// Kind is [broker.RabbitMQ].
-func (r *RabbitMQ) Kind() string { return broker.RabbitMQ }
-
-// Title is RabbitMQ.
-func (r *RabbitMQ) Title() string { return "RabbitMQ" }
-
-// Version is the server's version.
-func (r *RabbitMQ) Version() string { return r.version }
-
-// Addr is the server's own host:port.
-func (r *RabbitMQ) Addr() string { return r.address.Host }
+// Codec implements [broker.Broker].
+func (r *RabbitMQ) Codec() func() frame.Conversation {
+	return func() frame.Conversation { return amqpwire.New() }
+}
 
 // URL is how to connect to the server itself, to its default virtual host.
 func (r *RabbitMQ) URL() string { return r.address.String() }
-
-// Strangers are the clients of an own server that are no sockets of this process,
-// see [server.Strangers]. RabbitMQ tells its clients no number by which they
-// could be recognised on the wire, so carried is not needed.
-func (r *RabbitMQ) Strangers(_ context.Context, _ []uint64) ([]string, error) {
-	if !r.Own() {
-		return nil, fmt.Errorf("list the connections of the broker at %s: %w", r.Addr(), server.ErrUnknown)
-	}
-	return server.Strangers(r.Addr())
-}
 
 // Kill sends SIGKILL to an own server and returns when it is dead and everything
 // that it had sent of the ledgers is read. The error wraps server.ErrNotOurs for

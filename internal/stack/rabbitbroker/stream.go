@@ -118,9 +118,7 @@ func (s *Stream) Topic() string { return s.topics[0] }
 // Address is the virtual host's URL through the given host:port; empty is the
 // server's own.
 func (s *Stream) Address(addr string) broker.Address {
-	u := s.r.addressOf(s.name, addr)
-	password, _ := u.User.Password()
-	return broker.Address{URL: u.String(), User: u.User.Username(), Password: password}
+	return broker.AddressOf(s.r.addressOf(s.name, addr))
 }
 
 // Hasten does nothing: RabbitMQ delivers again when the connection ends that did

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"sync/atomic"
-
-	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 // vhost is a virtual host of ours, with its ledger.
@@ -87,17 +84,15 @@ func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
 }
 
 func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
-	v := &vhost{name: server.Prefix + r.runID + "_" + strconv.FormatInt(r.serial.Add(1), 10), r: r, release: func() {}}
-	v.observer = newObserver(v)
-	if !r.Own() {
-		var err error
-		if v.release, err = server.UndoThing(r.guard, UndoDrop, server.Thing{URL: r.undoURL(), Name: v.name}); err != nil {
-			return nil, err
-		}
+	name, release, err := r.ReserveStream(r.undoURL())
+	if err != nil {
+		return nil, err
 	}
+	v := &vhost{name: name, r: r, release: release}
+	v.observer = newObserver(v)
 	// Before it is there: a server that is restarted meanwhile traces it too.
 	v.remember()
-	err := r.api.makeVhost(ctx, v.name)
+	err = r.api.makeVhost(ctx, v.name)
 	if err == nil {
 		err = v.observer.ensure(ctx)
 	}
@@ -123,7 +118,7 @@ func (v *vhost) drop(ctx context.Context) error {
 		going := v.r.background(func(ctx context.Context) {
 			v.observer.close()
 			if err := v.r.api.dropVhost(ctx, v.name); err != nil {
-				v.r.log.Debug("a virtual host is left until the broker ends", "vhost", v.name, "err", err)
+				v.r.Options.Log.Debug("a virtual host is left until the broker ends", "vhost", v.name, "err", err)
 			}
 		})
 		if !going {

@@ -84,3 +84,25 @@ func (c *Child) Check() error {
 
 // Close is that of [Own]. The server's data goes too, so an orderly stop gains nothing.
 func (c *Child) Close() error { return c.Kill() }
+
+// Run runs a helper program to its end, and returns an error unless the program succeeds.
+// When the context ends, the program gets gracePeriod to finish before Run kills it.
+func Run(ctx context.Context, spec proc.Spec, gracePeriod time.Duration) error {
+	p, err := proc.Start(ctx, spec)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-p.Done():
+	case <-ctx.Done():
+		select {
+		case <-p.Done():
+		case <-time.After(gracePeriod):
+		}
+		return errors.Join(fmt.Errorf("run %s: %w", spec.Name, ctx.Err()), p.Kill())
+	}
+	if state := p.State(); state.Code != 0 {
+		return fmt.Errorf("%s %s: %s", spec.Name, state, LastLines(p.Tail()))
+	}
+	return nil
+}

@@ -1,10 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"net"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/engine"
@@ -91,3 +95,24 @@ func (c *Contained) Check() error {
 
 // Close removes the container with its data.
 func (c *Contained) Close() error { return c.container.Remove() }
+
+// ExpectGreeting connects to addr, sends request, and checks that the answer begins with want.
+func ExpectGreeting(ctx context.Context, addr, request, want string) error {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	deadline, _ := ctx.Deadline()
+	got := make([]byte, max(len(want), 1))
+	errDeadline := conn.SetDeadline(deadline)
+	_, errWrite := io.WriteString(conn, request)
+	_, errRead := io.ReadFull(conn, got)
+	if err := cmp.Or(errDeadline, errWrite, errRead); err != nil {
+		return fmt.Errorf("wait for the server's greeting: %w", err)
+	}
+	if !strings.HasPrefix(string(got), want) {
+		return fmt.Errorf("the server's greeting begins with %q instead of %q", got, want)
+	}
+	return nil
+}

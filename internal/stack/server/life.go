@@ -2,6 +2,9 @@ package server
 
 import (
 	"context"
+	"encoding/json"
+	"strconv"
+	"sync/atomic"
 )
 
 // Own is a server that the stack started: processes of this machine, or a container.
@@ -23,6 +26,30 @@ type Own interface {
 type Life struct {
 	// Started is the server if the stack has started it.
 	Started Own
+	// Options are what the server was started or found with.
+	Options Options
+
+	serial atomic.Int64
+}
+
+// NewName returns a name that nothing else has on the server.
+func (l *Life) NewName() string {
+	return Prefix + l.Options.RunID + "_" + strconv.FormatInt(l.serial.Add(1), 10)
+}
+
+// Reserve names a database or stream that the caller is about to create. On an external
+// server, which the guard reaches by url, it also asks the guard to drop that resource if
+// the harness dies. The caller calls release after it has dropped the resource itself.
+func (l *Life) Reserve(undoKind, url string) (name string, release func(), err error) {
+	name = l.NewName()
+	if l.Own() {
+		return name, func() {}, nil // the resource goes with the server's data
+	}
+	arg, err := json.Marshal(Thing{URL: url, Name: name})
+	if err == nil {
+		release, err = Undo(l.Options.Guard, undoKind, string(arg))
+	}
+	return name, release, err
 }
 
 // Own says whether the stack started the server, so that Kill and Restart work.

@@ -22,10 +22,8 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 			return func() { _ = f.Close() }, nil
 		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.Join(ctx.Err(), f.Close())
-		case <-time.After(lockPause):
+		if err := Sleep(ctx, lockPause); err != nil {
+			return nil, errors.Join(err, f.Close())
 		}
 	}
 }

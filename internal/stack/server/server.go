@@ -4,6 +4,7 @@
 package server
 
 import (
+	"context"
 	"log/slog"
 	"slices"
 	"strings"
@@ -24,6 +25,14 @@ const (
 	// take some seconds of a processor, which are minutes on a machine that is busy with others.
 	// Those that cannot start exit, mostly, and are not waited for.
 	StartPatience = 3 * time.Minute
+)
+
+// The ways to start a server.
+const (
+	Auto      = "auto"
+	Local     = "local"
+	Container = "container"
+	Embedded  = "embedded"
 )
 
 // Options say how a server of a stack is started or found.
@@ -56,3 +65,16 @@ func LastLines(text string) string {
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "\tat ") || strings.HasPrefix(l, "\t... ") })
 	return strings.Join(lines[max(0, len(lines)-6):], "\n")
 }
+
+// Sleep waits for d. It returns the context's error if the context ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// IsURL reports whether a user has named an external server, and not a way to start one.
+func IsURL(where string) bool { return strings.Contains(where, "://") }

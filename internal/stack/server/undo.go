@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -14,17 +15,19 @@ type Thing struct {
 	Name string `json:"name"`
 }
 
-// OnThing does what a guard's undoer has to do with the thing that arg tells. It
-// refuses what is not ours.
-func OnThing(arg string, do func(Thing) error) error {
-	var t Thing
-	if err := json.Unmarshal([]byte(arg), &t); err != nil {
-		return fmt.Errorf("read what to undo: %w", err)
+// Undoer adapts a function that drops a resource to the guard. The result refuses to
+// drop anything whose name does not begin with [Prefix].
+func Undoer(drop func(context.Context, Thing) error) proc.Undoer {
+	return func(ctx context.Context, arg string) error {
+		var t Thing
+		if err := json.Unmarshal([]byte(arg), &t); err != nil {
+			return fmt.Errorf("read what to undo: %w", err)
+		}
+		if !strings.HasPrefix(t.Name, Prefix) {
+			return fmt.Errorf("refuse to drop %q: it is not ours", t.Name)
+		}
+		return drop(ctx, t)
 	}
-	if !strings.HasPrefix(t.Name, Prefix) {
-		return fmt.Errorf("refuse to drop %q: it is not ours", t.Name)
-	}
-	return do(t)
 }
 
 // Undo registers with the guard, if there is one. The caller releases it when
@@ -34,13 +37,4 @@ func Undo(g *proc.Guard, kind, arg string) (release func(), err error) {
 		return func() {}, nil
 	}
 	return g.Undo(kind, arg)
-}
-
-// UndoThing registers something on a server given by URL.
-func UndoThing(g *proc.Guard, kind string, t Thing) (release func(), err error) {
-	arg, err := json.Marshal(t)
-	if err != nil {
-		return nil, fmt.Errorf("register %s for %s: %w", kind, t.Name, err)
-	}
-	return Undo(g, kind, string(arg))
 }

@@ -28,17 +28,16 @@ func answerOf(c *call, said []byte) (*answer, error) {
 	if c.action != send && c.action != receive && c.action != remove && c.action != change || len(said) == 0 {
 		return a, nil
 	}
-	if said[0] == '{' {
-		if err := json.Unmarshal(said, a); err != nil {
-			return a, fmt.Errorf("read the answer to %s: %w", c.action, err)
-		}
-		return a, nil
-	}
 	var root element
-	if err := xml.Unmarshal(said, &root); err != nil {
+	var err error
+	if isJSON(said) {
+		err = json.Unmarshal(said, a)
+	} else if err = xml.Unmarshal(said, &root); err == nil {
+		a.fill(&root)
+	}
+	if err != nil {
 		return a, fmt.Errorf("read the answer to %s: %w", c.action, err)
 	}
-	a.fill(&root)
 	return a, nil
 }
 

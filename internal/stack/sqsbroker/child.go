@@ -2,10 +2,10 @@ package sqsbroker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/stack/java"
@@ -21,7 +21,7 @@ type child struct {
 }
 
 // startChild starts an emulator in the stack's folder, with more flags for Java.
-func startChild(ctx context.Context, kit kit, o server.Options, flags ...string) (*child, error) {
+func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	c, file := &child{}, filepath.Join(o.Dir, "elasticmq.conf")
 	return c, server.OnFreePorts(ctx, 1, func(ports []int) error {
 		if err := os.WriteFile(file, []byte(configuration(ports[0])), 0o600); err != nil {
@@ -30,7 +30,7 @@ func startChild(ctx context.Context, kit kit, o server.Options, flags ...string)
 		c.addr = server.Loopback(ports[0])
 		return c.Start(ctx, proc.Spec{
 			Name: "elasticmq", Log: filepath.Join(o.Dir, "elasticmq.log"), MaxLog: o.MaxLog, Guard: o.Guard,
-			Argv: slices.Concat([]string{kit.java}, java.Flags(kit.classes), flags, []string{"-Dconfig.file=" + file, "-cp", kit.classpath, "org.elasticmq.server.Main"}),
+			Argv: in.Command(append(flags, "-Dconfig.file="+file), "org.elasticmq.server.Main"),
 		}, c.answers)
 	})
 }
@@ -56,4 +56,32 @@ func (c *child) answers(ctx context.Context, p *proc.Process) error {
 		return err
 	}
 	return exercise(ctx, asking)
+}
+
+// managedService is a managed emulator as its clients see it. A crash shuts the gateway and
+// leaves the emulator's process running. The package comment explains why.
+type managedService struct {
+	*child
+	door *door
+}
+
+// Kill breaks all connections and refuses new ones. When it returns, no earlier request
+// can reach the emulator any more.
+func (m managedService) Kill() error { return m.door.shut() }
+
+// Restart accepts connections again, on the same port.
+func (m managedService) Restart(ctx context.Context) error {
+	if err := m.child.Check(); err != nil {
+		return fmt.Errorf("restart: what it held is lost: %w", err)
+	}
+	return m.door.open(ctx)
+}
+
+// Check returns an error if the emulator is not running or the gateway is shut.
+func (m managedService) Check() error {
+	err := m.child.Check()
+	if err == nil && !m.door.isOpen() {
+		return errors.New("sqs was killed: it takes no connections")
+	}
+	return err
 }

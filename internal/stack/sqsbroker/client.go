@@ -146,6 +146,17 @@ func (c *client) delete(ctx context.Context, address string) error {
 	return err
 }
 
+// deleteMatching deletes every queue whose name matches.
+func (c *client) deleteMatching(ctx context.Context, matches func(name string) bool) error {
+	queues, err := c.queues(ctx)
+	for name, address := range queues {
+		if matches(name) {
+			err = errors.Join(err, c.delete(ctx, address))
+		}
+	}
+	return err
+}
+
 // reveal has a message that was received be visible again after whole seconds. One that
 // is deleted, or was received again, is refused.
 func (c *client) reveal(ctx context.Context, address, receipt string, after time.Duration) error {

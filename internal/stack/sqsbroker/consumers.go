@@ -53,7 +53,7 @@ func (s *Stream) look(ctx context.Context) (map[string]state, error) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
 	changes := s.s.door.changes.Load()
-	same := s.s.child != nil && last.states != nil && changes == last.changes
+	same := s.s.Own() && last.states != nil && changes == last.changes
 	if !same {
 		there, err := s.find(ctx)
 		if err != nil {

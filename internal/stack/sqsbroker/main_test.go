@@ -30,6 +30,9 @@ func options(t *testing.T) server.Options {
 
 // One emulator for all that can share it.
 func TestSQS(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	began := time.Now()
 	s, err := Start(t.Context(), options(t))
 	if err != nil {
@@ -170,7 +173,7 @@ func testGiven(t *testing.T, s *SQS) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{stream.Name(): "", "theirs": "it is not ours"} {
-		err := Undo(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.to), name))
+		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.to), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}

@@ -42,25 +42,19 @@ import (
 	"net/url"
 	"slices"
 	"sync"
-	"sync/atomic"
 
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/sqswire"
 )
-
-// defaultPort is the one that emulators listen on.
-const defaultPort = "9324"
 
 // SQS is the job's broker.
 type SQS struct {
-	version string
-	guard   *proc.Guard
-	runID   string
-	serial  atomic.Int64
-	child   *child // nil for a server given by URL
-	client  *client
-	door    *door
+	broker.Base
+	client *client
+	door   *door
 
 	mu      sync.Mutex
 	streams []*Stream // that are there
@@ -75,35 +69,37 @@ type SQS struct {
 // A URL is sqs://host:port or http://host:port, of an emulator that takes any
 // credentials. Clients reach it through the door, too.
 func Start(ctx context.Context, o server.Options) (*SQS, error) {
-	s := &SQS{guard: o.Guard, runID: o.RunID, version: "unknown", ahead: map[string]*ahead{}}
+	s := &SQS{Base: broker.NewBase(brokers.SQS, o), ahead: map[string]*ahead{}}
 	var to string
+	var emulator *child
 	if o.URL == "" {
-		kit, err := install(ctx, o)
+		in, err := javaServer().Install(ctx, o)
 		if err != nil {
 			return nil, err
 		}
-		s.version = kit.version
-		if s.child, err = startChild(ctx, kit, o); err != nil {
+		if emulator, err = startChild(ctx, in, o); err != nil {
 			return nil, err
 		}
-		to = s.child.addr
+		to, s.ServerVersion = emulator.addr, in.Version
 	} else {
 		u, err := url.Parse(o.URL)
 		if err != nil || u.Hostname() == "" || u.User != nil {
 			return nil, fmt.Errorf("read the broker's URL %s: write it as sqs://host:port", server.RedactURL(o.URL))
 		}
-		if to = u.Host; u.Port() == "" {
-			to += ":" + defaultPort
-		}
+		to = s.HostPort(u)
 	}
 	s.client = newClient(to)
 	s.door = newDoor(s.client, s.observe, s.yield)
+	if emulator != nil {
+		s.Started = managedService{emulator, s.door}
+	}
 	if _, err := s.client.queues(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", to, err), s.Close())
 	}
 	if err := s.door.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	s.ServerAddr = s.door.addr
 	return s, nil
 }
 
@@ -144,84 +140,29 @@ func (s *SQS) dismiss(stream *Stream) {
 	maps.DeleteFunc(s.ahead, func(name string, _ *ahead) bool { return stream.Fits(name) })
 }
 
-// Kind is [broker.SQS].
-func (s *SQS) Kind() string { return broker.SQS }
-
-// Title is SQS.
-func (s *SQS) Title() string { return "SQS" }
-
-// Version is that of an own emulator; a given one does not tell it.
-func (s *SQS) Version() string { return s.version }
-
-// Addr is the door's host:port.
-func (s *SQS) Addr() string { return s.door.addr }
+// Codec implements [broker.Broker].
+func (s *SQS) Codec() func() frame.Conversation {
+	return func() frame.Conversation { return sqswire.New() }
+}
 
 // URL is the endpoint to give to a client: http://host:port.
 func (s *SQS) URL() string { return endpoint(s.door.addr) }
 
 func endpoint(addr string) string { return "http://" + addr }
 
-// Own says whether the stack started the emulator, so that Kill and Restart work.
-func (s *SQS) Own() bool { return s.child != nil }
-
-// Strangers are the connections to the door and to an own emulator that are not this
-// process's. The error wraps server.ErrUnknown for a server given by URL.
-func (s *SQS) Strangers(context.Context, []uint64) ([]string, error) {
-	if s.child == nil {
-		return nil, fmt.Errorf("list the connections of the broker at %s: %w", s.client.to, server.ErrUnknown)
-	}
-	list, err := server.Strangers(s.door.addr)
+// Strangers implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
+func (s *SQS) Strangers(ctx context.Context, carried []uint64) ([]string, error) {
+	atGateway, err := s.Base.Strangers(ctx, carried)
 	if err != nil {
 		return nil, err
 	}
-	past, err := server.Strangers(s.client.to)
-	return append(list, past...), err
-}
-
-// Kill breaks every connection and takes no more, as an outage of SQS does; the package
-// comment says why the emulator stays. It returns when nothing that was asked before can
-// reach the emulator any more. The error wraps server.ErrNotOurs for one given by URL.
-func (s *SQS) Kill() error {
-	if s.child == nil {
-		return fmt.Errorf("kill the broker at %s: %w", s.client.to, server.ErrNotOurs)
-	}
-	return s.door.shut()
-}
-
-// Restart takes connections again on the same port, breaking those that there are.
-func (s *SQS) Restart(ctx context.Context) error {
-	if err := s.Kill(); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	if err := s.child.Check(); err != nil {
-		return fmt.Errorf("restart: what it held is lost: %w", err)
-	}
-	if err := s.door.open(ctx); err != nil {
-		return fmt.Errorf("restart: %w", err)
-	}
-	return nil
-}
-
-// Check returns an error when an own emulator is not running or was killed.
-func (s *SQS) Check() error {
-	if s.child == nil {
-		return nil
-	}
-	if err := s.child.Check(); err != nil {
-		return err
-	}
-	if !s.door.isOpen() {
-		return errors.New("sqs was killed: it takes no connections")
-	}
-	return nil
+	atEmulator, err := server.Strangers(s.client.to)
+	return append(atGateway, atEmulator...), err
 }
 
 // Close ends an own emulator, and with it what it holds.
 func (s *SQS) Close() error {
-	errs := []error{s.door.close()}
+	err := s.door.close()
 	s.client.close()
-	if s.child != nil {
-		errs = append(errs, s.child.Kill())
-	}
-	return errors.Join(errs...)
+	return errors.Join(err, s.End())
 }

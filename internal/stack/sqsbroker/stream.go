@@ -3,11 +3,9 @@ package sqsbroker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -39,13 +37,11 @@ type Stream struct {
 func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	stream := &Stream{s: s, Names: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
 	if !stream.named {
-		stream.Names = []string{server.Prefix + s.runID + "_" + strconv.FormatInt(s.serial.Add(1), 10)}
-		if s.child == nil {
-			var err error
-			if stream.release, err = server.UndoThing(s.guard, UndoDrop, server.Thing{URL: endpoint(s.client.to), Name: stream.Name()}); err != nil {
-				return nil, err
-			}
+		name, release, err := s.ReserveStream(endpoint(s.client.to))
+		if err != nil {
+			return nil, err
 		}
+		stream.Names, stream.release = []string{name}, release
 	}
 	if err := stream.make(ctx); err != nil {
 		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(stream.Names, ", "), err)
@@ -62,7 +58,7 @@ func (s *Stream) make(ctx context.Context) error {
 		switch {
 		case !s.named || !s.Fits(name):
 			s.before[name] = true
-		case s.s.child == nil:
+		case !s.s.Own():
 			return fmt.Errorf("the queue %s is there already, on a broker given by URL", name)
 		default:
 			if err := s.s.client.delete(ctx, address); err != nil {
@@ -84,7 +80,7 @@ func (s *Stream) make(ctx context.Context) error {
 
 // takes reports whether a queue is part of the stream.
 func (s *Stream) takes(queue string) bool {
-	return s.Fits(queue) || !s.named && (s.s.child != nil && !s.before[queue] || belongs(queue, s.Name()))
+	return s.Fits(queue) || !s.named && (s.s.Own() && !s.before[queue] || belongs(queue, s.Name()))
 }
 
 // belongs reports whether a queue was named after one of ours by who made it.
@@ -128,18 +124,21 @@ func (s *Stream) Drop(ctx context.Context) error {
 	if !s.s.enlisted(s) {
 		return nil
 	}
-	there, err := s.find(ctx)
-	if err != nil {
-		return fmt.Errorf("drop the queues of %s: %w", s.Name(), err)
-	}
-	var errs []error
-	for _, address := range there {
-		errs = append(errs, s.s.client.delete(ctx, address))
-	}
-	if err := errors.Join(errs...); err != nil {
+	if err := s.s.client.deleteMatching(ctx, s.takes); err != nil {
 		return fmt.Errorf("drop the queues of %s: %w", s.Name(), err)
 	}
 	s.s.dismiss(s)
 	s.release()
+	return nil
+}
+
+// Drop deletes a queue that a killed harness has left on an external server, and the queues
+// that were named after it.
+func Drop(ctx context.Context, queue server.Thing) error {
+	c := newClient(strings.TrimPrefix(queue.URL, endpoint("")))
+	defer c.close()
+	if err := c.deleteMatching(ctx, func(name string) bool { return name == queue.Name || belongs(name, queue.Name) }); err != nil {
+		return fmt.Errorf("drop the queue %s: %w", queue.Name, err)
+	}
 	return nil
 }

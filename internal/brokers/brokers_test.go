@@ -1,0 +1,47 @@
+package brokers
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
+	seen := map[string]bool{}
+	for _, d := range All() {
+		for field, value := range map[string]string{
+			"Kind": string(d.Kind), "Title": d.Title, "Scheme": d.Scheme, "ClientScheme": d.ClientScheme, "Port": d.Port, "TopicNoun": d.TopicNoun,
+		} {
+			if value == "" || seen[field+" "+value] {
+				t.Errorf("%s: the %s %q is empty, or another broker has it too", d.Kind, field, value)
+			}
+			seen[field+" "+value] = true
+		}
+		if got := Of(string(d.Kind)).Kind; got != d.Kind {
+			t.Errorf("Of(%q) returns the descriptor of %s", d.Kind, got)
+		}
+	}
+}
+
+func TestAnEmptyOrUnknownKindIsTheDefault(t *testing.T) {
+	for _, kind := range []string{"", "pigeon"} {
+		if got := Of(kind).Kind; got != Default {
+			t.Errorf("Of(%q) returns the descriptor of %s", kind, got)
+		}
+	}
+}
+
+func TestCheckTopic(t *testing.T) {
+	for kind, names := range map[Kind]struct{ valid, invalid []string }{
+		NATS:     {[]string{"orders", "orders.*.eu", "orders.>"}, []string{"a..b", "a b", ">.a", "a*"}},
+		RabbitMQ: {[]string{"orders", "a b"}, []string{"amq.topic", strings.Repeat("x", 256)}},
+		Kafka:    {[]string{"orders.v1", "orders-*"}, []string{"a/b", strings.Repeat("x", 250)}},
+		SQS:      {[]string{"orders.fifo", "orders_*"}, []string{"orders.v1", strings.Repeat("x", 81)}},
+	} {
+		for _, name := range slices.Concat(names.valid, names.invalid) {
+			if err := Of(kind).CheckTopic(name); (err == nil) != slices.Contains(names.valid, name) {
+				t.Errorf("%s, %q: got %v", kind, name, err)
+			}
+		}
+	}
+}

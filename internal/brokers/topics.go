@@ -1,0 +1,58 @@
+package brokers
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// The longest names that the brokers allow, in bytes.
+const (
+	maxAMQPName   = 255
+	maxKafkaTopic = 249
+	maxSQSQueue   = 80
+)
+
+// These patterns leave out the lengths: compiling a repetition count in the hundreds would
+// add a millisecond to the start of every process.
+var (
+	kafkaTopicPattern = regexp.MustCompile(`^[A-Za-z0-9._*-]+$`)
+	sqsQueuePattern   = regexp.MustCompile(`^[A-Za-z0-9_*-]+(\.fifo)?$`)
+)
+
+// checkNATSSubject follows https://docs.nats.io/nats-concepts/subjects.
+func checkNATSSubject(subject string) error {
+	tokens := strings.Split(subject, ".")
+	for i, token := range tokens {
+		misplacedWildcard := token == ">" && i < len(tokens)-1 || len(token) > 1 && strings.ContainsAny(token, "*>")
+		if token == "" || strings.ContainsAny(token, " \t\r\n\x00") || misplacedWildcard {
+			return fmt.Errorf(`%q is no NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`, subject)
+		}
+	}
+	return nil
+}
+
+// CheckAMQPName checks the name of an exchange or a queue that the harness declares on RabbitMQ.
+func CheckAMQPName(name string) error {
+	switch {
+	case len(name) > maxAMQPName:
+		return fmt.Errorf("the name is longer than %d bytes, which is the most that AMQP allows", maxAMQPName)
+	case strings.HasPrefix(name, "amq."):
+		return fmt.Errorf("%q is RabbitMQ's own: names that begin with amq. cannot be declared; leave it out, it is there", name)
+	}
+	return nil
+}
+
+func checkKafkaTopic(topic string) error {
+	if len(topic) > maxKafkaTopic || !kafkaTopicPattern.MatchString(topic) {
+		return fmt.Errorf(`%q is no topic of Kafka; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`, topic)
+	}
+	return nil
+}
+
+func checkSQSQueue(queue string) error {
+	if len(queue) > maxSQSQueue || !sqsQueuePattern.MatchString(queue) {
+		return fmt.Errorf(`%q is no queue of SQS; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, queue)
+	}
+	return nil
+}

@@ -1,0 +1,46 @@
+package engine
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/client"
+)
+
+// PutAll writes files into the container, which may be dead, by their whole paths in it.
+// The engine makes the folders that are missing.
+func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
+	if len(files) == 0 {
+		return nil
+	}
+	archive := &bytes.Buffer{}
+	w := tar.NewWriter(archive)
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		f := files[path]
+		err := w.WriteHeader(&tar.Header{Name: strings.TrimPrefix(path, "/"), Mode: f.Mode, Size: int64(len(f.Text))})
+		if err == nil {
+			_, err = w.Write(f.Text)
+		}
+		if err != nil {
+			return fmt.Errorf("pack the file %s: %w", path, err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		return fmt.Errorf("pack the files: %w", err)
+	}
+	if _, err := c.e.client.CopyToContainer(ctx, c.id, client.CopyToContainerOptions{DestinationPath: "/", Content: archive}); err != nil {
+		return fmt.Errorf("write the files of %s: %w", c.spec.Name, err)
+	}
+	return nil
+}
+
+// Put writes a file into the container, which may be dead. Folders that are
+// not there are made.
+func (c *Container) Put(ctx context.Context, path string, f File) error {
+	return c.PutAll(ctx, map[string]File{path: f})
+}

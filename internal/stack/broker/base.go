@@ -1,0 +1,68 @@
+package broker
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+// UnknownVersion is the version of a server that does not report one.
+const UnknownVersion = "unknown"
+
+// Base implements the methods of [Broker] that are the same for most brokers.
+type Base struct {
+	server.Life
+	// ServerAddr is the host:port at which clients reach the server without a proxy.
+	ServerAddr    string
+	ServerVersion string
+
+	kind brokers.Kind
+}
+
+// NewBase returns the base of a broker that is about to be started or connected to.
+func NewBase(kind brokers.Kind, o server.Options) Base {
+	return Base{Life: server.Life{Options: o}, ServerVersion: UnknownVersion, kind: kind}
+}
+
+// Descriptor implements [Broker].
+func (b *Base) Descriptor() brokers.Descriptor { return brokers.Of(b.kind) }
+
+// Addr implements [Broker].
+func (b *Base) Addr() string { return b.ServerAddr }
+
+// Version implements [Broker].
+func (b *Base) Version() string { return b.ServerVersion }
+
+// Strangers implements [Broker] by looking at the sockets of this machine, so it does not
+// need the ids of the proxied connections.
+func (b *Base) Strangers(context.Context, []uint64) ([]string, error) {
+	if !b.Own() {
+		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
+	}
+	return server.Strangers(b.Addr())
+}
+
+// ReserveStream is [server.Life.Reserve] for a stream of this broker.
+func (b *Base) ReserveStream(url string) (name string, release func(), err error) {
+	return b.Reserve(UndoKind(b.kind), url)
+}
+
+// UndoKind is the name under which the guard knows how to drop a stream of this kind of broker.
+func UndoKind(kind brokers.Kind) string { return "drop-stream-" + string(kind) }
+
+// HostPort returns the host and port of a URL, with the broker's default port if the URL has none.
+func (b *Base) HostPort(u *url.URL) string {
+	if u.Port() == "" {
+		return u.Host + ":" + b.Descriptor().Port
+	}
+	return u.Host
+}
+
+// AddressOf returns the address for a URL that contains the credentials.
+func AddressOf(u *url.URL) Address {
+	password, _ := u.User.Password()
+	return Address{URL: u.String(), User: u.User.Username(), Password: password}
+}

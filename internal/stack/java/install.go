@@ -1,0 +1,115 @@
+package java
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+// installTimeout limits the download and the training, which happen once for each user.
+const installTimeout = 10 * time.Minute
+
+// Server describes a broker that runs on Java.
+type Server struct {
+	// Name is the product's name, for messages.
+	Name string
+	// Archives are the jars to download with their dependencies. The first is the server's own.
+	Archives []Archive
+	// HomeVariable, if set, names an environment variable. That variable can point to an
+	// unpacked server, whose libs folder then replaces the download.
+	HomeVariable string
+	// Alternative ends the advice for a machine without Java or Maven.
+	Alternative string
+	// Train starts the server with one more flag for Java, uses it, and stops it with [End].
+	Train func(ctx context.Context, in Installation, o server.Options, flag string) error
+}
+
+// Installation is what a [Server] is started from.
+type Installation struct {
+	// Version is the server's version.
+	Version string
+
+	program, libs string
+	classes       string // the class archive; empty if it could not be made
+}
+
+// Install finds Java and the server's jars. The first time, it downloads the jars into the
+// user's cache folder. The error is a [*server.MissingError] if this machine lacks something.
+func (s Server) Install(ctx context.Context, o server.Options) (in Installation, err error) {
+	ctx, cancel := context.WithTimeout(ctx, installTimeout)
+	defer cancel()
+	missing := func(way string, err error) error {
+		return &server.MissingError{
+			What: s.Name, Tried: []server.Attempt{{Way: way, Err: err}},
+			Mend: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", Least, s.Alternative),
+		}
+	}
+	if in.program, err = Find(ctx); err != nil {
+		return in, missing(fmt.Sprintf("Java %d or newer", Least), err)
+	}
+	cache, unlock, err := lockCache(ctx, strings.ToLower(s.Name)+"-"+s.Archives[0].Version)
+	if err != nil {
+		return in, err
+	}
+	defer unlock()
+	way := s.Name + "'s archives by mvn"
+	if home := os.Getenv(s.HomeVariable); home != "" {
+		way, in.libs = "the libs folder of "+s.HomeVariable, filepath.Join(home, "libs")
+	} else {
+		in.libs, err = Fetch(ctx, cache, o, s.Archives...)
+	}
+	if err == nil {
+		in.Version, err = jarVersion(in.libs, s.Archives[0].Artifact)
+	}
+	if err != nil {
+		return in, missing(way, err)
+	}
+	if in.classes, err = Classes(in.program, in.libs, cache, func(flag string) error { return s.Train(ctx, in, o, flag) }); err != nil {
+		o.Log.Warn(s.Name+" will start slowly", "err", err)
+	}
+	return in, nil
+}
+
+// Command returns the command line that runs a main class, with more flags for Java. The
+// standard flags suit a server that lives for minutes: most of its processor time goes into
+// loading, verifying and compiling classes.
+func (in Installation) Command(flags []string, mainClass string, args ...string) []string {
+	argv := []string{in.program, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
+	if in.classes != "" {
+		// Java ignores a class archive that does not match.
+		argv = append(argv, "-Xshare:auto", "-XX:SharedArchiveFile="+in.classes, "-Xlog:cds=off", "-Xlog:cds+dynamic=off")
+	}
+	return slices.Concat(argv, flags, []string{"-cp", filepath.Join(in.libs, "*"), mainClass}, args)
+}
+
+// lockCache returns the named folder in the user's cache. No other run gets the folder
+// until the caller unlocks it.
+func lockCache(ctx context.Context, name string) (folder string, unlock func(), err error) {
+	if folder, err = os.UserCacheDir(); err != nil {
+		return "", nil, fmt.Errorf("find the user's cache folder: %w", err)
+	}
+	folder = filepath.Join(folder, "outboxtest", name)
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return "", nil, fmt.Errorf("make the cache folder: %w", err)
+	}
+	if unlock, err = server.Lock(ctx, filepath.Join(folder, "lock")); err != nil {
+		return "", nil, fmt.Errorf("wait for another run that prepares %s: %w", name, err)
+	}
+	return folder, unlock, nil
+}
+
+// jarVersion reads an artifact's version from the name of its jar in libs.
+func jarVersion(libs, artifact string) (string, error) {
+	found, err := filepath.Glob(filepath.Join(libs, artifact+"-[0-9]*.jar"))
+	if err != nil || len(found) == 0 {
+		return "", errors.Join(fmt.Errorf("there is no %s-*.jar in %s", artifact, libs), err)
+	}
+	return strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[0]), artifact+"-"), ".jar"), nil
+}

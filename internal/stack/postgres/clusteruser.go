@@ -1,0 +1,52 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+)
+
+// serverUser is the unprivileged user that a server runs as when we are root:
+// Postgres refuses root.
+func serverUser() (*proc.Credential, error) {
+	if os.Geteuid() != 0 {
+		return nil, nil
+	}
+	for _, name := range []string{"postgres", "nobody"} {
+		u, err := user.Lookup(name)
+		if err != nil {
+			continue
+		}
+		uid, err := strconv.ParseUint(u.Uid, 10, 32)
+		if err != nil {
+			continue
+		}
+		gid, err := strconv.ParseUint(u.Gid, 10, 32)
+		if err != nil {
+			continue
+		}
+		return &proc.Credential{UID: uint32(uid), GID: uint32(gid)}, nil
+	}
+	return nil, errors.New("we are root, which Postgres refuses, and there is neither a user postgres nor nobody to run it as")
+}
+
+// passable says whether another user may pass to a folder.
+func passable(dir string) error {
+	for at := dir; ; at = filepath.Dir(at) {
+		info, err := os.Stat(at)
+		if err != nil {
+			return fmt.Errorf("look at the way to the data folder: %w", err)
+		}
+		if info.Mode().Perm()&0o001 == 0 {
+			return fmt.Errorf("the server's unprivileged user cannot pass through %s: use another folder, for one by setting TMPDIR", at)
+		}
+		if at == filepath.Dir(at) {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// However a transaction is committed, the server's log has it with its rows, in the order of the commits.
+func testCommits(t *testing.T, p *Server) {
+	db := fresh(t, p)
+	conn, err := db.Connect(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bye(conn)
+	do := func(sql string) {
+		t.Helper()
+		if _, err := conn.Exec(t.Context(), sql, pgx.QueryExecModeSimpleProtocol); err != nil {
+			t.Fatalf("%s: %v", sql, err)
+		}
+	}
+	do(`DROP TABLE IF EXISTS orders; CREATE TABLE orders (ref text); CREATE TABLE "out.box" (ref text);
+		CREATE FUNCTION place(ref text) RETURNS void LANGUAGE sql AS 'INSERT INTO "out.box" VALUES (ref); INSERT INTO orders VALUES (ref)'`)
+	do("ALTER DATABASE " + db.Name + " SET timezone = '<+0530>-05:30'") // an image may have no names of zones
+	began := time.Now()
+	if err := db.WatchCommits(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	took := time.Since(began)
+	do("SELECT set_config('a.b', 'c', true), place('o1')")
+	do("BEGIN; INSERT INTO orders VALUES ('rolled back'); ROLLBACK")
+	do("BEGIN; INSERT INTO orders VALUES ('o2: it''s\nINSERT: two lines'); PREPARE TRANSACTION 'p'")
+	do("INSERT INTO orders VALUES ('o3')")
+	do("COMMIT PREPARED 'p'")
+	do("SET synchronous_commit = off")
+	do("INSERT INTO orders VALUES ('o4'::bytea); SELECT pg_logical_emit_message(true, 'out', 'o4')")
+	if err := db.FlushCommits(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	list, err := db.Commits(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("made in %v, read in %v", took, time.Since(began)-took)
+	want := [][]Change{
+		{{"out.box", "INSERT", "ref[text]:'o1'"}, {"orders", "INSERT", "ref[text]:'o1'"}},
+		{{"orders", "INSERT", "ref[text]:'o3'"}},
+		{{"orders", "INSERT", "ref[text]:'o2: it''s\nINSERT: two lines'"}},
+		{{"orders", "INSERT", "ref[text]:'o4'"}, {"", "MESSAGE", "out, sz: 2 content:o4"}},
+	}
+	if len(list) != len(want) {
+		t.Fatalf("%d transactions are told, want %d: %v", len(list), len(want), list)
+	}
+	last := Commit{At: began.Add(-time.Minute)}
+	for i, c := range list {
+		if len(c.Changes) != len(want[i]) {
+			t.Fatalf("transaction %d has %v, want %v", i, c.Changes, want[i])
+		}
+		for j, change := range c.Changes {
+			if change != want[i][j] {
+				t.Errorf("transaction %d has %q, want %q", i, change, want[i][j])
+			}
+		}
+		if c.Position <= last.Position || c.At.Before(last.At) || time.Since(c.At) > time.Minute {
+			t.Errorf("transaction %d committed at %v, position %d, behind one at %v, position %d", i, c.At, c.Position, last.At, last.Position)
+		}
+		last = c
+	}
+	if slots, err := db.Slots(t.Context()); err != nil || len(slots) != 0 {
+		t.Errorf("our own slot is among those of the target: %v, %v", slots, err)
+	}
+}

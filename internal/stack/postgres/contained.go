@@ -1,0 +1,60 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+const (
+	// postgresImage is what runs where nothing else is named.
+	postgresImage = "postgres:16"
+	postgresPort  = 5432
+)
+
+// containPostgres starts a server in a container, with the settings of any other own
+// cluster.
+func (p *Server) containPostgres(ctx context.Context, o Options, password string) (*server.Contained, error) {
+	e, err := o.FindEngine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	settings := serverSettings()
+	// Inside, all that comes is from the one port that the engine opens to us. The image's
+	// own script makes the cluster through a socket, and small images know no time zones.
+	settings["listen_addresses"] = "*"
+	delete(settings, "unix_socket_directories")
+	delete(settings, "log_timezone")
+	command := append([]string{"postgres"}, settingFlags(settings, o.Settings)...)
+	image := cmp.Or(o.Image, postgresImage)
+	c, err := server.Contain(ctx, e, engine.Spec{
+		Name: "postgres", Image: image, Command: command, Ports: map[int]int{postgresPort: 0},
+		Env: []string{
+			"POSTGRES_USER=" + server.User, "POSTGRES_PASSWORD=" + password, "POSTGRES_DB=postgres",
+			// As initdb is told by cluster.go.
+			"POSTGRES_HOST_AUTH_METHOD=md5", "POSTGRES_INITDB_ARGS=--auth=md5 --encoding=UTF8 --locale=C --no-sync",
+		},
+		Log: filepath.Join(o.Dir, postgresLog), MaxLog: o.MaxLog, Secrets: []string{password},
+	}, func(ctx context.Context, c *engine.Container) error {
+		config, err := pgx.ParseConfig(ownURL(c.Addr(postgresPort), password))
+		if err != nil {
+			return err
+		}
+		conn, err := pgx.ConnectConfig(ctx, own(config))
+		if err != nil {
+			return err
+		}
+		defer bye(conn)
+		return conn.Ping(ctx)
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.image = image
+	return c, nil
+}

@@ -1,0 +1,176 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+// dropPatience bounds the drop of one database.
+const dropPatience = time.Minute
+
+// The guard's names for what it can undo for this package.
+const (
+	undoDropDatabase = "drop-database"  // takes a server.Thing
+	undoSegment      = "remove-segment" // takes the data folder of a cluster
+)
+
+// Undoers returns this package's entries for the table of [proc.GuardMain].
+func Undoers() map[string]proc.Undoer {
+	return map[string]proc.Undoer{
+		undoSegment: func(_ context.Context, data string) error { return removeSegment(data) },
+		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Thing) error {
+			config, err := pgx.ParseConfig(database.URL)
+			if err != nil {
+				return fmt.Errorf("read the URL of the server of database %s", database.Name)
+			}
+			return dropDatabase(ctx, config, database.Name)
+		}),
+	}
+}
+
+// dropper drops databases in the background, one after another.
+type dropper struct {
+	work sync.WaitGroup
+	// needless: the server's data goes anyway, so that no further drop begins.
+	needless atomic.Bool
+
+	turn sync.Mutex
+	errs []error
+}
+
+// add returns at once.
+func (d *dropper) add(db *Database) {
+	d.work.Go(func() {
+		d.turn.Lock()
+		defer d.turn.Unlock()
+		if d.needless.Load() {
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), dropPatience)
+		defer cancel()
+		if err := db.remove(ctx, db.p.drop); err != nil {
+			d.errs = append(d.errs, err)
+		}
+	})
+}
+
+// close waits until everything is dropped, or, when the data goes anyway, only
+// for the drop that is under way.
+func (d *dropper) close(everything bool) error {
+	d.needless.Store(!everything)
+	d.work.Wait()
+	if !everything {
+		return nil
+	}
+	return errors.Join(d.errs...)
+}
+
+// remove drops the database, and then takes back the guard's order to do so.
+func (d *Database) remove(ctx context.Context, by *admin) error {
+	err := by.do(ctx, func(conn *pgx.Conn) error { return dropFrom(ctx, conn, d.p.config, d.Name) })
+	if err == nil {
+		d.release()
+	}
+	return err
+}
+
+// dropDatabase is the guard's way: on a connection of its own.
+func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) error {
+	conn, err := pgx.ConnectConfig(ctx, own(config))
+	if err != nil {
+		return fmt.Errorf("connect to drop the database %s: %w", name, err)
+	}
+	defer bye(conn)
+	if err := awaitMakers(ctx, conn, name); err != nil {
+		return err
+	}
+	return dropFrom(ctx, conn, config, name)
+}
+
+// dropFrom drops a database with everything that keeps it.
+func dropFrom(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
+	if err := clearDatabase(ctx, conn, config, name); err != nil {
+		return err
+	}
+	if _, err := conn.Exec(ctx, "DROP DATABASE IF EXISTS "+pgx.Identifier{name}.Sanitize()+" WITH (FORCE)"); err != nil {
+		return fmt.Errorf("drop the database %s: %w", name, err)
+	}
+	return nil
+}
+
+// clearDatabase ends the sessions of a database and removes its replication slots and
+// prepared transactions: names of slots are global, and the next trial may use
+// the same.
+func clearDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
+	var ended, slots, prepared int
+	err := conn.QueryRow(ctx, `SELECT
+		(SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = $1 AND pid <> pg_backend_pid()),
+		(SELECT count(*) FROM pg_replication_slots WHERE database = $1),
+		(SELECT count(*) FROM pg_prepared_xacts WHERE database = $1)`, name).Scan(&ended, &slots, &prepared)
+	if err != nil {
+		return fmt.Errorf("end the sessions of the database %s: %w", name, err)
+	}
+	if slots > 0 {
+		if err := dropSlots(ctx, conn, name); err != nil {
+			return fmt.Errorf("drop the replication slots of the database %s: %w", name, err)
+		}
+	}
+	if prepared > 0 {
+		if err := rollBackPrepared(ctx, config, name); err != nil {
+			return fmt.Errorf("roll back the prepared transactions of the database %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// dropSlots waits for walsenders that were told to end: a slot in use cannot be
+// dropped.
+func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
+	for {
+		var left, active int
+		if err := conn.QueryRow(ctx, `SELECT count(*) FROM (SELECT pg_drop_replication_slot(slot_name)
+			FROM pg_replication_slots WHERE database = $1 AND NOT active) AS dropped`, name).Scan(&left); err != nil {
+			return err
+		}
+		if err := conn.QueryRow(ctx, `SELECT count(*), count(pg_terminate_backend(active_pid))
+			FROM pg_replication_slots WHERE database = $1`, name).Scan(&left, &active); err != nil {
+			return err
+		}
+		if left == 0 {
+			return nil
+		}
+		if err := server.Sleep(ctx, 2*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// rollBackPrepared needs a connection to the database itself.
+func rollBackPrepared(ctx context.Context, config *pgx.ConnConfig, name string) error {
+	config = config.Copy()
+	config.Database = name
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return err
+	}
+	defer bye(conn)
+	var gids []string
+	if err := conn.QueryRow(ctx, "SELECT array_agg(gid) FROM pg_prepared_xacts WHERE database = $1", name).Scan(&gids); err != nil {
+		return err
+	}
+	for _, gid := range gids {
+		if _, err := conn.Exec(ctx, "ROLLBACK PREPARED "+quote(gid)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

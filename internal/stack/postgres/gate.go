@@ -1,0 +1,96 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Gate stops transactions inside the server when they have written everything and are about to
+// commit. A proxy cannot do that to a statement that writes and commits at once.
+//
+// A trigger on the target's table adds a row to a table of ours, whose trigger is deferred behind all of the
+// target's, whatever SET CONSTRAINTS has said. That trigger talks with the gate's own session by advisory locks whose first
+// key is gateKey. The second key is 0 while the gate is shut, 1 for those that stand at it, and a
+// backend's process id when that one may pass. The trigger sleeps and waits for no lock, so that
+// no lock_timeout of the target's ends it.
+type Gate struct{ conn *pgx.Conn }
+
+const (
+	gateKey   = "1868722292"
+	gateLocks = `pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND classid = ` + gateKey + `
+		AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`
+	gateFunction = `SET lock_timeout = '10s';
+		CREATE SCHEMA IF NOT EXISTS outboxtest_gate;
+		CREATE OR REPLACE FUNCTION outboxtest_gate.wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			PERFORM pg_advisory_xact_lock_shared(` + gateKey + `, 1);
+			WHILE (SELECT bool_or(objid = 0) AND NOT bool_or(objid = pg_backend_pid()) FROM ` + gateLocks + `) LOOP
+				PERFORM pg_sleep(0.005);
+			END LOOP;
+			RETURN NULL;
+		END $$;
+		CREATE OR REPLACE FUNCTION outboxtest_gate.queue() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+			SET CONSTRAINTS outboxtest_gate.outboxtest_gate DEFERRED;
+			INSERT INTO outboxtest_gate.queued DEFAULT VALUES;
+			RETURN NULL;
+		END $$;
+		DO $$ BEGIN
+			CREATE UNLOGGED TABLE outboxtest_gate.queued ();
+			CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER INSERT ON outboxtest_gate.queued
+				INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.wait();
+		EXCEPTION WHEN duplicate_table THEN END $$;`
+	gateTriggers = family + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
+			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue()', $2::text, oid::regclass), ';'), '')
+		FROM family JOIN pg_class USING (oid)
+		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
+)
+
+// ShutGate stops the transactions that make a kind of change, insert or update, in the table. The
+// caller opens the gate.
+func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, error) {
+	conn, err := d.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var triggers string
+	if err = conn.QueryRow(ctx, gateTriggers, table, kind).Scan(&triggers); err == nil && triggers != "" {
+		_, err = conn.Exec(ctx, gateFunction+triggers)
+	}
+	if err == nil {
+		_, err = conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", 0)")
+	}
+	if err != nil {
+		bye(conn)
+		return nil, fmt.Errorf("keep commits on the table %s back: %w", table, err)
+	}
+	return &Gate{conn}, nil
+}
+
+// DefersTriggers reports whether the target has a trigger that may write while a transaction commits.
+func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) {
+	if err := d.Conn().QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_trigger
+		WHERE tgdeferrable AND NOT tgisinternal AND tgname <> 'outboxtest_gate')`).Scan(&defers); err != nil {
+		return false, fmt.Errorf("look for deferred triggers: %w", err)
+	}
+	return defers, nil
+}
+
+// Waiting are the process ids of the backends that have come to the gate.
+func (g *Gate) Waiting(ctx context.Context) (pids []uint64, err error) {
+	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
+		return nil, fmt.Errorf("look whose commit is kept back: %w", err)
+	}
+	return pids, nil
+}
+
+// Pass lets one backend through, from now on.
+func (g *Gate) Pass(ctx context.Context, pid uint64) error {
+	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", $1)", pid); err != nil {
+		return fmt.Errorf("let a commit pass: %w", err)
+	}
+	return nil
+}
+
+// Open lets everybody through, and ends the gate.
+func (g *Gate) Open() { bye(g.conn) }

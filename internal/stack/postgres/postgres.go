@@ -1,0 +1,231 @@
+// Package postgres gives a job its PostgreSQL server and a fresh database for each trial.
+//
+// [Start] starts a managed server (from local binaries, in a container, or from downloaded
+// binaries) or connects to an external one. [Server.Template] applies the target's schema
+// once, and [Server.Database] returns a copy of it. A [Database] reports its sessions,
+// commits and replication slots on direct connections, which do not pass a trial's proxies.
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+)
+
+// Options say how to start or find the server.
+type Options struct {
+	server.Options
+	// Where is a postgres:// URL or one of the ways to start a server. Empty means [server.Auto].
+	Where string
+	// BinDir is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
+	BinDir string
+	// Settings override the default settings of a managed server.
+	Settings map[string]string
+	// Seed, if set, supplies the initial data of a server that runs on this machine.
+	Seed *Seed
+	// FindEngine returns the container engine. Start calls it only when it needs a container.
+	FindEngine func(context.Context) (*engine.Engine, error)
+}
+
+// Server is a job's PostgreSQL server.
+type Server struct {
+	server.Life
+	config  *pgx.ConnConfig // to the administrative database
+	url     string          // the same as a URL, for the guard
+	version string
+	major   int
+	image   string // of the container; empty where there is none
+	logFile string // of an own server
+
+	watch   *admin // looks at activity
+	make    *admin // creates databases
+	drop    *admin // drops them
+	dropper dropper
+
+	elsewhere elsewhere
+	template  atomic.Pointer[template]
+}
+
+// Start starts a server or connects to an external one. The context limits only the start.
+// The caller closes the server.
+func Start(ctx context.Context, o Options) (*Server, error) {
+	p := &Server{Life: server.Life{Options: o.Options}}
+	var err error
+	if server.IsURL(o.Where) {
+		err = p.connectTo(o.Where)
+	} else {
+		p.logFile = filepath.Join(o.Dir, postgresLog)
+		err = p.startOwn(ctx, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.watch, p.make, p.drop = &admin{config: p.config}, &admin{config: p.maker()}, &admin{config: p.config}
+	if err := p.greet(ctx); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	return p, nil
+}
+
+// connectTo prepares for a server given by URL.
+func (p *Server) connectTo(address string) error {
+	config, err := pgx.ParseConfig(address)
+	if err != nil {
+		return fmt.Errorf("read the Postgres URL %s: write it as postgres://user:password@host:port/database", server.RedactURL(address))
+	}
+	if strings.HasPrefix(config.Host, "/") {
+		return fmt.Errorf("the Postgres URL %s leads to a Unix socket: the proxies need a host and a port", server.RedactURL(address))
+	}
+	if config.Database == "" {
+		config.Database = "postgres"
+	}
+	p.config, p.url = own(config), address
+	return nil
+}
+
+// startOwn starts a server in the first way that there is here, of those that
+// Options.Postgres allows.
+func (p *Server) startOwn(ctx context.Context, o Options) error {
+	way := cmp.Or(o.Where, server.Auto)
+	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
+		return fmt.Errorf("postgres %q is none of %s, %s, %s, %s and no URL", way, server.Auto, server.Local, server.Container, server.Embedded)
+	}
+	var tried []server.Attempt
+	if way == server.Auto || way == server.Local {
+		found, err := localBinaries(ctx, o)
+		if err == nil {
+			return p.startCluster(ctx, o, found)
+		}
+		tried = append(tried, server.Attempt{Way: "binaries of this machine", Err: err})
+		if o.BinDir != "" {
+			way = server.Local // who names a folder wants no other
+		}
+	}
+	if way == server.Auto || way == server.Container {
+		password := rand.Text()
+		c, err := p.containPostgres(ctx, o, password)
+		if err == nil {
+			return p.owns(c, c.Container().Addr(postgresPort), password)
+		}
+		tried = append(tried, server.Attempt{Way: "a container", Err: err})
+	}
+	if way == server.Auto || way == server.Embedded {
+		found, err := embeddedBinaries(ctx, o.Dir)
+		if err == nil {
+			return p.startCluster(ctx, o, found)
+		}
+		tried = append(tried, server.Attempt{Way: "binaries by download", Err: err})
+	}
+	mend := "install PostgreSQL 13 or newer (the package is called postgresql on Debian, Ubuntu and with Homebrew, " +
+		"postgresql-server on Fedora), or give a server with --postgres URL"
+	switch {
+	case o.BinDir != "":
+		mend = "name the folder that holds initdb and postgres, of version 13 or newer, or leave it to be found"
+	case way == server.Auto:
+		mend += ", or start Docker"
+	case way == server.Container:
+		mend = "see to the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
+	}
+	return &server.MissingError{What: "Postgres", Tried: tried, Mend: mend}
+}
+
+// startCluster makes a cluster and starts it.
+func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) error {
+	c := &cluster{Options: o, bin: bin, password: rand.Text()}
+	if o.Seed != nil {
+		c.password = o.Seed.password
+	}
+	if err := c.createData(ctx); err != nil {
+		return fmt.Errorf("make a Postgres cluster with %s: %w", bin.dir, err)
+	}
+	if err := c.start(ctx); err != nil {
+		return errors.Join(err, c.Close())
+	}
+	return p.owns(c, server.Loopback(c.port), c.password)
+}
+
+// owns takes over a server that runs.
+func (p *Server) owns(o server.Own, addr, password string) error {
+	address := ownURL(addr, password)
+	config, err := pgx.ParseConfig(address)
+	if err != nil {
+		return errors.Join(fmt.Errorf("read our own URL: %w", err), o.Close())
+	}
+	p.Started, p.config, p.url = o, own(config), address
+	return nil
+}
+
+// ownURL is that of an own server.
+func ownURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
+
+// own marks a connection as the harness's own.
+func own(config *pgx.ConnConfig) *pgx.ConnConfig {
+	config.RuntimeParams["application_name"] = server.Application
+	return config
+}
+
+// localBinaries are those of the folder that was named, or the best of this machine.
+func localBinaries(ctx context.Context, o Options) (binaries, error) {
+	if o.BinDir != "" {
+		return binariesIn(ctx, o.BinDir)
+	}
+	return findBinaries(ctx, os.Getenv("PATH"), usualPlaces())
+}
+
+// greet makes the first connection.
+func (p *Server) greet(ctx context.Context) error {
+	err := p.watch.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
+	if err != nil {
+		return fmt.Errorf("connect to Postgres: %w", err)
+	}
+	if p.major < leastPostgres {
+		return fmt.Errorf("the Postgres at %s is version %s: %d or newer is needed", p.Addr(), p.version, leastPostgres)
+	}
+	return nil
+}
+
+// Addr is the server's own host:port.
+func (p *Server) Addr() string {
+	return net.JoinHostPort(p.config.Host, strconv.Itoa(int(p.config.Port)))
+}
+
+// Version is the server's version, as 15.4.
+func (p *Server) Version() string { return p.version }
+
+// Credentials are the user and password of every database.
+func (p *Server) Credentials() (user, password string) { return p.config.User, p.config.Password }
+
+// Image is that of the container which an own server runs in; empty where it runs on
+// this machine itself.
+func (p *Server) Image() string { return p.image }
+
+// Log is the path of an own server's log; empty for one given by URL.
+func (p *Server) Log() string { return p.logFile }
+
+// Close drops what is not dropped yet, where the data does not go anyway, and
+// ends an own server.
+func (p *Server) Close() error {
+	if t := p.template.Swap(nil); t != nil {
+		t.close(!p.Own())
+	}
+	p.closeElsewhere(!p.Own())
+	err := p.dropper.close(!p.Own())
+	for _, a := range []*admin{p.watch, p.make, p.drop} {
+		a.close()
+	}
+	return errors.Join(err, p.End())
+}

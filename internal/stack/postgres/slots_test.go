@@ -1,0 +1,51 @@
+package postgres
+
+import (
+	"slices"
+	"testing"
+)
+
+func testSlots(t *testing.T, p *Server) {
+	db := fresh(t, p)
+	if list, err := db.Slots(t.Context()); err != nil || len(list) != 0 {
+		t.Fatalf("a fresh database has %v, %v", list, err)
+	}
+	var made int64
+	err := db.Conn().QueryRow(t.Context(), "SELECT (lsn - '0/0')::bigint FROM pg_create_logical_replication_slot('watched', 'pgoutput')").Scan(&made)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// That of another database is another's.
+	other := fresh(t, p)
+	write(t, other, "SELECT pg_create_logical_replication_slot('another', 'pgoutput')")
+	before := databases(t, p)
+	first, err := p.Elsewhere(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := p.elsewhere.database.Name
+	if slices.Contains(before, name) || !slices.Contains(databases(t, p), name) {
+		t.Errorf("it wrote to the database %s; before there were %v", name, before)
+	}
+	second, err := p.Elsewhere(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again := p.elsewhere.database.Name; again != name {
+		t.Errorf("it wrote to %s, and then to %s", name, again)
+	}
+	if first <= made || second <= first {
+		t.Errorf("the slot is made at %d; then there is written up to %d and %d", made, first, second)
+	}
+	list, err := db.Slots(t.Context())
+	if err != nil || len(list) != 1 {
+		t.Fatalf("got %v, %v", list, err)
+	}
+	if s := list[0]; s.Name != "watched" || s.Active || s.Confirmed != made || s.Restart == 0 || s.Restart > made || s.Retained < second-s.Restart {
+		t.Errorf("got %+v, made at %d", s, made)
+	}
+	write(t, db, "SELECT pg_replication_slot_advance('watched', pg_current_wal_lsn())")
+	if list, err = db.Slots(t.Context()); err != nil || len(list) != 1 || list[0].Confirmed < second {
+		t.Errorf("moved behind %d it is %+v, %v", second, list, err)
+	}
+}
