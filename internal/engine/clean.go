@@ -14,24 +14,24 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Leftover is a container, network or image of ours.
+// Leftover is a container, network or image that a run has created.
 type Leftover struct {
 	// Kind is container, network or image.
 	Kind string
 	Name string
-	// Run is what [Options] called it.
+	// Run is the run's name, from [Options].
 	Run string
-	// Kept tells why it was not removed; empty when it was.
+	// Kept says why Clean did not remove it. It is empty if Clean did.
 	Kept string
 }
 
-// lookPause is between two looks for what is left of a run.
+// removeRetryInterval is the pause between two searches for what is left of a run.
 const lookPause = 50 * time.Millisecond
 
-// UndoRemove is the kind of undoing that removes all that a run made.
+// UndoRemove is the guard's name for removing everything that a run has created.
 const UndoRemove = "remove-containers"
 
-// Undo is the guard's undoer for [UndoRemove].
+// Undo is the guard's function for [UndoRemove].
 func Undo(ctx context.Context, run string) error {
 	e, err := find(ctx)
 	if err != nil {
@@ -40,9 +40,8 @@ func Undo(ctx context.Context, run string) error {
 	return errors.Join(e.removeRun(ctx, run), e.client.Close())
 }
 
-// Clean removes what runs have left whose process is no more, and tells of all
-// that is ours. What belongs to a living run, or to one of another machine, is kept.
-// The error is a [*MissingError] where no engine answers.
+// Clean lists everything that runs have created, and removes it if the run's process is dead. It keeps what
+// belongs to a living run or to a run on another machine. The error is a [*MissingError] if no engine answers.
 func Clean(ctx context.Context) ([]Leftover, error) {
 	e, err := Connect(ctx, Options{})
 	if err != nil {
@@ -70,8 +69,8 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 	return list, errors.Join(errs...)
 }
 
-// removeRun removes what a run has made. It looks until nothing is there: the engine
-// may still be making what was asked for last.
+// removeRun removes everything that a run has created. It searches again until nothing is left, because the engine
+// may still be creating the last thing that was requested.
 func (e *Engine) removeRun(ctx context.Context, run string) error {
 	const looks = 5
 	ctx, cancel := context.WithTimeout(ctx, looks*askPatience)
@@ -92,8 +91,8 @@ func (e *Engine) removeRun(ctx context.Context, run string) error {
 	}
 }
 
-// removeAll removes the containers at the same time, each of which takes the engine a
-// while, and then what they used.
+// removeAll removes the containers in parallel, because each takes a while. Then it removes their networks and
+// images.
 func (e *Engine) removeAll(ctx context.Context, all []thing) error {
 	errs := make([]error, len(all))
 	for _, kind := range []string{kindContainer, kindNetwork} {
@@ -106,18 +105,18 @@ func (e *Engine) removeAll(ctx context.Context, all []thing) error {
 		removing.Wait()
 	}
 	for i, t := range all {
-		if t.kind == kindImage { // one after another: some are built on others
+		if t.kind == kindImage { // images go one at a time, because some are built on others
 			errs[i] = e.remove(ctx, t)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// thing is something that the engine holds.
+// resource is a container, network or image in the engine.
 type thing struct {
 	kind, id, name string
 	labels         map[string]string
-	part           bool // an image that another of ours was built on
+	part           bool // another image of the run is built on this one
 }
 
 const (
@@ -126,7 +125,7 @@ const (
 	kindImage     = "image"
 )
 
-// ours lists what has a label, in the order in which it can be removed.
+// listByLabel lists the resources with a label, in an order in which they can be removed.
 func (e *Engine) ours(ctx context.Context, label string) ([]thing, error) {
 	filters := make(client.Filters).Add("label", label)
 	containers, err := e.client.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
@@ -155,8 +154,7 @@ func (e *Engine) ours(ctx context.Context, label string) ([]thing, error) {
 	return append(all, imagesOf(built.Items)...), nil
 }
 
-// imagesOf are images in the order in which they can be removed: each before what it was
-// built on.
+// imagesInRemovalOrder sorts images so that each comes before the image that it is built on.
 func imagesOf(list []images.Summary) []thing {
 	parents, part := map[string]string{}, map[string]bool{}
 	for _, i := range list {
@@ -172,7 +170,7 @@ func imagesOf(list []images.Summary) []thing {
 	var all []thing
 	for _, i := range list {
 		_, name, _ := strings.Cut(i.ID, ":")
-		name = name[:min(12, len(name))] // as docker images shows it
+		name = name[:min(12, len(name))] // the short id that docker images shows
 		for _, tag := range i.RepoTags {
 			if tag != "<none>:<none>" {
 				name = tag
@@ -183,7 +181,7 @@ func imagesOf(list []images.Summary) []thing {
 	return all
 }
 
-// remove does nothing when it is gone, or when somebody else is removing it.
+// remove removes a resource. It is not an error if the resource is gone, or if another process is removing it.
 func (e *Engine) remove(ctx context.Context, t thing) (err error) {
 	switch t.kind {
 	case kindContainer:
@@ -191,9 +189,9 @@ func (e *Engine) remove(ctx context.Context, t thing) (err error) {
 	case kindNetwork:
 		_, err = e.client.NetworkRemove(ctx, t.id, client.NetworkRemoveOptions{})
 	case kindImage:
-		// What it was built on is removed by its own labels, or is not ours.
+		// The parent images either have the run's labels and are removed separately, or do not belong to the run.
 		_, err = e.client.ImageRemove(ctx, t.id, client.ImageRemoveOptions{Force: true})
-		if err != nil { // two that remove it at once are not told that it is gone
+		if err != nil { // when two processes remove an image at once, the error is not "not found"
 			if _, look := e.client.ImageInspect(ctx, t.id); errdefs.IsNotFound(look) {
 				return nil
 			}

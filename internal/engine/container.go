@@ -20,26 +20,26 @@ import (
 )
 
 const (
-	// portTries is how often a port that somebody took first is replaced.
+	// maxPortAttempts limits how often Start chooses new ports because another program took one first.
 	portTries = 8
-	// killPatience is how long a killed container may take to be dead.
+	// killTimeout limits the wait for a killed container to exit.
 	killPatience = 30 * time.Second
 )
 
-// Container is one that was started. Its methods may be called from several goroutines.
+// Container is a started container. Its methods are safe for concurrent use.
 type Container struct {
 	e     *Engine
 	spec  Spec
 	id    string
 	ports map[int]int
 
-	starting sync.Mutex // held while it is started or removed
+	starting sync.Mutex // held during Restart and Remove
 	mu       sync.Mutex
 	life     *life
 }
 
-// Start makes a container and starts it. The context bounds that only: it runs until
-// it ends, is killed, or the engine is closed.
+// Start creates a container and starts it. The context limits only the start. The container runs until it exits,
+// is killed, or the engine is closed.
 func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	image, err := e.image(ctx, s.Image)
 	if err != nil {
@@ -61,8 +61,8 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	}
 }
 
-// StartRole is [Engine.Start] for what a manifest describes: no port of it is opened on
-// this machine, and its files may lie in folders that the image does not have.
+// StartRole is [Engine.Start] for a role of a manifest. It publishes no port on this machine. The role's files may
+// be in folders that the image does not have.
 func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
 	image, err := e.image(ctx, s.Image)
 	if err != nil {
@@ -75,7 +75,7 @@ func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
 	return c, nil
 }
 
-// launch makes the container, with its files, and starts it.
+// createAndStart creates the container, writes its files and starts it.
 func (c *Container) launch(ctx context.Context, image string) error {
 	made, err := c.e.provider.CreateContainer(ctx, c.e.request(c.spec, image, c.ports))
 	if made != nil {
@@ -90,7 +90,7 @@ func (c *Container) launch(ctx context.Context, image string) error {
 	return c.start(ctx)
 }
 
-// start begins a life of the container.
+// start begins a new execution of the container.
 func (c *Container) start(ctx context.Context) error {
 	l, err := c.e.follow(ctx, c.id, c.spec)
 	if err != nil {
@@ -115,19 +115,19 @@ func (c *Container) now() *life {
 	return c.life
 }
 
-// Name is the name it was started under.
+// Name returns the name in the container's Spec.
 func (c *Container) Name() string { return c.spec.Name }
 
-// ID is the engine's name for it.
+// ID returns the engine's id for the container.
 func (c *Container) ID() string { return c.id }
 
-// Addr is the host:port where one of Spec.Ports is reached from here.
+// Addr returns the host:port at which this machine reaches one of Spec.Ports.
 func (c *Container) Addr(port int) string {
 	return net.JoinHostPort(c.e.host, strconv.Itoa(c.ports[port]))
 }
 
-// Kill sends SIGKILL to everything in the container and returns when it is dead.
-// Killing a dead one does nothing.
+// Kill sends SIGKILL to all processes in the container and waits until it has exited. It does nothing if the
+// container is already dead.
 func (c *Container) Kill() error {
 	l := c.now()
 	if l.state().Exited {
@@ -148,12 +148,11 @@ func (c *Container) Kill() error {
 	}
 }
 
-// gone says whether the engine refuses since the container does not run.
+// isNotRunning reports whether the engine refused a request because the container is not running.
 func gone(err error) bool { return errdefs.IsNotFound(err) || errdefs.IsConflict(err) }
 
-// Signal sends a signal to the container's first process (SIGTERM), or pauses
-// (SIGSTOP) and continues (SIGCONT) everything in it. It returns os.ErrProcessDone
-// when the container has ended.
+// Signal sends a signal such as SIGTERM to the container's first process. SIGSTOP pauses the whole container, and
+// SIGCONT resumes it. Signal returns os.ErrProcessDone if the container has exited.
 func (c *Container) Signal(signal syscall.Signal) error {
 	if c.now().state().Exited {
 		return os.ErrProcessDone
@@ -178,9 +177,8 @@ func (c *Container) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Restart starts it again with its files and ports, killing it first if it runs. Done,
-// State, Tail, Stdin and the lines are those of the new life from then on. The context
-// bounds the start only.
+// Restart kills the container if it is running, and starts it with the same files and ports. Done, State, Tail,
+// Stdin and ReadLine then refer to the new execution. The context limits only the start.
 func (c *Container) Restart(ctx context.Context) error {
 	c.starting.Lock()
 	defer c.starting.Unlock()
@@ -193,16 +191,16 @@ func (c *Container) Restart(ctx context.Context) error {
 	return nil
 }
 
-// Done is closed when the container has ended and its output has been read.
+// Done is closed when the container has exited and its output has been read.
 func (c *Container) Done() <-chan struct{} { return c.now().done }
 
-// State is how it is now, with its exit status. It is final once Done is closed.
+// State returns the container's current state, with its exit status. The state is final once Done is closed.
 func (c *Container) State() proc.State { return c.now().state() }
 
-// Tail is the end of its output so far, without its secrets.
+// Tail returns the end of the container's output so far, with secrets masked.
 func (c *Container) Tail() string { return c.now().output.tail() }
 
-// Stdin is its standard input, when Spec.Stdin asked for it, else nil.
+// Stdin returns the container's standard input, or nil unless Spec.Stdin is set.
 func (c *Container) Stdin() io.WriteCloser {
 	l := c.now()
 	if !c.spec.Stdin {
@@ -211,13 +209,13 @@ func (c *Container) Stdin() io.WriteCloser {
 	return stdin{l}
 }
 
-// ReadLine returns the next line of standard output, when Spec.Stdout asked for it,
-// waiting for it if need be; io.EOF when the container has ended and all is read.
+// ReadLine waits for the next line of standard output, if Spec.Stdout is set. It returns io.EOF when the container
+// has exited and all lines are read.
 func (c *Container) ReadLine(ctx context.Context) (proc.Line, error) {
 	return c.now().output.next(ctx)
 }
 
-// Remove kills the container and removes it with its volumes. It can be called again.
+// Remove kills the container and removes it with its volumes. It is safe to call Remove again.
 func (c *Container) Remove() error {
 	c.starting.Lock()
 	defer c.starting.Unlock()

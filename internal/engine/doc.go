@@ -1,23 +1,21 @@
-// Package engine runs containers for a job: its servers and, where a manifest asks
-// for it, its roles. It is the only room that knows testcontainers-go and the client
-// of the engine below it.
+// Package engine runs containers for a job: its servers and, if the manifest asks for
+// it, its roles. No other package imports testcontainers-go or the engine's client.
 //
 //	e, err := engine.Connect(ctx, engine.Options{Run: "k3x9", Guard: guard})
 //	...
 //	c, err := e.Start(ctx, engine.Spec{Name: "postgres", Image: "postgres:16", Ports: map[int]int{5432: 0}})
 //	...
-//	c.Addr(5432)                   // where it is reached, also after Restart
-//	err = c.Kill()                 // SIGKILL; returns when it is dead
-//	err = c.Restart(ctx)           // the same container, its data and its ports
-//	err = e.Close()                // removes all that the engine made for us
+//	c.Addr(5432)                   // stays the same after Restart
+//	err = c.Kill()                 // SIGKILL; returns when the container is dead
+//	err = c.Restart(ctx)           // the same container, data and ports
+//	err = e.Close()                // removes everything that the run created
 //
-// A [Container] is used as a [proc.Process] is: the methods of both have the same
-// names and mean the same.
+// A [Container] is used like a [proc.Process]: methods with the same name do the same.
 //
-// # Nothing is left
+// # Cleanup
 //
-// Everything that is made has labels that tell the run and the process that it belongs
-// to. [Engine.Close] removes what has the label of its run. When we are killed the
-// guard does it by [Undo]. When that was killed too, [Clean] finds what belongs to a
-// process that is no more, and leaves the containers of living runs alone.
+// Everything that a run creates has labels that name the run and its process.
+// [Engine.Close] removes everything with the run's label. If the harness is killed, the
+// guard does that through [Undo]. If the guard is killed too, [Clean] later removes what
+// belongs to dead processes, and leaves the containers of living runs alone.
 package engine

@@ -16,13 +16,13 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// build is one whose Dockerfile is replaced on its way to the engine.
+// buildRequest is an image build whose Dockerfile is replaced on its way to the engine.
 type build struct {
 	*testcontainers.ContainerRequest
-	text string // of the Dockerfile
+	text string // the replacement Dockerfile
 }
 
-// BuildOptions are those of the request, with the other Dockerfile in the context.
+// BuildOptions returns the request's options, with the replacement Dockerfile in the build context.
 func (b build) BuildOptions() (client.ImageBuildOptions, error) {
 	o, err := b.ContainerRequest.BuildOptions()
 	if err == nil {
@@ -31,8 +31,8 @@ func (b build) BuildOptions() (client.ImageBuildOptions, error) {
 	return o, err
 }
 
-// replaced is a tar archive in which a file has another text. The archive is closed
-// when it has been read, or when what is returned is closed.
+// replaceInTar returns a copy of a tar archive in which one file has a new text. The original archive is closed
+// when it has been read, or when the copy is closed.
 func replaced(archive io.Reader, name, text string) io.ReadCloser {
 	from, to := io.Pipe()
 	go func() {
@@ -40,7 +40,7 @@ func replaced(archive io.Reader, name, text string) io.ReadCloser {
 		if c, ok := archive.(io.Closer); ok {
 			err = errors.Join(err, c.Close())
 		}
-		_ = to.CloseWithError(err) // it never fails
+		_ = to.CloseWithError(err) // CloseWithError never fails
 	}()
 	return from
 }
@@ -56,7 +56,7 @@ func replace(to *tar.Writer, from *tar.Reader, name, text string) error {
 		}
 		var content io.Reader = from
 		if path.Clean(entry.Name) == name {
-			// It may have been a link to the text.
+			// The original entry may have been a link.
 			entry.Typeflag, entry.Linkname, entry.Size = tar.TypeReg, "", int64(len(text))
 			content = strings.NewReader(text)
 		}
@@ -69,12 +69,11 @@ func replace(to *tar.Writer, from *tar.Reader, name, text string) error {
 	}
 }
 
-// hereDocument is the word that ends the lines which follow an instruction and belong to it.
+// hereDocumentPattern matches the start of a here-document, and captures the word that ends it.
 var hereDocument = regexp.MustCompile(`<<-?["']?([A-Za-z_]\w*)`)
 
-// withLabels labels the images of a Dockerfile from their first layers on: what is built
-// on a layer has its labels. Those that the engine itself can give an image come last,
-// and the layers before them would be nobody's.
+// withLabels adds a LABEL instruction after each FROM, so that all later layers inherit the labels. Labels in the
+// build options would apply only to the last layer, and the cleanup could not find the earlier layers.
 func withLabels(dockerfile string, labels map[string]string) string {
 	label := "LABEL"
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -82,12 +81,12 @@ func withLabels(dockerfile string, labels map[string]string) string {
 	}
 	lines := strings.Split(dockerfile, "\n")
 	var all []string
-	instruction := "" // that the last line has left open
+	instruction := "" // the instruction that continues from the previous line
 	for i := 0; i < len(lines); i++ {
 		all = append(all, lines[i])
 		line := strings.TrimSpace(strings.TrimPrefix(lines[i], "\ufeff"))
 		if line == "" || line[0] == '#' {
-			continue // also in the middle of an instruction
+			continue // blank lines and comments may stand inside an instruction
 		}
 		if instruction == "" {
 			instruction = strings.ToUpper(strings.Fields(line)[0])

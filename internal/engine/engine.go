@@ -18,69 +18,67 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// When an image is taken from its registry.
+// The values of Options.Pull say when an image is pulled from its registry.
 const (
-	PullMissing = "missing" // when the engine does not have it; the default
+	PullMissing = "missing" // only if the engine does not have it; the default
 	PullAlways  = "always"
 	PullNever   = "never"
 )
 
 const (
-	// connectPatience bounds the search for an engine, all places together.
+	// connectTimeout limits the whole search for an engine.
 	connectPatience = 30 * time.Second
-	// askPatience bounds one question to the engine, unless it is a start or a pull.
+	// requestTimeout limits one request to the engine, except a start or a pull.
 	askPatience = 30 * time.Second
-	// ryukVariable is how testcontainers is told to start no container that removes
-	// the others: see Connect.
+	// ryukVariable tells testcontainers not to start its cleanup container. See findEngine.
 	ryukVariable = "TESTCONTAINERS_RYUK_DISABLED"
 )
 
 // Options say how an engine is used.
 type Options struct {
-	// Run names the run in the labels and names of everything that is made: lower-case
+	// Run is the run's name in the labels and names of everything that it creates. It consists of lower-case
 	// letters and digits.
 	Run string
-	// Registry is put before the names of images that do not name a registry
-	// themselves: registry.example.com/mirror. Empty leaves them as they are.
+	// Registry, for example registry.example.com/mirror, is put before each image name that has no registry. If it
+	// is empty, names stay unchanged.
 	Registry string
-	// Pull is one of the constants; empty is PullMissing.
+	// Pull is one of the Pull constants. Empty means PullMissing.
 	Pull string
-	// Guard removes everything when we are killed; nil leaves it to [Clean].
+	// Guard removes everything if the harness is killed. If it is nil, only [Clean] can do that.
 	Guard *proc.Guard
-	// Log takes what is pulled and built; nil discards.
+	// Log receives messages about pulls and builds. If it is nil, they are discarded.
 	Log *slog.Logger
 }
 
-// Engine is a container engine that answered. Its methods may be called from several
-// goroutines.
+// Engine is a connection to a container engine. Its methods are safe for concurrent use.
 type Engine struct {
 	options  Options
 	provider *testcontainers.DockerProvider
 	client   client.APIClient
 	host     string
-	bind     netip.Addr // that ports are opened at
+	bind     netip.Addr // the address on which ports are published
 	version  string
-	process  string // for the labels
-	release  func() // takes back the guard's order to remove everything
+	process  string // identifies this process in the labels
+	release  func() // cancels the guard's task to remove everything
 	serial   atomic.Int64
 
-	pulling sync.Mutex // one image at a time: jobs want the same ones
+	pulling sync.Mutex // images are pulled one at a time, because all jobs want the same ones
 	pulled  map[string]bool
 
 	close  sync.Once
 	closed error
 }
 
-// The library tells of each container on standard error, where the progress of a run is.
+// The library would log each container to standard error, where the run shows its progress.
 func init() { log.SetDefault(log.NewNoopLogger()) }
 
-// MissingError says that no container engine answers here.
+// MissingError means that no container engine answers.
 type MissingError struct {
-	// Tried is why: of each place that was looked at.
+	// Tried says which places were tried and why each failed.
 	Tried error
 }
 
-// Error ends with the mend.
+// Error ends with advice on how to fix the problem.
 func (e *MissingError) Error() string {
 	return "no container engine answers at " + e.Tried.Error() +
 		"; start Docker, or another engine with its API, and have DOCKER_HOST name its socket where it is not a usual one (unix:///run/user/1000/docker.sock)"
@@ -88,12 +86,11 @@ func (e *MissingError) Error() string {
 
 func (e *MissingError) Unwrap() error { return e.Tried }
 
-// Log is where the engine says what takes long.
+// Log returns the logger for reporting slow operations.
 func (e *Engine) Log() *slog.Logger { return e.options.Log }
 
-// Connect finds the engine as testcontainers does (DOCKER_HOST, then the usual sockets)
-// and asks whether it is there. The error is a [*MissingError] when none answers. The
-// caller closes what is returned.
+// Connect finds the engine as testcontainers does (DOCKER_HOST, then the usual sockets) and checks that it
+// answers. The error is a [*MissingError] if none does. The caller closes the engine.
 func Connect(ctx context.Context, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -115,10 +112,10 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 	return e, nil
 }
 
-// find returns the engine that answers, without anything to do with it.
+// findEngine connects to the engine without setting up a run.
 func find(ctx context.Context) (*Engine, error) {
-	// Our guard removes what we leave. The library's own way takes one more image, and
-	// a container that is given the engine's socket; whoever wants it says so.
+	// The guard removes what a run leaves behind. The library's own cleanup needs one more image and a container
+	// with access to the engine's socket. So it is off unless the user sets the variable.
 	if _, said := os.LookupEnv(ryukVariable); !said {
 		if err := os.Setenv(ryukVariable, "true"); err != nil {
 			return nil, err
@@ -126,7 +123,8 @@ func find(ctx context.Context) (*Engine, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectPatience)
 	defer cancel()
-	// It keeps where it found the engine; the provider has no context to be bounded by.
+	// The library remembers where this call found the engine. NewDockerProvider would search too, but takes no
+	// context.
 	first, err := testcontainers.NewDockerClientWithOpts(ctx)
 	if err != nil {
 		return nil, err
@@ -152,21 +150,21 @@ func find(ctx context.Context) (*Engine, error) {
 		return nil, fmt.Errorf("find out where its ports are: %w", err)
 	}
 	if e.host == "localhost" {
-		e.host = loopback // the name may lead to ::1, which nothing is bound to
+		e.host = loopback // localhost may resolve to ::1, where no port is published
 	}
 	e.bind = bindTo(e.host)
 	return e, nil
 }
 
-// Version is that of what answers.
+// Version returns the engine's version.
 func (e *Engine) Version() string { return e.version }
 
-// Host is where the ports of containers are reached from here: 127.0.0.1, unless the
-// engine is on another machine.
+// Host returns the host at which this machine reaches published ports. It is 127.0.0.1 unless the engine is on
+// another machine.
 func (e *Engine) Host() string { return e.host }
 
-// Close removes every container, network and image that was made by this Engine, also
-// those still running, and ends the connection. It can be called again.
+// Close removes every container, network and image of the run, including running containers, and disconnects. It
+// is safe to call Close again.
 func (e *Engine) Close() error {
 	e.close.Do(func() {
 		if e.closed = e.removeRun(context.Background(), e.options.Run); e.closed == nil {
@@ -177,7 +175,7 @@ func (e *Engine) Close() error {
 	return e.closed
 }
 
-// ask bounds a question to the engine.
+// requestContext returns a context that limits one request to the engine.
 func ask() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), askPatience)
 }

@@ -15,22 +15,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// lastWords is how long the output of a container that has ended may take to come.
+// outputDrainTimeout limits the wait for the remaining output of a container that has exited.
 const lastWords = 10 * time.Second
 
-// life is a container from one start to its end.
+// execution is one run of a container, from a start to the next exit.
 type life struct {
 	output *output
 	conn   client.HijackedResponse
-	cancel context.CancelFunc // ends the wait for its end
+	cancel context.CancelFunc // stops waiting for the exit
 	done   chan struct{}
 
 	mu  sync.Mutex
 	now proc.State
 }
 
-// follow prepares to follow a container that is about to be started: its first words
-// and the quickest end are not missed.
+// attach begins to watch a container before it starts, so that neither its first output nor a quick exit is
+// missed.
 func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 	out, err := newOutput(s)
 	if err != nil {
@@ -47,7 +47,7 @@ func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 	read := make(chan struct{})
 	go func() {
 		stdout, stderr := out.writers()
-		// Its error is that of a connection whose other end has gone.
+		// The only error here means that the other end closed the connection.
 		_, _ = stdcopy.StdCopy(stdout, stderr, l.conn.Reader)
 		stdout.Flush()
 		stderr.Flush()
@@ -57,7 +57,7 @@ func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 	return l, nil
 }
 
-// run lasts as long as the container.
+// awaitExit waits until the container has exited and its output is read.
 func (l *life) run(end client.ContainerWaitResult, read <-chan struct{}) {
 	defer close(l.done)
 	defer l.cancel()
@@ -86,8 +86,8 @@ func (l *life) note(state proc.State) {
 	l.now = state
 }
 
-// stateOf reads an exit status. Above 128 it is that of a process that a signal has
-// ended: a container tells it in no other way.
+// stateOf converts an exit status. A status above 128 counts as death by a signal, because a container reports
+// that in no other way.
 func stateOf(answer container.WaitResponse) proc.State {
 	const signals, most = 128, 64
 	code := int(answer.StatusCode)
@@ -106,14 +106,14 @@ func (l *life) state() proc.State {
 	return l.now
 }
 
-// abandon ends the life of a container that did not start.
+// abandon stops watching a container that failed to start.
 func (l *life) abandon() {
 	l.cancel()
 	l.conn.Close()
 	<-l.done
 }
 
-// stdin is the standard input of a life.
+// stdin is the standard input of an execution.
 type stdin struct{ l *life }
 
 func (s stdin) Write(p []byte) (int, error) { return s.l.conn.Conn.Write(p) }

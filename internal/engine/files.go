@@ -12,8 +12,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// PutAll writes files into the container, which may be dead, by their whole paths in it.
-// The engine makes the folders that are missing.
+// WriteFiles writes files into the container, which need not be running. The keys are absolute paths inside it.
+// The engine creates missing folders.
 func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
 	if len(files) == 0 {
 		return nil
@@ -39,8 +39,7 @@ func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
 	return nil
 }
 
-// Put writes a file into the container, which may be dead. Folders that are
-// not there are made.
+// WriteFile is WriteFiles for one file.
 func (c *Container) Put(ctx context.Context, path string, f File) error {
 	return c.PutAll(ctx, map[string]File{path: f})
 }

@@ -19,18 +19,17 @@ import (
 
 // Dockerfile says what to build an image from.
 type Dockerfile struct {
-	// Dir is the context: the folder that the build sees. A .dockerignore in it holds.
+	// Dir is the build context. A .dockerignore file in it applies.
 	Dir string
-	// File is the Dockerfile's path in it; empty is Dockerfile.
+	// File is the Dockerfile's path in Dir. Empty means Dockerfile.
 	File string
 	// Args are the build's arguments.
 	Args map[string]string
 }
 
-// Build builds an image and returns its name for [Spec]. The image goes with the
-// Engine, and so do its layers, which the engine would show as images without a name:
-// what earlier runs built makes no build faster. The error holds the end of what the
-// build said.
+// Build builds an image and returns its name for [Spec]. Closing the Engine removes the image and its layers,
+// which would otherwise remain as unnamed images. So no build can use the cache of an earlier run. An error
+// includes the end of the build's output.
 func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err error) {
 	text, err := os.ReadFile(filepath.Join(d.Dir, cmp.Or(d.File, "Dockerfile")))
 	if err != nil {
@@ -39,7 +38,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	said := &bytes.Buffer{}
 	request := build{text: withLabels(string(text), e.labels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		Context: d.Dir, Dockerfile: d.File, Repo: e.name("image"), Tag: "built", BuildLogWriter: said, BuildArgs: map[string]*string{},
-		KeepImage: true, // by the library, whose labels are for its own cleaner
+		KeepImage: true, // the library must not remove it; the run's own cleanup does
 	}}}
 	for name, value := range d.Args {
 		request.BuildArgs[name] = &value
@@ -49,18 +48,18 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	}
 	e.pulling.Lock()
 	defer e.pulling.Unlock()
-	e.pulled[image] = true // no registry has it
+	e.pulled[image] = true // a built image must not be pulled
 	return image, nil
 }
 
-// lastOf is the end of what a build said, for an error.
+// buildOutputTail returns the end of a build's output, for an error message.
 func lastOf(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
-	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, runLabel) }) // which no Dockerfile of theirs has
+	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, runLabel) }) // hide the lines that withLabels added
 	return strings.Join(lines[max(0, len(lines)-10):], "\n")
 }
 
-// image returns the name under which the engine has an image, and has it there.
+// ensureImage pulls an image if necessary, and returns its name in the engine.
 func (e *Engine) image(ctx context.Context, name string) (string, error) {
 	e.pulling.Lock()
 	defer e.pulling.Unlock()
@@ -91,10 +90,10 @@ func (e *Engine) image(ctx context.Context, name string) (string, error) {
 	return name, nil
 }
 
-// pull tries once, as docker pull does: the library tries for a quarter of an hour.
+// pull tries only once, as docker pull does. The library would retry for a quarter of an hour.
 func (e *Engine) pull(ctx context.Context, name string) error {
 	var options client.ImagePullOptions
-	// What docker login has left; most images need none.
+	// Use the credentials from docker login, if there are any. Most images need none.
 	if _, login, err := testcontainers.DockerImageAuth(ctx, name); err == nil {
 		if options.RegistryAuth, err = authconfig.Encode(login); err != nil {
 			return fmt.Errorf("use the login for its registry: %w", err)
@@ -107,8 +106,8 @@ func (e *Engine) pull(ctx context.Context, name string) error {
 	return errors.Join(told.Wait(ctx), told.Close())
 }
 
-// withRegistry puts a registry before the name of an image that has none: its first
-// part is one when it has a dot or a port, or is localhost.
+// withRegistry puts a registry before an image name that has none. The first part of a name is a registry if it
+// has a dot or a port, or is localhost.
 func withRegistry(registry, name string) string {
 	first, _, parts := strings.Cut(name, "/")
 	if registry == "" || parts && (strings.ContainsAny(first, ".:") || first == "localhost") {

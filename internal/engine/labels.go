@@ -7,27 +7,25 @@ import (
 	"strings"
 )
 
-// The labels of everything that we make: of which run it is, and of which process on
-// which machine.
+// These labels record the run, the machine and the process that created a resource.
 const (
 	runLabel     = "org.outboxtest.run"
 	machineLabel = "org.outboxtest.machine"
 	processLabel = "org.outboxtest.process"
 )
 
-// labels are those of what is made for a run.
+// labels returns the labels for a resource of this run.
 func (e *Engine) labels() map[string]string {
 	return map[string]string{runLabel: e.options.Run, machineLabel: machine(), processLabel: e.process}
 }
 
-// self tells this process from all others of this machine.
+// processIdentity returns a text that distinguishes this process from all others on this machine.
 func self() string {
 	pid := os.Getpid()
 	return fmt.Sprintf("%d %s", pid, born(pid))
 }
 
-// machine is this machine, or the container that we are in: a process is known by its
-// number only there.
+// hostname names this machine, or the container that the harness runs in. A process id is meaningful only there.
 func machine() string {
 	name, err := os.Hostname()
 	if err != nil {
@@ -36,8 +34,8 @@ func machine() string {
 	return name
 }
 
-// keptFor tells why what has these labels is not to be removed; empty when nobody is
-// there any more to do it.
+// reasonToKeep says why a resource with these labels must not be removed. It returns "" if the process that
+// created the resource is dead.
 func keptFor(labels map[string]string) string {
 	if where := labels[machineLabel]; where != machine() {
 		return fmt.Sprintf("it was made on the machine %q, where outboxtest doctor --clean removes it", where)
@@ -47,7 +45,7 @@ func keptFor(labels map[string]string) string {
 	if err != nil {
 		return fmt.Sprintf("its label %s is none of ours", processLabel)
 	}
-	// A number is given to another process later.
+	// Process ids are reused, so the start time must match too.
 	if now := born(pid); now != "" && now == then {
 		return fmt.Sprintf("process %d, which made it, is alive", pid)
 	}

@@ -7,20 +7,20 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Network is one of our own, whose containers know each other by Spec.Name.
+// Network is a network of the run. Its containers reach each other by Spec.Name.
 type Network struct {
-	// Name is the engine's for it.
+	// Name is the network's name in the engine.
 	Name string
-	// Gateway is this machine's address in it: what listens there is reached by its
-	// containers. With an engine in a virtual machine (Docker Desktop) it is that
-	// machine's, which this one cannot listen on.
+	// Gateway is this machine's address in the network. Containers can reach a program that listens there. If the
+	// engine runs in a virtual machine (Docker Desktop), the address belongs to that virtual machine, and the
+	// harness cannot listen on it.
 	Gateway string
 
 	e  *Engine
 	id string
 }
 
-// Network makes a network.
+// Network creates a network.
 func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	n := &Network{e: e, Name: e.name("network")}
 	made, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.labels()})
@@ -43,20 +43,20 @@ func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	return n, nil
 }
 
-// Remove removes it; its containers have to be gone. It can be called again.
+// Remove removes the network, whose containers must be gone. It is safe to call Remove again.
 func (n *Network) Remove() error {
 	ctx, cancel := ask()
 	defer cancel()
 	return n.e.remove(ctx, thing{kind: kindNetwork, id: n.id, name: n.Name})
 }
 
-// name is one that nobody else has on this engine.
+// uniqueName returns a name that nothing else has in this engine.
 func (e *Engine) name(what string) string {
 	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.serial.Add(1), what)
 }
 
-// IP is the container's address in its network, or in the engine's default one. It may
-// be another one after each start, and there is none when it has ended.
+// IP returns the container's address in its network, or in the engine's default network. The address can change
+// with each start, and a container that has exited has none.
 func (c *Container) IP(ctx context.Context) (string, error) {
 	told, err := c.e.client.ContainerInspect(ctx, c.id, client.ContainerInspectOptions{})
 	if err != nil {

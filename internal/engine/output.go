@@ -12,27 +12,27 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// maxWaiting is how many lines may wait unread before the container's writes block.
+// maxWaitingLines is how many lines may wait unread before the container's writes block.
 const maxWaiting = 4096
 
-// output takes what one life of a container says, line by line.
+// output collects the output of one execution, line by line.
 type output struct {
-	replace *strings.Replacer // of secrets
+	replace *strings.Replacer // masks secrets
 	watch   func(string)
-	lines   chan proc.Line // nil unless they are asked for
-	over    chan struct{}  // closed when nothing more has to wait for a reader
+	lines   chan proc.Line // nil unless Spec.Stdout is set
+	over    chan struct{}  // closed when the container has exited
 
 	mu     sync.Mutex
 	file   *os.File // nil without a log
-	head   int64    // bytes that the file may still take at once
+	head   int64    // how many more bytes go straight to the file
 	half   int64
-	recent []line // the end, at most half
-	length int64  // of recent
-	lost   int64  // bytes that neither the file nor recent has
+	recent []line // the latest lines, at most halfSize bytes
+	length int64  // the size of recent, in bytes
+	lost   int64  // bytes that are neither in the file nor in recent
 	err    error
 }
 
-// line is one of the end.
+// recentLine is one of the latest lines of output.
 type line struct {
 	text  string
 	filed bool
@@ -64,7 +64,7 @@ func newOutput(s Spec) (*output, error) {
 	return o, nil
 }
 
-// writers are for the two streams, which one goroutine reads.
+// writers returns the writers for the two output streams. Only one goroutine may use them.
 func (o *output) writers() (stdout, stderr *proc.Splitter) {
 	keep := func(l proc.Line) { o.keep(l.Text) }
 	stdout, stderr = &proc.Splitter{Tell: keep}, &proc.Splitter{Tell: keep}
@@ -74,7 +74,7 @@ func (o *output) writers() (stdout, stderr *proc.Splitter) {
 	return stdout, stderr
 }
 
-// queue has a line of standard output wait for its reader.
+// enqueue keeps a line of standard output for ReadLine.
 func (o *output) queue(l proc.Line) {
 	if o.watch != nil {
 		o.watch(o.replace.Replace(l.Text))
@@ -86,11 +86,11 @@ func (o *output) queue(l proc.Line) {
 	}
 	select {
 	case o.lines <- l:
-	case <-o.over: // nobody has read for long; the rest is not worth a container that never ends
+	case <-o.over: // the queue is full and the container has exited, so the line is dropped
 	}
 }
 
-// keep puts a line into the log.
+// logLine adds a line to the log.
 func (o *output) keep(text string) {
 	text = o.replace.Replace(text)
 	if o.watch != nil {
@@ -151,10 +151,10 @@ func (o *output) next(ctx context.Context) (proc.Line, error) {
 	}
 }
 
-// ended says that the container has.
+// markExited unblocks a writer that waits for a reader.
 func (o *output) ended() { close(o.over) }
 
-// close writes the end of the log; nothing comes any more.
+// close writes the end of the log. No output may follow.
 func (o *output) close() error {
 	if o.lines != nil {
 		close(o.lines)

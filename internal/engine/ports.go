@@ -10,8 +10,8 @@ import (
 
 const loopback = "127.0.0.1"
 
-// bindTo is the address that ports are opened at: the loopback, unless the engine is
-// elsewhere.
+// bindAddress returns the address on which ports are published: the loopback address, unless the engine is on
+// another machine.
 func bindTo(host string) netip.Addr {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsLoopback() {
 		return addr
@@ -19,7 +19,7 @@ func bindTo(host string) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// choose replaces each host port that is 0 with a free port, and reports whether there was any.
+// assignPorts replaces each host port that is 0 with a free port, and reports whether there was any.
 func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	ports = maps.Clone(asked)
 	var unassigned []int
@@ -38,7 +38,7 @@ func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	return ports, true, err
 }
 
-// portTaken reads an engine's refusal to start: it has no code for that.
+// isPortTaken recognizes a port conflict by the error's text, because the engine has no code for it.
 func portTaken(err error) bool {
 	for _, text := range []string{"port is already allocated", "address already in use", "ports are not available"} {
 		if strings.Contains(err.Error(), text) {

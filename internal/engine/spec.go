@@ -14,57 +14,55 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// Spec says what to start. What it shares with [proc.Spec] means the same.
+// Spec says what to start. Fields that [proc.Spec] also has mean the same here.
 type Spec struct {
-	// Name is for people: relay.0, postgres. In a [Network] it is the container's.
+	// Name is for people: relay.0, postgres. In a [Network] it is also the container's host name.
 	Name string
-	// Image is its name, pulled as [Options] say; or one returned by [Engine.Build].
+	// Image names an image that is pulled according to [Options], or one that [Engine.Build] returned.
 	Image string
-	// Entrypoint and Command stand in place of the image's own; nil keeps those.
+	// Entrypoint and Command replace those of the image, unless they are nil.
 	Entrypoint, Command []string
 	// Env is added to the image's environment, as NAME=value.
 	Env []string
-	// Dir is the working directory and User who runs it, inside; empty is the image's.
+	// Dir is the working directory and User the user inside the container. Empty means the image's default.
 	Dir, User string
-	// Ports are the TCP ports that are reached from this machine, each with the port
-	// that it gets here; 0 takes a free one. They stay over restarts. A port that
-	// is taken makes the error wrap [ErrPortTaken].
+	// Ports maps each published TCP port in the container to a port on this machine. A value of 0 asks for a free
+	// port. Ports stay the same over restarts. If a port is taken, the error wraps [ErrPortTaken].
 	Ports map[int]int
-	// Network is one that the container joins; nil is the engine's default one.
+	// Network is the network that the container joins. Nil means the engine's default network.
 	Network *Network
-	// Hosts are names that the container knows besides, with their addresses.
+	// Hosts maps extra host names to their addresses.
 	Hosts map[string]string
-	// Mounts are folders and files of this machine that it sees, by their path inside.
-	// An engine on another machine cannot have them.
+	// Mounts maps paths in the container to folders and files on this machine. An engine on another machine cannot
+	// mount them.
 	Mounts map[string]string
-	// Files are written into it before its first start, by their path inside.
+	// Files are written into the container before its first start. The keys are paths in the container.
 	Files map[string]File
 
-	// Log is the file that its output is appended to, without what Stdout takes; empty
-	// keeps only what [Container.Tail] returns. MaxLog bounds what one life of the
-	// container gets there, in bytes: the first half and the last half; 0 is
-	// [proc.DefaultMaxLog].
+	// Log is the file that the output is appended to, except standard output if Stdout is set. If Log is empty,
+	// only [Container.Tail] has the output. MaxLog limits the log of one execution, in bytes: the first and the
+	// last half of that size are kept. Zero means [proc.DefaultMaxLog].
 	Log    string
 	MaxLog int64
 	// Secrets are replaced by *** in the log, in Tail and for Watch.
 	Secrets []string
 	// Stdin and Stdout give the caller the standard input and output.
 	Stdin, Stdout bool
-	// Watch, if set, is called with each line of its output as it comes, one at a time.
+	// Watch, if set, is called with each line of output as it arrives, one call at a time.
 	Watch func(line string)
 }
 
-// File is one to write into a container.
+// File is a file to write into a container.
 type File struct {
 	Text []byte
-	// Mode is that of the file, as 0o644. It belongs to root.
+	// Mode holds the permission bits, for example 0o644. The owner is root.
 	Mode int64
 }
 
-// ErrPortTaken says that somebody else has a port that was asked for.
+// ErrPortTaken means that another program is using a requested port.
 var ErrPortTaken = errors.New("the port is taken")
 
-// request is what the library is asked for.
+// containerRequest translates a Spec into a request for testcontainers.
 func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers.ContainerRequest {
 	bindings := e.bindings(ports)
 	env := map[string]string{}
@@ -96,10 +94,10 @@ func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers
 		for _, inside := range slices.Sorted(maps.Keys(s.Mounts)) {
 			h.Mounts = append(h.Mounts, mount.Mount{Type: mount.TypeBind, Source: s.Mounts[inside], Target: inside})
 		}
-		// What it says is read here, and would stay on the disk besides.
+		// The harness reads the output itself, so the engine need not store it on disk.
 		h.LogConfig = container.LogConfig{Type: "none"}
 	}
-	// A container that asks for no port gets all those of its image, open to the network.
+	// Without this hook, a container that asks for no port would publish all ports of its image to the network.
 	r.LifecycleHooks = []testcontainers.ContainerLifecycleHooks{{PreCreates: []testcontainers.ContainerRequestHook{
 		func(context.Context, testcontainers.ContainerRequest) error {
 			made.PortBindings = bindings
@@ -109,7 +107,7 @@ func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers
 	return r
 }
 
-// bindings are where the ports inside are reached from here.
+// portBindings translates the port map into the engine's format.
 func (e *Engine) bindings(ports map[int]int) network.PortMap {
 	all := network.PortMap{}
 	for inside, here := range ports {

@@ -7,16 +7,15 @@ import (
 	"strings"
 )
 
-// born tells one process from others that have had, or will have, its number: when it
-// started, in ticks since which start of the machine. It is empty when there is no such
-// process, or only its corpse.
+// startTime returns when a process started, as ticks since boot plus the boot id. That distinguishes it from other
+// processes with the same pid. The result is empty if the process does not exist or is a zombie.
 func born(pid int) string {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return ""
 	}
-	// See proc(5): behind the name, which may hold anything, are the state (3), ...,
-	// starttime (22).
+	// See proc(5). The name may contain any character. After it come the state (field 3) and later starttime
+	// (field 22).
 	fields := bytes.Fields(line[bytes.LastIndexByte(line, ')')+1:])
 	if len(fields) < 20 || fields[0][0] == 'Z' || fields[0][0] == 'X' {
 		return ""

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// born tells one process from others that have had, or will have, its number: when it
-// started. It is empty when there is no such process.
+// startTime returns when a process started, which distinguishes it from other processes with the same pid. The
+// result is empty if the process does not exist.
 func born(pid int) string {
 	command := exec.Command("ps", "-o", "lstart=", "-p", strconv.Itoa(pid))
 	command.Env = append(os.Environ(), "LC_ALL=C", "TZ=UTC")

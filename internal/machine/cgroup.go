@@ -5,8 +5,8 @@ import (
 	"io/fs"
 )
 
-// confine narrows a reading to the control group of a container, of version 2 or 1. Cached files count
-// as memory in use, which errs on the side of fewer systems.
+// applyCgroupLimits restricts a sample to the container's control group, of version 2 or 1. Cached files count as
+// used memory, so any error leads to fewer systems.
 func (r *reading) confine(group fs.FS) {
 	number := func(file, format string) (n uint64, ok bool) {
 		text, err := fs.ReadFile(group, file)

@@ -1,4 +1,4 @@
-// Package machine tells whether this machine has room for one more system under test.
+// Package machine reports whether this machine has the capacity for one more system under test.
 package machine
 
 import (
@@ -13,27 +13,31 @@ import (
 )
 
 const (
-	// window is the shortest time over which the processors are watched: the kernel counts hundredths of a second.
+	// minSampleInterval is the shortest time between two samples. The kernel counts processor time in hundredths
+	// of a second.
 	window = 150 * time.Millisecond
-	// stale is the age at which a reading says nothing about now.
+	// maxSampleAge is the age after which a sample says nothing about the present.
 	stale = 2 * time.Second
-	// idleLeast is the part of a processor that has to be idle for each further system.
+	// minIdleShare is the share of a processor that must be idle for one more system.
 	idleLeast = 0.15
-	// reserve is the memory, and the room for files, that stays free: a broker and three roles on Java fit into it.
+	// bytesPerSystem is the free memory and disk space that one more system needs. A broker and three roles on
+	// Java fit into it.
 	reserve = 2 << 30
 )
 
-// reading is the machine at one moment.
+// sample is the state of the machine at one moment.
 type reading struct {
 	at time.Time
-	// idle is the seconds that all processors were idle so far, used those that our control group has had.
+	// idle is the total idle time of all processors. used is the processor time that the harness's control group
+	// has consumed. Both are in seconds.
 	idle, used float64
-	// processors is how many this process may use, and free the bytes of memory or for files, whichever are fewer.
+	// processors is the number of processors that this process may use. free is the free memory or the free disk
+	// space in bytes, whichever is less.
 	processors int
 	free       uint64
 }
 
-// Gauge watches the machine. It can be used from several goroutines.
+// Gauge measures the machine's spare capacity. It is safe for concurrent use.
 type Gauge struct {
 	read func() reading
 
@@ -42,10 +46,11 @@ type Gauge struct {
 	room int
 }
 
-// NewGauge returns a gauge for systems that keep their files in a folder.
+// NewGauge returns a gauge for systems that keep their files in dir.
 func NewGauge(dir string) *Gauge { return &Gauge{read: func() reading { return read(dir) }} }
 
-// Take reports whether there is room for one more system, which then counts as taken until the next reading.
+// TryReserve reports whether there is capacity for one more system. That capacity then counts as used until the
+// next sample.
 func (g *Gauge) Take() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -57,8 +62,8 @@ func (g *Gauge) Take() bool {
 	return g.room >= 0
 }
 
-// room is for how many more systems there was room between two readings. A container with a quota has
-// none beyond that, however idle its host is.
+// spareCapacity returns how many more systems would have fitted between two samples. A container with a quota has
+// no capacity beyond that quota, however idle its host is.
 func room(from, to reading) int {
 	long := to.at.Sub(from.at)
 	if long > stale {
@@ -68,7 +73,7 @@ func room(from, to reading) int {
 	return min(int(idle+1-idleLeast), int(to.free/reserve))
 }
 
-// read shows no room on a machine that does not tell.
+// takeSample reports no capacity if the system does not provide the numbers.
 func read(dir string) reading {
 	r := reading{at: time.Now(), processors: runtime.GOMAXPROCS(0)}
 	times, errTimes := cpu.Times(false)

@@ -6,16 +6,15 @@ import (
 	"time"
 )
 
-// Starved is how long the process and those that it started have waited for a
-// processor, though they had something to do: the longest time that one of their
-// threads has. It is 0 where the system does not tell.
+// CPUWait returns the longest time that any thread of the process or of its descendants has been runnable and
+// waiting for a processor. It returns 0 if the system does not report that.
 func (p *Process) Starved() time.Duration {
 	longest := time.Duration(0)
 	var r reader
 	for thread := range p.threads {
 		line, err := r.read(thread + "/schedstat")
 		if err != nil {
-			continue // gone since
+			continue // the thread has exited
 		}
 		_, waited := timesOf(line)
 		longest = max(longest, waited)
@@ -23,8 +22,8 @@ func (p *Process) Starved() time.Duration {
 	return longest
 }
 
-// threads yields the folders in /proc of the threads of the process, and of those that it started.
-// The threads of each are listed when its turn comes.
+// threads yields the /proc folder of each thread of the process and of its descendants. It lists the threads of a
+// process only when it reaches that process.
 func (p *Process) threads(yield func(folder string) bool) {
 	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
 		tasks := "/proc/" + strconv.Itoa(member.pid) + "/task"
@@ -36,8 +35,8 @@ func (p *Process) threads(yield func(folder string) bool) {
 	}
 }
 
-// timesOf reads a line of schedstat, see Documentation/scheduler/sched-stats.rst of Linux:
-// nanoseconds on a processor, nanoseconds waited for one, and how often it had one.
+// parseSchedstat parses a line of schedstat (see Documentation/scheduler/sched-stats.rst in Linux). The fields are
+// nanoseconds on a processor, nanoseconds spent waiting for one, and the number of time slices.
 func timesOf(line []byte) (ran, waited time.Duration) {
 	fields := bytes.Fields(line)
 	if len(fields) < 2 {
@@ -54,20 +53,20 @@ func timesOf(line []byte) (ran, waited time.Duration) {
 	return time.Duration(on), time.Duration(behind)
 }
 
-// Toil is how long the threads of the process, and of those that it started, have been on a
-// processor or have waited for one, all together. It reports false where the system does
-// not tell, and while one of them waits for a disk: nobody knows for how long.
+// BusyTime returns the total time that the threads of the process and of its descendants have been running or
+// waiting for a processor. It returns false if the system does not report that. It also returns false while a
+// thread waits for a disk, because the length of that wait is unknown.
 func (p *Process) Toil() (time.Duration, bool) {
 	toil := time.Duration(0)
 	var r reader
 	for thread := range p.threads {
 		line, err := r.read(thread + "/schedstat")
 		if err != nil {
-			return 0, false // gone since, or not told
+			return 0, false // the thread has exited, or the kernel has no schedstat
 		}
 		ran, waited := timesOf(line)
 		toil += ran + waited
-		// The state follows the name, which is in parentheses and may hold some.
+		// The state follows the name, which is in parentheses and may contain more of them.
 		if line, err = r.read(thread + "/stat"); err != nil || bytes.HasPrefix(line[bytes.LastIndexByte(line, ')')+1:], []byte(" D")) {
 			return 0, false
 		}

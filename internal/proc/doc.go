@@ -1,14 +1,14 @@
 // Package proc runs the operating-system processes of a trial: the roles of a
-// target and the servers of a stack. It starts them, kills them, stops and
-// continues them, keeps their logs, and sees to it that nothing outlives the
-// harness, also when the harness itself is killed with SIGKILL.
+// target and the servers of a stack. It starts, kills, stops and continues them,
+// and keeps their logs. No process outlives the harness, even if the harness is
+// killed with SIGKILL.
 //
 // # Processes
 //
-// [Start] starts a [Process] in a process group of its own, so that SIGKILL
-// means what it means in production. [Process.Kill] kills the group and every
-// descendant that left it for a session of its own, and returns when all of them
-// are dead: what they listened on can be bound again at once.
+// [Start] starts a [Process] in its own process group, so that SIGKILL has the same
+// effect as in production. [Process.Kill] kills the group and every descendant that
+// has started its own session. It returns when all of them are dead, so their ports
+// can be reused at once.
 //
 //	g, err := proc.StartGuard(ctx, exe, []string{"OUTBOXTEST_ROLE=guard"})
 //	...
@@ -16,38 +16,41 @@
 //	...
 //	err = p.Kill()
 //
-// A process ends as a whole: when its leader exits, by itself or killed, the
-// rest of its group and its stragglers are killed before [Process.Done] is
-// closed.
+// When the group's leader exits for any reason, the rest of the group and the other
+// descendants are killed before [Process.Done] is closed.
 //
 // # The guard
 //
-// The [Guard] is our own binary started again, in a session of its own, holding
-// the read end of a pipe from us. The kernel closes our end however we die; then
-// the guard kills what we started and undoes what we registered with
-// [Guard.Undo], last first. An orderly end is the same: [Guard.Close] closes the
-// pipe, waits, and returns what went wrong. Secrets go through that pipe only,
-// never through a command line or an environment.
+// The [Guard] is a second process of the harness's binary, in its own session. It
+// reads a pipe from the harness. However the harness dies, the kernel closes that
+// pipe. The guard then kills the harness's processes and runs the cleanup tasks from
+// [Guard.Undo], in reverse order. A normal exit works in the same way: [Guard.Close]
+// closes the pipe, waits, and returns the errors. Secrets reach the guard only through
+// the pipe, never through a command line or an environment.
 //
-// When the guard is killed with us, [Clean] does its work later. It finds the run by a
-// record in the folder for temporary files, which has the run's token and the paths that
-// are to be undone, and which both of us hold locked.
+// If the guard is killed together with the harness, [Clean] can do its work later.
+// Clean finds the run by a record file in the temporary folder. That file has the run's
+// token and the paths to remove, and both processes hold a lock on it while they live.
 //
 // # How processes are found
 //
-// Three ways, because each has a gap. The process group, by its number: it
-// misses who called setsid. The environment: every process gets OUTBOXTEST_RUN
-// (one token a run) and OUTBOXTEST_PROCESS (one token a process), which are
-// inherited by descendants and read from /proc; it misses who wiped its own
-// environment, as Postgres backends do. Parentage, for the guard and for
-// processes with [Spec.Tree]: it misses who lost its parent before, or, for the
-// guard, was made in the moment between the look and the kill. What
-// does all three at once (a daemon that forks twice, changes its session and
-// clears its environment) escapes.
+// There are three methods, because each misses some processes.
 //
-// There is no gap between fork and registration: until it executes its
-// program, a forked child holds a copy of our end of the guard's pipe, so the
-// guard sees the end of the pipe only when the environment token is there.
+//   - By process group. This misses a process that has called setsid.
+//   - By environment. Every process gets OUTBOXTEST_RUN (one token for each run) and
+//     OUTBOXTEST_PROCESS (one for each process). Descendants inherit both, and /proc
+//     shows them. This misses a process that wipes its environment, as PostgreSQL's
+//     backends do.
+//   - By parent, for the guard and for processes with [Spec.Tree]. This misses a process
+//     whose parent has already died. The guard also misses a process that is forked
+//     between its scan and its kill.
 //
-// Other systems than Linux have no /proc: there only the process group counts.
+// A daemon that forks twice, starts a new session and wipes its environment escapes
+// all three methods.
+//
+// There is no gap between a fork and its registration. Until a forked child executes
+// its program, it holds a copy of the harness's end of the pipe. So the guard sees the
+// end of the pipe only when the child has the token in its environment.
+//
+// Systems other than Linux have no /proc, so only the process group works there.
 package proc

@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// guardPatience bounds the start of the guard.
+// guardStartTimeout limits the start of the guard.
 const guardPatience = 20 * time.Second
 
-// order is one line from the harness to its guard.
+// guardCommand is one line from the harness to its guard.
 type order struct {
 	Do   string `json:"do"` // begin, group, forget, undo, release
 	PID  int    `json:"pid,omitempty"`
@@ -28,22 +28,22 @@ type order struct {
 	Arg  string `json:"arg,omitempty"`
 }
 
-// answer is one line from the guard to its harness.
+// guardReply is one line from the guard to the harness.
 type answer struct {
 	Ready bool     `json:"ready,omitempty"`
 	Kinds []string `json:"kinds,omitempty"`
 	Error string   `json:"error,omitempty"`
 }
 
-// Guard is the process that outlives us: it kills what was started with it and
-// undoes what was registered with it when we end, however we end.
+// Guard is a process that outlives the harness. However the harness ends, the guard then kills the processes that
+// were started with it and undoes what was registered with it.
 type Guard struct {
 	token string
 	kinds []string
 	cmd   *exec.Cmd
-	died  chan struct{} // closed when it ended without being asked to
-	ended chan struct{} // closed when it ended
-	// record has what Clean needs when the guard is killed with us; nil where there is none.
+	died  chan struct{} // closed if the guard exits unexpectedly
+	ended chan struct{} // closed when the guard exits for any reason
+	// record is the file that Clean reads if the guard is killed together with the harness. It may be nil.
 	record *os.File
 
 	mu       sync.Mutex
@@ -53,9 +53,9 @@ type Guard struct {
 	problems []error
 }
 
-// StartGuard starts our own binary again as the guard; in that process env must
-// lead to [GuardMain] on standard input and output. The guard's environment is
-// ours and env. The context bounds the start only. Close ends the guard.
+// StartGuard starts the harness's own binary as the guard. The variables in env are added to the environment, and
+// must make that process call [GuardMain] with standard input and output. The context limits only the start. Close
+// ends the guard.
 func StartGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	g, err := startGuard(ctx, exe, env)
 	if err != nil {
@@ -66,8 +66,7 @@ func StartGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 
 func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	if os.Getenv(guardVariable) != "" {
-		// Without this a main function that ignores its role would start guards
-		// without end.
+		// Without this check, a main function that ignores its role would start guards endlessly.
 		return nil, errors.New("this process was itself started as a guard, and its main function went on: " +
 			"call the guard's main function first, in a test binary from TestMain")
 	}
@@ -84,11 +83,11 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 		died: make(chan struct{}), ended: make(chan struct{}),
 	}
 	g.cmd.Stdin, g.cmd.Stdout, g.cmd.Stderr = in, out, os.Stderr
-	// Not the tokens: a guard is never to be killed by another run's.
+	// The guard gets no tokens, so that another run's guard never kills it.
 	g.cmd.Env = append(append(slices.DeleteFunc(os.Environ(), isToken), guardVariable+"=1"), env...)
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if g.record = newRecord(g.token); g.record != nil {
-		g.cmd.ExtraFiles = []*os.File{g.record} // with its lock
+		g.cmd.ExtraFiles = []*os.File{g.record} // the guard inherits the file's lock
 	}
 	err = g.cmd.Start()
 	_, _ = in.Close(), out.Close()
@@ -115,7 +114,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	return g, nil
 }
 
-// follow owns the guard's process: it reads its answers and waits for its end.
+// monitor reads the guard's replies and waits for its exit.
 func (g *Guard) follow(answers *os.File, ready chan<- error) {
 	in := bufio.NewScanner(answers)
 	in.Buffer(nil, MaxLine)
@@ -127,7 +126,7 @@ func (g *Guard) follow(answers *os.File, ready chan<- error) {
 		case first && (err != nil || !a.Ready):
 			ready <- fmt.Errorf("it said %.80q instead of being ready: "+
 				"its environment must lead to the guard's main function, in a test binary by a TestMain", in.Text())
-			// It is some other program that knows nothing of our pipe.
+			// The process is some other program, and would not exit when the pipe closes.
 			_ = g.cmd.Process.Kill()
 		case first:
 			g.kinds = a.Kinds
@@ -156,7 +155,7 @@ func (g *Guard) follow(answers *os.File, ready chan<- error) {
 	close(g.ended)
 }
 
-// abandon ends a guard that did not come up.
+// abandon kills a guard that failed to start.
 func (g *Guard) abandon() {
 	g.shut()
 	_ = g.cmd.Process.Kill()
@@ -164,15 +163,15 @@ func (g *Guard) abandon() {
 	g.dropRecord()
 }
 
-// dropRecord can be called again.
+// removeRecord removes the run's record. It is safe to call it again.
 func (g *Guard) dropRecord() {
 	if g.record != nil {
-		_ = os.Remove(g.record.Name()) // which the guard does too
+		_ = os.Remove(g.record.Name()) // the guard may have removed it already
 		_ = g.record.Close()
 	}
 }
 
-// shut can be called again.
+// closePipe tells the guard to clean up and exit. It is safe to call it again.
 func (g *Guard) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -180,7 +179,7 @@ func (g *Guard) shut() {
 	_ = g.pipe.Close()
 }
 
-// send hands the guard a line. What is in the pipe is read also after our death.
+// send writes one command to the guard. The guard can still read it after the harness has died.
 func (g *Guard) send(o order) error {
 	line, err := json.Marshal(o)
 	if err != nil {
@@ -193,7 +192,7 @@ func (g *Guard) send(o order) error {
 	}
 	line = append(line, '\n')
 	if g.record != nil && o.lasting() {
-		_, _ = g.record.Write(line) // a full disk ends no run
+		_, _ = g.record.Write(line) // a full disk must not end the run
 	}
 	if _, err := g.pipe.Write(line); err != nil {
 		return fmt.Errorf("tell the guard to %s: it is gone (%w)", o.Do, err)
@@ -206,14 +205,13 @@ func (g *Guard) register(pid int, born uint64) error {
 }
 
 func (g *Guard) forget(pid int) {
-	// A guard that is gone or closing holds nothing against the group any more.
+	// The error is ignored: a guard that is gone or closing will not act on the group later.
 	_ = g.send(order{Do: "forget", PID: pid})
 }
 
-// Undo registers what is to be undone at our end: kind names a function that
-// the guard's process has in its table, arg is its argument and may hold secrets.
-// Call it before making the thing. The function returned takes it back, once the
-// thing is gone; it may be called more than once.
+// Undo registers a cleanup task that the guard runs when the harness ends. The kind names a function in the
+// guard's table. The arg is that function's argument, and may contain secrets. Call Undo before creating the
+// resource. Call release once the resource is gone; calling it again does nothing.
 func (g *Guard) Undo(kind, arg string) (release func(), err error) {
 	if !slices.Contains(g.kinds, kind) {
 		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.kinds)
@@ -228,16 +226,15 @@ func (g *Guard) Undo(kind, arg string) (release func(), err error) {
 	return sync.OnceFunc(func() { _ = g.send(order{Do: "release", ID: id}) }), nil
 }
 
-// Token is this run's random token: every process started with this guard has
-// it in its environment, as OUTBOXTEST_RUN=token.
+// Token returns this run's random token. Every process started with this guard has it in its environment, as
+// OUTBOXTEST_RUN=token.
 func (g *Guard) Token() string { return g.token }
 
-// Done is closed when the guard ended without being asked to. Then nothing
-// cleans up after a kill -9 of ours.
+// Done is closed if the guard exits unexpectedly. After that, nothing cleans up if the harness gets a kill -9.
 func (g *Guard) Done() <-chan struct{} { return g.died }
 
-// Close has the guard kill and undo what is still registered, waits for its end,
-// and returns what it could not do. Calling it again returns the same.
+// Close makes the guard kill and undo whatever is still registered, and waits for it to exit. It returns the
+// errors of that cleanup. A second call returns the same result.
 func (g *Guard) Close() error {
 	g.shut()
 	<-g.ended

@@ -16,18 +16,16 @@ import (
 	"time"
 )
 
-// undoPatience bounds one undoing.
+// undoTimeout limits one cleanup task.
 const undoPatience = 30 * time.Second
 
-// Undoer undoes one kind of thing. The argument may hold secrets; the error must
-// not.
+// Undoer cleans up one kind of resource. The argument may contain secrets, but the error must not.
 type Undoer func(ctx context.Context, arg string) error
 
-// GuardMain is the guard's main function. It reads orders from in until that
-// ends, then kills what was registered and undoes what was registered, last
-// first, and returns what it could not do. It answers on out and says the same
-// to the default logger, for the case that nobody reads out any more. Signals
-// that a terminal sends to all are ignored: only the end of in ends the guard.
+// GuardMain is the guard's main function. It reads commands until in ends. Then it kills the registered processes,
+// runs the registered cleanup tasks in reverse order, and returns their errors. It reports errors on out and also
+// to the default logger, because the harness may be dead. It ignores the signals that a terminal sends to all
+// processes: only the end of in stops the guard.
 func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	w := &watch{groups: map[int]uint64{}, since: startTime(os.Getpid()), undo: undo, say: json.NewEncoder(out)}
@@ -50,17 +48,17 @@ func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	}
 	w.kill()
 	w.undoAll()
-	if len(w.problems) == 0 { // else Clean can try again
+	if len(w.problems) == 0 { // otherwise the record stays, so that Clean can try again
 		_ = os.Remove(recordOf(w.token))
 	}
 	return errors.Join(w.problems...)
 }
 
-// watch is what the guard knows.
+// guardState holds what the guard must clean up.
 type watch struct {
 	token    string
 	groups   map[int]uint64
-	since    uint64 // nothing of the run started earlier
+	since    uint64 // no process of the run started before this time
 	things   []order
 	undo     map[string]Undoer
 	say      *json.Encoder
@@ -70,13 +68,13 @@ type watch struct {
 func (w *watch) problem(err error) {
 	w.problems = append(w.problems, err)
 	slog.Error("guard", "err", err)
-	_ = w.say.Encode(answer{Error: err.Error()}) // nobody may be there to read it
+	_ = w.say.Encode(answer{Error: err.Error()}) // the harness may no longer be reading
 }
 
 func (w *watch) obey(line []byte) error {
 	var o order
 	if err := json.Unmarshal(line, &o); err != nil {
-		// Not the line itself: it may hold a secret.
+		// The error does not quote the line, which may contain a secret.
 		return fmt.Errorf("read a line of %d bytes: %w", len(line), err)
 	}
 	switch o.Do {
@@ -96,19 +94,19 @@ func (w *watch) obey(line []byte) error {
 	return nil
 }
 
-// kill ends every group, their descendants, and whoever has the run's token.
+// killAll kills the registered groups, their descendants, and every process that has the run's token.
 func (w *watch) kill() {
 	for group, born := range w.groups {
-		// The number was given to another process after the leader was reaped.
+		// The leader was reaped, and its pid now belongs to another process.
 		if now := startTime(group); now != 0 && now != born {
 			delete(w.groups, group)
 		}
 	}
-	// Not stopped first, as Kill does: the kernel hangs up on stopped groups
-	// whose parent is just dying, and they would be gone before the look.
+	// Unlike Process.Kill, this does not stop the groups first. The kernel sends SIGHUP to a stopped group whose
+	// parent is dying, and the group would be gone before its descendants are listed.
 	family := descendants(slices.Collect(maps.Keys(w.groups))...)
 	for group := range w.groups {
-		_ = syscall.Kill(-group, syscall.SIGKILL) // no such group is as good
+		_ = syscall.Kill(-group, syscall.SIGKILL) // it is fine if the group is already gone
 	}
 	h := hunt{groups: w.groups, family: family, since: w.since}
 	if w.token != "" {
@@ -135,7 +133,7 @@ func (w *watch) undoOne(thing order) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), undoPatience)
 	defer cancel()
 	defer func() {
-		// One broken undo must not keep the others from being done.
+		// A panic in one task must not prevent the other tasks.
 		if r := recover(); r != nil {
 			err = fmt.Errorf("it panicked: %v", r)
 		}

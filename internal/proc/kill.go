@@ -2,21 +2,21 @@ package proc
 
 import "time"
 
-// sweepPatience bounds how long a sweep waits for what it killed to be gone.
+// killAllTimeout limits how long killMatching waits for the killed processes to disappear.
 const sweepPatience = 10 * time.Second
 
-// identity tells a process from a later one with the same number.
+// identity distinguishes a process from a later one with the same pid.
 type identity struct {
 	pid  int
 	born uint64 // start time in kernel ticks
 }
 
-// hunt says which processes a sweep is after: those of some groups, those with a
-// marker in their environment, those of a known family.
+// selector says which processes to kill: the members of some groups, the processes with a marker in their
+// environment, and known descendants.
 type hunt struct {
-	groups map[int]uint64 // each with its leader's start time
-	family []identity     // descendants seen while their parents lived
+	groups map[int]uint64 // maps each group to its leader's start time
+	family []identity     // descendants that were listed while their parents were alive
 	marker string         // NAME=value
-	since  uint64         // nothing we are after started earlier
-	least  int            // nothing we are after has a lower number
+	since  uint64         // no marked process started before this time
+	least  int            // no selected process has a lower pid
 }

@@ -13,27 +13,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// awaitExit waits until a child of ours is dead, without reaping it.
+// awaitExit waits until a child process has exited, without reaping it.
 func awaitExit(pid int) bool {
 	var info unix.Siginfo
 	_, err := retry(func() (int, error) { return 0, unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil) })
 	return err == nil
 }
 
-// status is a line of /proc/PID/stat.
+// status holds the needed fields of /proc/PID/stat.
 type status struct {
 	identity
 	parent, group int
 	dead          bool
-	// blank is set while it has no environment yet, in the middle of executing a
-	// program, or none any more, in the middle of its end.
+	// noEnvironment is set while the process has no environment: in the middle of an exec, or in the middle of its
+	// exit.
 	blank bool
 }
 
-// parseStatus reads a line of /proc/PID/stat, see proc(5): the name in
-// parentheses may itself hold spaces and parentheses; the fields after it are
-// state (3), ppid (4), pgrp (5), ..., flags (9), ..., num_threads (20),
-// itrealvalue, starttime (22), ..., env_end (51).
+// parseStatus parses a line of /proc/PID/stat (see proc(5)). The name in parentheses may itself contain spaces and
+// parentheses. The fields after it include state (3), ppid (4), pgrp (5), flags (9), num_threads (20), starttime
+// (22) and env_end (51).
 func parseStatus(pid int, line []byte) (status, bool) {
 	end := bytes.LastIndexByte(line, ')')
 	if end < 0 {
@@ -54,22 +53,22 @@ func parseStatus(pid int, line []byte) (status, bool) {
 		return n
 	}
 	s := status{identity: identity{pid: pid, born: number(22)}, parent: int(number(4)), group: int(number(5))}
-	// A dead leader whose threads still run shows Z as well.
+	// The state is also Z if the main thread has exited and other threads are still running.
 	s.dead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
 	s.blank = number(51) == 0 && number(9)&kernelThread == 0
 	return s, true
 }
 
-// reader reads small files of /proc into one buffer.
+// procReader reads small files in /proc into one reused buffer.
 type reader struct{ buf []byte }
 
-// read returns the content of a file; it is valid until the next call.
+// read returns the content of a file. The result is valid until the next call.
 func (r *reader) read(name string) ([]byte, error) {
 	if r.buf == nil {
 		r.buf = make([]byte, 16<<10)
 	}
-	// The raw calls: os.Open would try each file with the poller.
+	// Raw system calls are cheaper here: os.Open would try to register each file with the poller.
 	fd, err := retry(func() (int, error) { return syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0) })
 	if err != nil {
 		return nil, err
@@ -108,16 +107,15 @@ func (r *reader) status(pid int) (status, bool) {
 	return parseStatus(pid, line)
 }
 
-// marked says whether the process was started with the variable in its
-// environment, or that this cannot be told now.
+// hasMarker reports whether the process was started with the marker in its environment. The result unsure means
+// that this cannot be decided right now.
 func (r *reader) marked(pid int, marker string) (yes, unsure bool) {
-	const looks = 3 // at an environment that is empty: it may have come between two questions
+	const looks = 3 // an empty environment is read again, because it may have appeared between two reads
 	for range looks {
-		// Kernels differ in whether it is an error or nothing that a process
-		// without memory of its own has.
+		// For a process without its own memory, some kernels return an error and others an empty file.
 		env, err := r.read("/proc/" + strconv.Itoa(pid) + "/environ")
 		if errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EPERM) {
-			return false, false // another user's
+			return false, false // the process belongs to another user
 		}
 		if len(env) > 0 {
 			return holds(env, marker), false
@@ -128,7 +126,7 @@ func (r *reader) marked(pid int, marker string) (yes, unsure bool) {
 			return false, true
 		}
 	}
-	return false, false // started with an empty one
+	return false, false // the process was started with an empty environment
 }
 
 func holds(env []byte, entry string) bool {
@@ -140,13 +138,12 @@ func holds(env []byte, entry string) bool {
 	return false
 }
 
-// living lists the processes that are not dead and have at least the number
-// least, ourselves left out.
+// livingProcesses lists the living processes whose pid is at least minPID, except the current process.
 func (r *reader) living(least int) []status {
 	self := os.Getpid()
 	var all []status
 	pids := numbersIn("/proc", least)
-	if least > 0 && !slices.Contains(pids, least) { // this /proc may count its places otherwise
+	if least > 0 && !slices.Contains(pids, least) { // this /proc may use other directory offsets
 		pids = numbersIn("/proc", 0)
 	}
 	for _, pid := range pids {
@@ -160,15 +157,15 @@ func (r *reader) living(least int) []status {
 	return all
 }
 
-// numbersIn lists the processes or threads that a folder of /proc has a folder for, from a place on.
-// The place of a process is a little above its number, so the servers of all jobs are passed over at no cost.
+// listPIDs lists the numbered entries in a folder of /proc, starting at a directory offset. A process's offset is
+// slightly above its pid, so seeking skips the older servers of all jobs at no cost.
 func numbersIn(folder string, from int) []int {
 	dir, err := os.Open(folder)
 	if err != nil {
 		return nil
 	}
-	_, _ = dir.Seek(int64(from), io.SeekStart) // or all are read
-	names, _ := dir.Readdirnames(-1)           // what was read before an error counts
+	_, _ = dir.Seek(int64(from), io.SeekStart) // if the seek fails, all entries are read
+	names, _ := dir.Readdirnames(-1)           // entries read before an error are still valid
 	_ = dir.Close()
 	var numbers []int
 	for _, name := range names {
@@ -179,7 +176,7 @@ func numbersIn(folder string, from int) []int {
 	return numbers
 }
 
-// marked maps the processes that have an entry in their environment to their start times.
+// findMarked returns the start time of each process that has the entry in its environment, by pid.
 func marked(entry string) (map[int]uint64, error) {
 	var r reader
 	found := map[int]uint64{}
@@ -190,8 +187,7 @@ func marked(entry string) (map[int]uint64, error) {
 	return found, nil
 }
 
-// startTime is when a process started, in ticks since the machine did; zero
-// when there is no such process.
+// startTime returns when a process started, in ticks since boot. It returns zero if the process does not exist.
 func startTime(pid int) uint64 {
 	var r reader
 	s, _ := r.status(pid)
@@ -215,12 +211,12 @@ func descendants(of ...int) []identity {
 	return family
 }
 
-// blankPatience bounds the wait for processes that have no environment at the
-// moment. It is spent only when one hangs in that state.
+// noEnvironmentTimeout limits the wait for processes that currently have no environment. The full time passes only
+// if a process hangs in that state.
 const blankPatience = time.Second
 
-// sweep kills what the hunt is after until a look finds none of it alive, and
-// returns what was still there when its patience ended.
+// killMatching kills the selected processes until a scan finds none alive. It returns the pids that are still
+// alive after killAllTimeout.
 func sweep(h hunt) []int {
 	var r reader
 	began := time.Now()
@@ -233,7 +229,8 @@ func sweep(h hunt) []int {
 		for _, victim := range prey {
 			r.kill(victim)
 			left = append(left, victim.pid)
-			// It loses its environment before it is dead, and is waited for.
+			// A dying process loses its environment before it is dead, so it is tracked by its identity from now
+			// on.
 			if !slices.Contains(h.family, victim) {
 				h.family = append(slices.Clip(h.family), victim)
 			}
@@ -241,19 +238,19 @@ func sweep(h hunt) []int {
 		if time.Since(began) > sweepPatience {
 			return left
 		}
-		time.Sleep(pause) // for the kernel to end them
+		time.Sleep(pause) // give the kernel time to end them
 	}
 }
 
-// find looks once. It is unsure when a process cannot be told from prey yet.
+// findMatching scans the processes once. The result unsure means that some process cannot be classified yet.
 func (r *reader) find(h hunt) (prey []identity, unsure bool) {
 	for _, s := range r.living(h.least) {
 		_, grouped := h.groups[s.group]
 		switch {
 		case grouped:
 		case slices.Contains(h.family, s.identity):
-			// A guard inside the tree, of a harness that is itself under test,
-			// has its own to clean up.
+			// A guard among the descendants belongs to a harness that is itself under test. It must survive to do
+			// its own cleanup.
 			if guard, _ := r.marked(s.pid, guardVariable+"=1"); guard {
 				continue
 			}
@@ -271,9 +268,8 @@ func (r *reader) find(h hunt) (prey []identity, unsure bool) {
 	return prey, unsure
 }
 
-// kill sends SIGKILL to exactly the process that was seen. Go holds a process
-// by a descriptor where the kernel has them, so that a number given away
-// between the look and the signal hurts nobody.
+// kill sends SIGKILL to exactly the process that the scan saw. Go uses a pidfd where the kernel supports it, so a
+// pid that is reused between the check and the signal harms no other process.
 func (r *reader) kill(victim identity) {
 	held, err := os.FindProcess(victim.pid)
 	if err != nil {
@@ -283,5 +279,5 @@ func (r *reader) kill(victim identity) {
 	if now, ok := r.status(victim.pid); !ok || now.born != victim.born {
 		return
 	}
-	_ = held.Signal(syscall.SIGKILL) // gone already is as good
+	_ = held.Signal(syscall.SIGKILL) // it is fine if the process is already gone
 }

@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-// awaitExit cannot wait without reaping here.
+// awaitExit returns false, because this system cannot wait for a child without reaping it.
 func awaitExit(int) bool { return false }
 
 // startTime is not known without /proc.
 func startTime(int) uint64 { return 0 }
 
-// forks are not counted without /proc.
+// forkCount is not known without /proc.
 func forks() int { return 0 }
 
-// stillRising is not known without /proc.
+// pidsStillAscending is not known without /proc.
 func stillRising(int, int) bool { return false }
 
-// marked processes cannot be found without /proc.
+// findMarked cannot work without /proc.
 func marked(string) (map[int]uint64, error) {
 	return nil, fmt.Errorf("find the processes of a dead run: %w on this system", errors.ErrUnsupported)
 }
@@ -29,7 +29,7 @@ func marked(string) (map[int]uint64, error) {
 // descendants are not known without /proc.
 func descendants(...int) []identity { return nil }
 
-// sweep ends the groups; markers and families cannot be found without /proc.
+// killMatching kills only the groups. Markers and descendants cannot be found without /proc.
 func sweep(h hunt) []int {
 	var left []int
 	for group := range h.groups {
@@ -41,7 +41,7 @@ func sweep(h hunt) []int {
 func sweepGroup(group int) []int {
 	deadline := time.Now().Add(sweepPatience)
 	for pause := time.Millisecond; ; pause = min(pause*2, 20*time.Millisecond) {
-		// EPERM is a group of which only zombies are left.
+		// EPERM means that only zombies are left in the group.
 		if err := syscall.Kill(-group, syscall.SIGKILL); err != nil {
 			return nil
 		}
@@ -52,8 +52,8 @@ func sweepGroup(group int) []int {
 	}
 }
 
-// Starved is not known without /proc.
+// CPUWait is not known without /proc.
 func (p *Process) Starved() time.Duration { return 0 }
 
-// Toil is not known without /proc.
+// BusyTime is not known without /proc.
 func (p *Process) Toil() (time.Duration, bool) { return 0, false }

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// What may wait unread before the process's writes block.
+// These limits say how much output may wait unread before the process's writes block.
 const (
 	maxWaitingLines = 4096
 	maxWaitingBytes = 1 << 20
@@ -15,17 +15,15 @@ const (
 
 // Line is one line of a process's standard output.
 type Line struct {
-	// Text is the line without its end.
+	// Text is the line without its line ending.
 	Text string
-	// Cut is set when the line was longer than MaxLine and Text is its beginning.
+	// Cut means that the line was longer than MaxLine, and Text is only its beginning.
 	Cut bool
 }
 
-// ReadLine returns the next line of standard output, when [Spec.Stdout] asked
-// for it, waiting for it if need be. Lines written before the process ended can
-// be read afterwards; then comes io.EOF. The error is the context's when that
-// ends first. While about a mebibyte waits unread the process blocks on its next
-// write, as behind any pipe.
+// ReadLine waits for the next line of standard output, if [Spec.Stdout] is set. Lines can still be read after the
+// process has exited. After the last line the error is io.EOF. If the context ends first, its error is returned.
+// While about a mebibyte is unread, the process blocks on its next write, as with any pipe.
 func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 	if p.lines == nil {
 		return Line{}, errors.New("read a line of " + p.name + ": its Spec did not ask for Stdout")
@@ -33,29 +31,29 @@ func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 	return p.lines.next(ctx)
 }
 
-// lineQueue is between the goroutine that empties the pipe and the caller. It
-// is bounded while the process lives; when it has ended what is left is no more
-// than a pipe holds, and the bound falls so that the goroutine always ends.
+// lineQueue passes lines from the goroutine that reads the pipe to the caller. Its size is limited while the
+// process lives. After the exit the limit is lifted, so that the goroutine always finishes. At most one pipe
+// buffer is left to read by then.
 type lineQueue struct {
 	mu      sync.Mutex
 	waiting []Line
 	bytes   int
-	free    bool // no bound any more
+	free    bool // the size limit is lifted
 	closed  bool
-	changed chan struct{} // closed and made anew at every change
+	changed chan struct{} // closed and replaced on every change
 }
 
 func newLineQueue() *lineQueue {
 	return &lineQueue{changed: make(chan struct{})}
 }
 
-// signal wakes all who wait; the caller holds the lock.
+// signal wakes all waiters. The caller holds the lock.
 func (q *lineQueue) signal() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }
 
-// fill reads lines until the pipe ends. watch, if any, is told of each.
+// fill reads lines until the pipe ends. It calls watch, if set, with each line.
 func (q *lineQueue) fill(r io.Reader, watch func(string)) {
 	lines := &Splitter{Tell: func(line Line) {
 		if watch != nil {
@@ -63,7 +61,7 @@ func (q *lineQueue) fill(r io.Reader, watch func(string)) {
 		}
 		q.put(line)
 	}}
-	_, _ = io.Copy(lines, r) // any error is the end of the output
+	_, _ = io.Copy(lines, r) // any error means the end of the output
 	lines.Flush()
 	q.mu.Lock()
 	defer q.mu.Unlock()

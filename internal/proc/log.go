@@ -8,21 +8,20 @@ import (
 	"sync"
 )
 
-// boundedLog keeps the first and the last part of an output. The first goes to
-// the file at once, so that it is there when we are killed; the last is kept in
-// a ring and written at the end.
+// boundedLog keeps the first and the last part of an output. The first part goes to the file at once, so that it
+// survives if the harness is killed. The last part is kept in a ring buffer and written on Close.
 type boundedLog struct {
 	mu      sync.Mutex
-	file    *os.File // nil keeps the tail only
+	file    *os.File // if nil, only the tail is kept
 	redact  redactor
-	head    int64 // bytes the head may still take
-	midline bool  // the file does not end at the end of a line
+	head    int64 // how many more bytes go straight to the file
+	midline bool  // the file does not end with a newline
 	ring    []byte
 	max     int
-	start   int // where the oldest byte of a full ring is
+	start   int // the index of the oldest byte, once the ring is full
 	lost    int64
 	err     error
-	recent  []byte // the end of what went to the head, for Tail
+	recent  []byte // the end of what went to the file, for Tail
 }
 
 func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
@@ -43,7 +42,7 @@ func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 	return l, nil
 }
 
-// Write never fails: an output is read to its end whatever becomes of its log.
+// Write never fails, because the output must be read to its end even if the log cannot be written.
 func (l *boundedLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,7 +89,7 @@ func (l *boundedLog) tail() []byte {
 	return slices.Concat(l.ring[l.start:], l.ring[:l.start])
 }
 
-// Tail is the end of what was written so far.
+// Tail returns the end of the output so far.
 func (l *boundedLog) Tail() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +99,7 @@ func (l *boundedLog) Tail() string {
 	return string(lastOf(slices.Concat(l.recent, l.tail()), l.max))
 }
 
-// Close writes what was kept of the end.
+// Close writes the buffered end of the output to the file.
 func (l *boundedLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -110,7 +109,7 @@ func (l *boundedLog) Close() error {
 	}
 	end := l.tail()
 	if l.lost > 0 {
-		// Begin at a line, unless the whole end is one.
+		// Start at the beginning of a line, unless the whole end is a single line.
 		if i := bytes.IndexByte(end, '\n'); i >= 0 && i < len(end)-1 {
 			l.lost += int64(i + 1)
 			end = end[i+1:]

@@ -5,11 +5,11 @@ import (
 	"strconv"
 )
 
-// roundLeast is fewer forks than it takes the process numbers to come round: Linux has 32,768 or more by
-// default, and passes over those in use.
+// minForksToWrap is a safe lower bound for the number of forks before pids wrap around. By default Linux has at
+// least 32,768 pids, and it skips those in use.
 const roundLeast = 10_000
 
-// forks counts the processes and threads that the machine has made; 0 where it does not tell.
+// forkCount returns how many processes and threads the machine has created since boot, or 0 if that is unknown.
 func forks() int {
 	var r reader
 	text, _ := r.read("/proc/stat")
@@ -19,11 +19,11 @@ func forks() int {
 	return n
 }
 
-// stillRising reports whether every process that is younger than this one has a higher number.
-// Before is what [forks] said before its start.
+// pidsStillAscending reports whether every process younger than this one has a higher pid. forksBefore is the
+// result of [forkCount] from before the process started.
 func stillRising(pid, before int) bool {
 	var r reader
-	text, _ := r.read("/proc/loadavg") // it ends with the number that was given last
+	text, _ := r.read("/proc/loadavg") // the last field is the most recently assigned pid
 	last, _ := strconv.Atoi(string(bytes.TrimSpace(text[bytes.LastIndexByte(text, ' ')+1:])))
 	return before > 0 && last >= pid && forks()-before < roundLeast
 }

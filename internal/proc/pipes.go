@@ -5,16 +5,16 @@ import (
 	"os"
 )
 
-// pipes are the pipes between us and one process. Plain pipes instead of
-// exec.Cmd's own, so that reading can go on after the process was reaped and
-// can be ended by a deadline when something escaped with the other end.
+// pipes holds the pipes between the harness and one process. They are plain pipes and not those of exec.Cmd, for
+// two reasons. Reading can continue after the process was reaped. And a deadline can end the reading if an escaped
+// descendant still holds the other end.
 type pipes struct {
-	output, lines         *os.File // our ends, to read
-	input                 *os.File // our end, to write
+	output, lines         *os.File // the harness reads these
+	input                 *os.File // the harness writes this
 	stdin, stdout, stderr *os.File // the process's ends
 }
 
-// connect makes the pipes that the spec asks for and hands them to the command.
+// connectPipes creates the pipes that the spec asks for and attaches them to the command.
 func (p *Process) connect(s Spec) (*pipes, error) {
 	all := &pipes{}
 	var err error
@@ -41,7 +41,8 @@ func (p *Process) connect(s Spec) (*pipes, error) {
 	return all, nil
 }
 
-// closeTheirs and closeOurs pass over the pipes that were not made: closing a nil file does nothing.
+// closeChildEnds and closeParentEnds also work if some pipes were not created, because closing a nil file does
+// nothing.
 func (a *pipes) closeTheirs() { _, _, _ = a.stdin.Close(), a.stdout.Close(), a.stderr.Close() }
 
 func (a *pipes) closeOurs() { _, _, _ = a.input.Close(), a.lines.Close(), a.output.Close() }

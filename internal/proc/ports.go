@@ -8,9 +8,8 @@ import (
 	"strconv"
 )
 
-// FreePorts are so many ports of the loopback on which nobody listened a moment ago. They are
-// below those that systems give to outgoing connections, so that none of them takes one
-// while a server starts, or while it is dead.
+// FreePorts returns n loopback ports that were free a moment ago. They are below the range that systems use for
+// outgoing connections. So no such connection takes a port while its server is starting or is dead.
 func FreePorts(n int) (free []int, err error) {
 	const lowest, highest, tries = 15000, 30000, 1000
 	var held []net.Listener

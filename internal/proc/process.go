@@ -15,27 +15,26 @@ import (
 )
 
 const (
-	// killPatience is how long Kill waits for a death before it says that the
-	// process does not die (it is stuck in the kernel).
+	// killTimeout is how long Kill waits before it reports that the process is stuck in the kernel.
 	killPatience = 20 * time.Second
-	// drainPatience is how long output is read after everything that is known to
-	// hold it is dead. It is spent only when something escaped.
+	// drainTimeout limits reading the output after all known writers are dead. The full time passes only if a
+	// descendant has escaped.
 	drainPatience = 500 * time.Millisecond
 )
 
-// State is how a process is, or how it ended.
+// State says whether a process is running, or how it ended.
 type State struct {
-	// Exited is set when it ended, however it ended.
+	// Exited is set once the process has ended, for any reason.
 	Exited bool
-	// Code is the exit status; -1 when a signal ended it.
+	// Code is the exit status, or -1 if a signal ended the process.
 	Code int
-	// Signal is the signal that ended it, as "killed"; empty when it exited.
+	// Signal names the signal that ended the process, for example "killed". It is empty after a normal exit.
 	Signal string
-	// Err is what went wrong in following the process; nil for any way to end.
+	// Err is an error of the harness in watching the process. It does not describe how the process ended.
 	Err error
 }
 
-// String is a phrase: "is running", "exited with status 1", "was ended by killed".
+// String returns a phrase such as "is running" or "exited with status 1".
 func (s State) String() string {
 	switch {
 	case !s.Exited:
@@ -49,14 +48,13 @@ func (s State) String() string {
 	}
 }
 
-// Process is one started process with its group. All methods may be called from
-// several goroutines.
+// Process is a started process together with its process group. Its methods are safe for concurrent use.
 type Process struct {
 	name  string
 	token string
 	pid   int
-	born  uint64 // start time in kernel ticks, zero where unknown
-	forks int    // of the machine, before this process
+	born  uint64 // start time in kernel ticks, or zero if unknown
+	forks int    // the machine's fork count before the start
 	guard *Guard
 	tree  bool
 	cmd   *exec.Cmd
@@ -67,14 +65,13 @@ type Process struct {
 	done  chan struct{}
 
 	mu     sync.Mutex
-	ended  bool // the leader is dead: its number is not ours to signal any more
+	ended  bool // the leader is dead, so its pid must not be signaled any more
 	family []identity
 	state  State
 }
 
-// Start starts a process in a group of its own. The context bounds the start
-// only: the process runs until it ends or is killed, and whoever started it
-// waits on Done or calls Kill.
+// Start starts a process in a new process group. The context limits only the start. The process runs until it
+// exits or is killed, so the caller must wait on Done or call Kill.
 func Start(ctx context.Context, s Spec) (*Process, error) {
 	p, err := start(ctx, s)
 	if err != nil {
@@ -127,9 +124,8 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	return p, nil
 }
 
-// follow owns the process: it waits for its end, ends what is left of it, and
-// only then reaps the leader, because until then its number cannot be given to
-// another process.
+// monitor waits for the leader to exit and kills the remaining descendants. Only then does it reap the leader,
+// because until then the kernel cannot reuse the leader's pid.
 func (p *Process) follow(pipes *pipes) {
 	var readers sync.WaitGroup
 	readers.Go(func() { p.keep(pipes.output) })
@@ -147,7 +143,7 @@ func (p *Process) follow(pipes *pipes) {
 	}
 	_ = syscall.Kill(-p.pid, syscall.SIGKILL)
 	h := hunt{groups: map[int]uint64{p.pid: p.born}, marker: processVariable + "=" + p.token, since: p.born, family: family}
-	if stillRising(p.pid, p.forks) { // the rest of /proc need not be read
+	if stillRising(p.pid, p.forks) { // lower pids need not be scanned
 		h.least = p.pid
 	}
 	sweep(h)
@@ -178,14 +174,14 @@ func (p *Process) follow(pipes *pipes) {
 	close(p.done)
 }
 
-// keep reads an output into the log, to its end.
+// copyToLog reads an output into the log until it ends.
 func (p *Process) keep(output io.Reader) {
 	if p.watch == nil {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
 	w := &Splitter{Tell: func(line Line) { p.watch(line.Text) }}
-	// The log first: who has seen a line finds it there.
+	// The log is written first, so a line that Watch has seen is already in the log.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
 	w.Flush()
 }
@@ -201,42 +197,39 @@ func stateOf(end *os.ProcessState) State {
 	return state
 }
 
-// Name is the name it was started under.
+// Name returns the name in the process's Spec.
 func (p *Process) Name() string { return p.name }
 
-// Pid is the process's number, which is also its group's.
+// Pid returns the process id, which is also the id of its group.
 func (p *Process) Pid() int { return p.pid }
 
-// Done is closed when the process has ended, the rest of its group is dead, and
-// its output has been read and written to its log.
+// Done is closed when the process has ended, the rest of its group is dead, and its output is in the log.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// State is how the process is now. It is final once Done is closed.
+// State returns the current state of the process. The state is final once Done is closed.
 func (p *Process) State() State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.state
 }
 
-// Tail is the end of the process's output so far, at most half of
-// [Spec.MaxLog], without its secrets.
+// Tail returns the end of the output so far, with secrets masked. It is at most half of [Spec.MaxLog] long.
 func (p *Process) Tail() string { return p.log.Tail() }
 
-// Kill sends SIGKILL to the group and returns when the process, its group and
-// its stragglers are dead and reaped as far as they are ours. Killing a dead
-// process does nothing. The error says that something does not die.
+// Kill sends SIGKILL to the group. It waits until the process, its group and its other descendants are dead, and
+// the process is reaped. It does nothing if the process is already dead. An error means that the process did not
+// die in time.
 func (p *Process) Kill() error {
 	p.mu.Lock()
 	var refused error
 	if !p.ended {
 		if p.tree && p.family == nil {
-			// Stopped, it makes no children while these are looked for.
+			// A stopped process cannot fork while its descendants are listed.
 			_ = syscall.Kill(-p.pid, syscall.SIGSTOP)
 			p.family = descendants(p.pid)
 		}
-		// The leader is ours and not reaped, so the group is its group. Only its
-		// end tells whether it is dead: some systems refuse to signal a group
-		// of which nothing but a zombie is left.
+		// The leader is not reaped yet, so the group id still belongs to it. An error here proves nothing: some
+		// systems refuse to signal a group that contains only a zombie.
 		refused = syscall.Kill(-p.pid, syscall.SIGKILL)
 	}
 	p.mu.Unlock()
@@ -263,9 +256,8 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Stdin is the process's standard input, when [Spec.Stdin] asked for it, else
-// nil. Closing it gives the process its end of file; it is closed in any case
-// when the process has ended.
+// Stdin returns the process's standard input, or nil unless [Spec.Stdin] is set. Closing it sends end-of-file to
+// the process. It is also closed when the process ends.
 func (p *Process) Stdin() io.WriteCloser {
 	if p.stdin == nil {
 		return nil

@@ -15,28 +15,28 @@ import (
 	"syscall"
 )
 
-// recordPrefix begins the names of the records, which are in the folder for temporary files.
+// recordPrefix begins the names of the record files in the temporary folder.
 const recordPrefix = ".outboxtest-run-"
 
-// Left is what a run has on this machine.
+// Leftover describes what one run has on this machine.
 type Left struct {
-	// Paths are what it made, without what is in another of them.
+	// Paths lists the top-level files and folders that the run created.
 	Paths []string
-	// Running is set when processes of it were still there.
+	// Running means that some of the run's processes were still alive.
 	Running bool
-	// Kept tells why it was not removed; empty when it was.
+	// Kept says why Clean did not remove the paths. It is empty if Clean did.
 	Kept string
 }
 
-// recordOf is where a run writes down what Clean needs when the guard is killed too.
+// recordPath returns the file in which a run records what Clean needs if the guard is killed too.
 func recordOf(token string) string { return filepath.Join(os.TempDir(), recordPrefix+token) }
 
-// newRecord makes a run's record, and locks it. The guard inherits it, so that the lock is
-// held until both are dead. It is nil where it cannot be written: nothing but Clean needs it.
+// newRecord creates a run's record and locks it. The guard inherits the file, so the lock is held until both
+// processes are dead. newRecord returns nil on failure, because only Clean needs the record.
 func newRecord(token string) *os.File {
 	f, err := os.OpenFile(recordOf(token), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err == nil {
-		// It waits for a Clean that has just found it empty, and leaves it alone.
+		// Flock may have to wait for a concurrent Clean, which leaves an empty record alone.
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err == nil {
 			return f
 		}
@@ -46,16 +46,16 @@ func newRecord(token string) *os.File {
 	return nil
 }
 
-// lasting says whether an order is written down: those about paths of this machine are,
-// the arguments of others may hold secrets. Processes are found by the run's token.
+// belongsInRecord reports whether a command is written to the record. Only cleanup tasks for local paths are,
+// because other arguments may contain secrets. Processes need no entry: they are found by the run's token.
 func (o order) lasting() bool {
 	return o.Do == "begin" || o.Do == "release" || o.Do == "undo" && filepath.IsAbs(o.Arg)
 }
 
-// Clean does what the guard would have done for the runs of this user that were killed
-// together with theirs: it kills what has their token, with its descendants, and undoes
-// what they made on this machine. It tells of living runs too, and does not touch them.
-// The error says what could not be looked at or removed; the list is complete all the same.
+// Clean does the guard's work for this user's runs that were killed together with their guard. It kills the
+// processes that have such a run's token, with their descendants, and removes what the run created on this
+// machine. It also lists living runs, but does not touch them. The error says what could not be inspected or
+// removed. The list is complete even then.
 func Clean(undo map[string]Undoer) ([]Left, error) {
 	entries, err := os.ReadDir(os.TempDir())
 	if err != nil {
@@ -81,18 +81,18 @@ func Clean(undo map[string]Undoer) ([]Left, error) {
 func clean(record string, undo map[string]Undoer) (left Left, err error) {
 	f, err := os.OpenFile(record, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return left, nil // the run has ended, or is another user's
+		return left, nil // the run has ended or belongs to another user
 	}
 	if err != nil {
 		return left, err
 	}
-	defer func() { _ = f.Close() }() // which unlocks it
+	defer func() { _ = f.Close() }() // closing releases the lock
 	info, err := f.Stat()
 	if err != nil {
 		return left, err
 	}
 	if !info.Mode().IsRegular() || !owned(info) {
-		return left, nil // root can read those of others
+		return left, nil // root can open the records of other users
 	}
 	locked := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	text, err := io.ReadAll(f)
@@ -101,14 +101,14 @@ func clean(record string, undo map[string]Undoer) (left Left, err error) {
 	}
 	w := &watch{undo: undo, say: json.NewEncoder(io.Discard)}
 	for line := range bytes.Lines(text) {
-		_ = w.obey(line) // a disk that was full has cut it off
+		_ = w.obey(line) // a full disk may have truncated the line
 	}
 	left.Paths = w.still()
 	switch {
 	case locked != nil:
 		left.Kept = "its run is alive"
 		return left, nil
-	case w.token == "": // it is just being made
+	case w.token == "": // the run is just creating its record
 		return left, nil
 	}
 	if w.groups, err = marked(runVariable + "=" + w.token); err != nil && len(left.Paths) > 0 {
@@ -125,9 +125,8 @@ func clean(record string, undo map[string]Undoer) (left Left, err error) {
 	return left, os.Remove(record)
 }
 
-// still leaves the watch with what is to be undone and is still this user's, and returns
-// the paths of that, without what is in another of them. In a folder that is open to all,
-// a name that became free can be somebody else's by now, with all that is below it.
+// keepOwnedPaths drops the cleanup tasks whose paths no longer belong to this user, and returns the remaining
+// top-level paths. In a shared folder, another user may have taken over a freed name, with everything below it.
 func (w *watch) still() (ours []string) {
 	var others []string
 	w.things = slices.DeleteFunc(w.things, func(thing order) bool {

@@ -7,8 +7,8 @@ import (
 
 const mask = "***"
 
-// redactor replaces secrets in a stream, also where a secret is split between
-// two writes. It holds back what may be the beginning of one.
+// redactor masks secrets in a stream, even if a secret is split across two writes. It holds back bytes that may be
+// the beginning of a secret.
 type redactor struct {
 	secrets [][]byte
 	held    []byte
@@ -21,13 +21,12 @@ func newRedactor(secrets []string) redactor {
 			r.secrets = append(r.secrets, []byte(s))
 		}
 	}
-	// Of two that begin at one place the longer is replaced.
+	// If two secrets begin at the same position, the longer one is masked.
 	slices.SortFunc(r.secrets, func(a, b []byte) int { return len(b) - len(a) })
 	return r
 }
 
-// push returns what can be shown after p arrived. The result is valid until the
-// next call.
+// push adds p and returns the bytes that are now safe to show. The result is valid until the next call.
 func (r *redactor) push(p []byte) []byte {
 	if len(r.secrets) == 0 {
 		return p
@@ -39,15 +38,15 @@ func (r *redactor) push(p []byte) []byte {
 	return out
 }
 
-// flush returns what was held back.
+// flush returns the bytes that were held back.
 func (r *redactor) flush() []byte {
 	out, _ := r.replace(r.held, len(r.held))
 	r.held = nil
 	return out
 }
 
-// replace masks the secrets that begin before end, and returns what is after
-// them or from end on as the rest.
+// replace masks the secrets that begin before end. The rest is the input after end, or after the last masked
+// secret if that reaches further.
 func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 	for {
 		at, length := -1, 0
@@ -65,7 +64,7 @@ func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 	}
 }
 
-// unsure is where the earliest suffix begins that may grow into a secret.
+// partialSecretStart returns the start of the longest suffix that could grow into a secret.
 func (r *redactor) unsure(in []byte) int {
 	earliest := len(in)
 	for _, s := range r.secrets {

@@ -16,16 +16,14 @@ const DefaultMaxLog = 1 << 20
 // MaxLine is the longest line [Process.ReadLine] returns whole, in bytes.
 const MaxLine = 1 << 20
 
-// The names of the environment variables by which a process is found again, and
-// by which a guard is known.
+// The harness recognizes its processes and its guard by these environment variables.
 const (
 	runVariable     = "OUTBOXTEST_RUN"
 	processVariable = "OUTBOXTEST_PROCESS"
 	guardVariable   = "OUTBOXTEST_GUARD"
 )
 
-// Credential is the user a process runs as. Only root can choose another than
-// its own.
+// Credential is the user that a process runs as. Only root can choose a different user.
 type Credential struct {
 	UID, GID uint32
 }
@@ -34,41 +32,36 @@ type Credential struct {
 type Spec struct {
 	// Name is for people: relay.0, postgres.
 	Name string
-	// Argv is the program and its arguments. A program without a slash is looked
-	// up in the PATH of Env, a relative one counts from Dir.
+	// Argv is the program and its arguments. A program name without a slash is looked up in the PATH of Env. A
+	// relative path starts at Dir.
 	Argv []string
-	// Dir is the working directory; empty is ours.
+	// Dir is the working directory. Empty means that of the harness.
 	Dir string
-	// Env is the whole environment as NAME=value; nil is ours. The tokens by
-	// which the process is found again are added.
+	// Env is the whole environment, as NAME=value. Nil means that of the harness. Start adds the tokens that
+	// identify the process.
 	Env []string
-	// Log is the file that standard error, and standard output unless Stdout is
-	// set, are appended to; empty keeps only what [Process.Tail] returns. Output
-	// is always read: a flood never blocks the process.
+	// Log is the file that standard error is appended to, and standard output too unless Stdout is set. If Log is
+	// empty, only [Process.Tail] has the output. The output is always read, so a flood never blocks the process.
 	Log string
-	// MaxLog is how much of this process's output the file gets, in bytes: the
-	// first half and the last half, with a line between that says how much was
-	// left out. Zero is DefaultMaxLog.
+	// MaxLog limits how many bytes of this process's output go to the file. The first and the last half of that
+	// size are kept, and a line between them says how much was left out. Zero means DefaultMaxLog.
 	MaxLog int64
 	// Secrets are replaced by *** in the log and in Tail.
 	Secrets []string
-	// Stdin gives the caller the standard input, see [Process.Stdin]; otherwise it
-	// is empty.
+	// Stdin gives the caller the standard input, through [Process.Stdin]. Otherwise the input is empty.
 	Stdin bool
 	// Stdout gives the caller the standard output, see [Process.ReadLine].
 	Stdout bool
-	// Watch, if set, is called with each line of standard output and standard
-	// error as it comes, without its end and with its secrets, at most MaxLine
-	// bytes of it. It is called from the two goroutines that read them, and holds
-	// up the process while it runs.
+	// Watch, if set, is called with each line of standard output and standard error as it arrives. The line has no
+	// line ending, is cut to MaxLine bytes, and still contains secrets. Two goroutines may call Watch
+	// concurrently, and the process's output waits until Watch returns.
 	Watch func(line string)
-	// User runs the process as another user; nil is ours.
+	// User runs the process as another user. Nil means the current user.
 	User *Credential
-	// Guard kills the process when we die; nil leaves it alone.
+	// Guard kills the process if the harness dies. If it is nil, the process survives.
 	Guard *Guard
-	// Tree makes Kill look for descendants by parentage before it kills, for
-	// programs whose children change their session and wipe their environment.
-	// It costs a look through /proc before the kill instead of after it.
+	// Tree makes Kill list the descendants before it kills. Set it for programs whose children start a new session
+	// and wipe their environment. It costs a scan of /proc before the kill.
 	Tree bool
 }
 
@@ -102,8 +95,7 @@ func (s Spec) resolve(env []string) (string, error) {
 		}
 	}
 	for _, dir := range filepath.SplitList(search) {
-		// An empty or relative entry of PATH would run whatever lies in the
-		// working directory.
+		// An empty or relative PATH entry would run whatever is in the working directory.
 		if !filepath.IsAbs(dir) {
 			continue
 		}
@@ -114,7 +106,7 @@ func (s Spec) resolve(env []string) (string, error) {
 	return "", fmt.Errorf("%s is not on the PATH: install it, or give its path", program)
 }
 
-// environment is Env with the tokens in place of any that it held.
+// environment returns Env with this process's tokens, which replace any inherited tokens.
 func (s Spec) environment(token string) []string {
 	env := s.Env
 	if env == nil {

@@ -2,16 +2,16 @@ package proc
 
 import "bytes"
 
-// Splitter takes an output as it comes and tells its lines, at most [MaxLine] bytes of each.
+// Splitter is a writer that splits its input into lines, each cut to [MaxLine] bytes.
 type Splitter struct {
-	// Tell is called with each line.
+	// OnLine is called with each line.
 	Tell func(Line)
 
-	held []byte // the line that has not ended yet
+	held []byte // the current, unfinished line
 	cut  bool
 }
 
-// Write never fails: whoever reads the output must not be held up by it.
+// Write never fails, so that it cannot stop the reading of an output.
 func (s *Splitter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
 		part, ended := bytes.CutSuffix(part, []byte{'\n'})
@@ -26,14 +26,14 @@ func (s *Splitter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Flush tells the last line where nothing ended it.
+// Flush emits the last line if it has no line ending.
 func (s *Splitter) Flush() {
 	if len(s.held) > 0 {
 		s.end()
 	}
 }
 
-// end tells the line that is held.
+// emit passes the current line to OnLine.
 func (s *Splitter) end() {
 	s.Tell(Line{Text: string(bytes.TrimSuffix(s.held, []byte{'\r'})), Cut: s.cut})
 	s.held, s.cut = s.held[:0], false

@@ -16,8 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// What the harness's own consumer is called, and where it keeps what it
-// applied: in a schema of its own in the trial's database.
+// These are the name of the built-in consumer and the tables in which it records its effects. The tables have
+// their own schema in the trial's database.
 const (
 	ConsumerName    = "outboxtest"
 	ConsumerApplied = `SELECT event_id, consumer, count(*) FROM outboxtest_consumer.effects GROUP BY 1, 2`
@@ -26,15 +26,15 @@ CREATE TABLE outboxtest_consumer.deduplication (event_id text, consumer text, PR
 CREATE TABLE outboxtest_consumer.effects (event_id text NOT NULL, consumer text NOT NULL, order_ref text NOT NULL);`
 )
 
-// ConsumerSettings tell the harness's own consumer how to read an event.
+// ConsumerSettings tell the built-in consumer how to read events.
 type ConsumerSettings struct {
 	Event targets.EventRules `json:"event"`
-	// Queues are those of RabbitMQ that it reads.
+	// Queues are the RabbitMQ queues that the consumer reads.
 	Queues []string `json:"queues,omitempty"`
 }
 
-// RunConsumer is the harness's own deduplicating consumer, for a target that
-// has none: it records (event id, consumer) in the transaction of the effect.
+// RunConsumer runs the built-in consumer, for a target that has none. The consumer deduplicates: it records (event
+// id, consumer) in the same transaction as the effect.
 func RunConsumer(ctx context.Context) error {
 	s, err := settings[ConsumerSettings]()
 	if err != nil {
@@ -61,8 +61,7 @@ type consumer struct {
 	reader *manifest.EventReader
 }
 
-// apply applies the events of a message, all or none. After an error the message has
-// to come again.
+// apply applies all events of a message in one transaction. After an error the message must be delivered again.
 func (c *consumer) apply(ctx context.Context, m broker.Message) error {
 	err := c.write(ctx, manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
 	if err != nil {
@@ -73,7 +72,7 @@ func (c *consumer) apply(ctx context.Context, m broker.Message) error {
 }
 
 func (c *consumer) write(ctx context.Context, m manifest.Message) error {
-	// What cannot be read cannot be applied; the judgement says so.
+	// An unreadable event cannot be applied. The checker reports it later.
 	events := slices.DeleteFunc(
 		c.reader.Events(m),
 		func(e manifest.EventReading) bool { return e.Err != nil || e.ID == "" })

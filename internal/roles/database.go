@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// database is a role's one connection to Postgres, made when a transaction needs it.
+// database is a role's single connection to PostgreSQL. It connects when a transaction needs it.
 type database struct {
 	url  string
 	conn *pgx.Conn
@@ -27,7 +27,7 @@ func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
 
 func (d *database) disconnect(ctx context.Context) {
 	if d.conn != nil {
-		// The error is about a connection that nobody wants any more.
+		// The error does not matter, because the connection is being discarded.
 		_ = d.conn.Close(ctx)
 		d.conn = nil
 	}

@@ -1,7 +1,6 @@
-// Package roles holds what runs in our own binary when it is started again as
-// a role: the names by which a child knows what it is, and the two roles that
-// the harness plays itself, the app that runs a manifest's SQL and the
-// deduplicating consumer.
+// Package roles supports the child processes in which the harness's own binary runs as a role. It has the names
+// that tell such a process which role it is. It also implements the two built-in roles: the app that runs a
+// manifest's SQL, and the deduplicating consumer.
 package roles
 
 import (
@@ -10,19 +9,18 @@ import (
 	"os"
 )
 
-// Variable names the role in the environment of a child that is our own binary
-// started again.
+// Variable is the environment variable that tells the harness's binary which role to run.
 const Variable = "OUTBOXTEST_ROLE"
 
-// NoProcesses has a role's process not read the list of all processes of the machine
-// before its main function begins, as a library of ours does that only the harness itself
-// needs: testcontainers-go, by gopsutil. It took more than half of a start.
+// SkipProcessList is an environment entry that stops gopsutil from listing all processes of the machine before
+// main begins. testcontainers-go triggers that, and only the harness itself needs that library. The listing took
+// more than half of a role's start.
 const (
 	NoProcesses       = processesVariable + "=" + os.DevNull
 	processesVariable = "HOST_PROC"
 )
 
-// Begun takes [NoProcesses] back, for the role's own code.
+// RestoreProcessList undoes [SkipProcessList], so that the role's own code is not affected.
 func Begun() {
 	if os.Getenv(processesVariable) == os.DevNull {
 		_ = os.Unsetenv(processesVariable)
@@ -32,17 +30,17 @@ func Begun() {
 // SettingsVariable holds a role's settings, as JSON.
 const SettingsVariable = "OUTBOXTEST_SETTINGS"
 
-// The names of the harness's own roles.
+// The names of the built-in roles.
 const (
 	Guard    = "harness/guard"
 	SQLApp   = "harness/sql-app"
 	Consumer = "harness/consumer"
 )
 
-// Target is the name of a target's role that is a Go function.
+// TargetRole returns the name of a target's role that is a Go function.
 func Target(target, role string) string { return "target/" + target + "/" + role }
 
-// settings reads the role's settings from the environment.
+// readSettings reads the role's settings from the environment.
 func settings[T any]() (T, error) {
 	var s T
 	if err := json.Unmarshal([]byte(os.Getenv(SettingsVariable)), &s); err != nil {

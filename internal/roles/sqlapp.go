@@ -15,9 +15,8 @@ type SQLSettings struct {
 	Statements []string `json:"statements"`
 }
 
-// RunSQLApp is the harness's own app: it runs the manifest's statements in one
-// transaction for each order, and rolls the transaction back for an abort. It
-// speaks the stdio protocol and ends when its input does.
+// RunSQLApp runs the built-in app. For each order it runs the manifest's statements in one transaction, which it
+// rolls back for an abort. It speaks the stdio protocol and exits when its input ends.
 func RunSQLApp(ctx context.Context) error {
 	s, err := settings[SQLSettings]()
 	if err != nil {
@@ -62,7 +61,7 @@ func (a *sqlApp) serve(ctx context.Context) error {
 		answer := sqlResponse{ID: r.ID, OK: true}
 		if err := a.run(ctx, r); err != nil {
 			answer = sqlResponse{ID: r.ID, Error: err.Error()}
-			// A connection in doubt is not used again.
+			// After an error the connection's state is unknown, so it is not reused.
 			a.db.disconnect(context.Background())
 		}
 		if err := answers.Encode(answer); err != nil {

@@ -28,8 +28,8 @@ func BrokerMain(ctx context.Context, role string) (played bool, err error) {
 	return false, nil
 }
 
-// startBroker starts the broker in the first way that there is here, of those that
-// Options.Broker allows, or connects to the one given.
+// startBroker connects to an external broker, or starts one in the first way that Options.Broker allows and that
+// works on this machine.
 func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	o := s.options
 	d, err := selectBroker(o.Kind, o.Broker)
@@ -58,7 +58,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	return b, nil
 }
 
-// containBroker starts the broker in a container.
+// startBrokerContainer starts the broker in a container.
 func (s *Stack) containBroker(ctx context.Context, d brokers.Descriptor) (broker.Broker, error) {
 	if d.Image == "" {
 		return nil, fmt.Errorf("there is no image of %s that the harness knows how to run", d.Kind)
@@ -70,7 +70,7 @@ func (s *Stack) containBroker(ctx context.Context, d brokers.Descriptor) (broker
 	return s.launch(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.Image)})
 }
 
-// launch starts the next broker, which gets a folder of its own, where the options say.
+// launchBroker gives the broker a new folder and calls its driver.
 func (s *Stack) launch(ctx context.Context, d brokers.Descriptor, o server.Options) (broker.Broker, error) {
 	s.brokers++
 	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokers))

@@ -1,16 +1,14 @@
-// Package stack gives a job its servers: one Postgres and one broker, each with
-// its life and its ledger.
+// Package stack gives a job its servers: one PostgreSQL server and one broker.
 //
-// [Start] starts both, or connects to those given by URL, and [Stack.Close] drops
-// what it made and stops what it started. Within a stack trials follow each
-// other, each on a fresh [Database] made from the template and on a fresh
-// [Stream]. The ledgers are read on direct connections, never through the
-// proxies of a trial.
+// [Start] starts both or connects to them. [Stack.Close] drops what the stack created and stops what it started.
+// Trials run on a stack one after another. Each trial gets a fresh [postgres.Database], copied from a template,
+// and a fresh [broker.Stream]. The harness reads their ledgers on direct connections, never through a trial's
+// proxies.
 //
-// A server that the stack started is its own: it can be killed and started again
-// on the same port and the same data. A server given by URL is not touched beyond
-// what has our name: databases outboxtest_RUN_N and streams of the same form.
+// A server that the stack started is called managed. Faults can kill it and restart it on the same port and data.
+// A server that the user names by URL is called external. There the stack touches only databases and streams whose
+// names have the form outboxtest_RUN_N.
 //
-// Everything that could outlive us is registered with the guard before it is
-// made, by the kinds of [Undo].
+// Everything that could outlive the harness is registered with the guard process before it is created. [Undoers]
+// tells the guard how to remove it.
 package stack

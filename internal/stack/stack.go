@@ -21,7 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// The values of Options.Postgres and Options.Broker that are no URL.
+// The values of Options.Postgres and Options.Broker that are not URLs.
 const (
 	Auto      = server.Auto
 	Local     = server.Local
@@ -31,44 +31,42 @@ const (
 
 // Options say what to start.
 type Options struct {
-	// Postgres is auto (or empty): local, then container, then embedded; local: the
-	// binaries of this machine; container: the official image; embedded: binaries that
-	// are downloaded once; or a postgres:// URL.
+	// Postgres is a postgres:// URL or a way to start a server. Local uses this machine's binaries, Container the
+	// official image, and Embedded binaries that are downloaded once. Auto, or empty, tries these three in that
+	// order.
 	Postgres string
-	// PostgresBin is the folder with the Postgres binaries; empty searches.
+	// PostgresBin is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
 	PostgresBin string
-	// PostgresSettings are put over those of an own server, as
-	// synchronous_commit: off.
+	// PostgresSettings override the settings of a managed server, for example synchronous_commit: off.
 	PostgresSettings map[string]string
-	// Seed is what own servers on this machine begin with; nil makes everything anew.
+	// Seed is the initial data of a local PostgreSQL. If it is nil, the stack runs initdb.
 	Seed *postgres.Seed
-	// Broker is local: a server of its Kind as a child process; container: in a
-	// container; auto (or empty): the former, then the latter; or a URL.
+	// Broker is a URL or a way to start a broker. Local starts a child process and Container a container. Auto, or
+	// empty, tries these two in that order.
 	Broker string
-	// BrokerLater leaves the broker to Use: which image to run is not known before.
+	// DeferBroker makes Start leave the broker to UseBroker, for callers that do not know the kind yet.
 	BrokerLater bool
-	// Kind is the kind of broker, one of the constants of the room broker; empty is
-	// that of the URL, or NATS.
+	// Kind is one of [brokers.Kinds]. Empty means the kind of the URL, or else NATS.
 	Kind string
-	// Engine returns the container engine, the same at each call and for all stacks of
-	// a run; whoever gave it closes it after them. nil means that there are none.
+	// Engine returns the container engine. It must return the same engine for all stacks of a run, and the caller
+	// closes that engine after the stacks. If Engine is nil, containers are not available.
 	Engine func(ctx context.Context) (*engine.Engine, error)
-	// PostgresImage and BrokerImage stand in place of the official images.
+	// PostgresImage and BrokerImage replace the official images.
 	PostgresImage, BrokerImage string
-	// Dir takes the servers' data and logs. It is made, and removed by Close;
-	// empty makes one under TempDir.
+	// Dir is the folder for the servers' data and logs. Start creates it and Close removes it. Empty means a new
+	// folder in TempDir.
 	Dir string
-	// MaxLog bounds the log of a server, see [proc.Spec]; 0 is its default.
+	// MaxLog limits the log of each server, as in [proc.Spec]. Zero means the default.
 	MaxLog int64
-	// Guard cleans up when we are killed; nil leaves everything where it is.
+	// Guard cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
-	// Role is how to start our own binary again so that it plays a broker by
-	// [BrokerMain]: its command and what to add to our environment.
+	// Role returns the command and the extra environment variables that make the harness's own binary call
+	// [BrokerMain].
 	Role func(name string) (argv, env []string)
-	// Log takes what the stack does; nil discards.
+	// Log receives the stack's messages. If it is nil, they are discarded.
 	Log *slog.Logger
-	// RunID is in the name of everything made on a server: lower-case letters
-	// and digits, unique among the runs that use it at the same time; empty is random.
+	// RunID is part of the name of everything that the run creates on a server. It consists of lower-case letters
+	// and digits, and must differ between runs that share a server. Empty means a random id.
 	RunID string
 }
 
@@ -78,22 +76,22 @@ type Stack struct {
 	Broker   broker.Broker
 
 	options Options
-	image   string // of the broker's container; empty where there is none
+	image   string // empty unless the broker runs in a container
 	dir     string
-	brokers int    // that were started, each in a folder of its own
-	release func() // takes back the guard's order to remove dir
+	brokers int    // numbers the brokers' folders
+	release func() // cancels the guard's task to remove dir
 	close   sync.Once
 	closed  error
 }
 
 var validRunID = regexp.MustCompile(`^[a-z0-9]{1,24}$`)
 
-// lastWord is how long a server has to say what is wrong with it when the other does not start.
+// failureGracePeriod is how long one server may keep starting after the other has failed, so that it can report
+// its own error.
 const lastWord = time.Second
 
-// Start starts the servers, both at once, or connects to them. When one does not start, the
-// other is given up soon. The context bounds the start only. Close ends what it started, also
-// when the context has ended.
+// Start starts both servers in parallel, or connects to them. If one fails, Start soon cancels the other. The
+// context limits only the start. Close stops the servers, even after the context has ended.
 func Start(ctx context.Context, o Options) (*Stack, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -145,7 +143,7 @@ func (s *Stack) startPostgres(ctx context.Context) (*postgres.Server, error) {
 	})
 }
 
-// makeDir makes the stack's folder, known to the guard before it is there.
+// makeDir registers the stack's folder with the guard and then creates it.
 func (s *Stack) makeDir() error {
 	dir := s.options.Dir
 	if dir == "" {
@@ -159,7 +157,7 @@ func (s *Stack) makeDir() error {
 		return err
 	}
 	s.dir = dir
-	// Others may pass, to the data folder that belongs to a server's own user.
+	// PostgreSQL may run as another user, who must be able to reach its data folder.
 	if err := os.MkdirAll(dir, 0o711); err != nil {
 		return fmt.Errorf("make the stack's folder: %w", err)
 	}
@@ -169,8 +167,8 @@ func (s *Stack) makeDir() error {
 	return nil
 }
 
-// Use has the broker be of a kind, one of the constants of the room broker. One of
-// another kind is ended with all that it holds. The context bounds the start only.
+// UseBroker makes sure that the broker is of the given kind, one of [brokers.Kinds]. A broker of another kind is
+// closed, and its data is lost. The context limits only the start.
 func (s *Stack) Use(ctx context.Context, kind string) error {
 	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
@@ -186,15 +184,14 @@ func (s *Stack) Use(ctx context.Context, kind string) error {
 	return err
 }
 
-// Dir is the folder with the servers' data and logs; it is gone after Close.
+// Dir returns the folder with the servers' data and logs. Close removes it.
 func (s *Stack) Dir() string { return s.dir }
 
-// BrokerImage is that of the container which the broker runs in; empty where it runs in
-// none.
+// BrokerImage returns the image of the broker's container. It is empty if the harness started no container.
 func (s *Stack) BrokerImage() string { return s.image }
 
-// Close drops what the stack made, stops the servers that it started and removes
-// its folder. Calling it again returns the same.
+// Close drops what the stack created, stops the managed servers and removes the stack's folder. A second call
+// returns the same result.
 func (s *Stack) Close() error {
 	s.close.Do(func() {
 		var errs []error
@@ -214,7 +211,7 @@ func (s *Stack) Close() error {
 	return s.closed
 }
 
-// Check returns an error when an own server is not running.
+// Check returns an error if a managed server is not running.
 func (s *Stack) Check() error {
 	if s.Broker == nil {
 		return errors.Join(s.Postgres.Check(), errors.New("there is no broker: its start failed"))
@@ -222,7 +219,7 @@ func (s *Stack) Check() error {
 	return errors.Join(s.Postgres.Check(), s.Broker.Check())
 }
 
-// engine returns the container engine for a server, which is looked for at the first call.
+// engine returns the container engine. The first call searches for it.
 func (s *Stack) engine(ctx context.Context) (*engine.Engine, error) {
 	if s.options.Engine == nil {
 		return nil, errors.New("the stack was given no container engine")

@@ -6,17 +6,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// memoryDir is where Linux has a file system in memory, open to everyone.
+// memoryDir is the in-memory file system that all users of a Linux machine can write to.
 const memoryDir = "/dev/shm"
 
-// memoryLeast is the room, in bytes, that makes it worth using: a cluster with
-// a handful of databases is 150 MB. Containers get 64 MB by default.
+// minMemoryDirSpace is the free space, in bytes, that memoryDir must have. A cluster with a few databases takes
+// 150 MB, and containers get only 64 MB by default.
 const memoryLeast = 1 << 30
 
-// TempDir is the best place for the folder of a stack: the one that TMPDIR names,
-// else a file system in memory, where making a database is many times cheaper
-// than on most disks, else the system's folder for temporary files. What a
-// crash of a process leaves is the same on all of them.
+// TempDir returns the best parent folder for a stack. The first choice is TMPDIR. The second is the in-memory file
+// system, where creating a database is many times faster than on most disks. The last is the system's temporary
+// folder. A crash of a process has the same effect on all of them.
 func TempDir() string {
 	if os.Getenv("TMPDIR") != "" {
 		return os.TempDir()

@@ -4,5 +4,5 @@ package stack
 
 import "os"
 
-// TempDir is the best place for the folder of a stack.
+// TempDir returns the parent folder for a stack.
 func TempDir() string { return os.TempDir() }

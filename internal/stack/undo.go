@@ -18,12 +18,12 @@ import (
 // undoRemoveAll is the guard's name for removing a path with everything below it.
 const undoRemoveAll = "remove-all"
 
-// Clean removes what runs of this user have left on this machine that were killed together
-// with their guard, and tells of living ones; see [proc.Clean].
+// Clean removes what this user's runs have left on this machine because they were killed together with their
+// guard. It also reports runs that are still alive. See [proc.Clean].
 func Clean() ([]proc.Left, error) { return proc.Clean(Undo()) }
 
-// Undo returns the table for [proc.GuardMain]. It removes what a stack creates, and any
-// other path that is registered as remove-all.
+// Undoers returns the table for [proc.GuardMain]. It removes what a stack creates, and any other path that is
+// registered as remove-all.
 func Undo() map[string]proc.Undoer {
 	table := postgres.Undoers()
 	table[undoRemoveAll], table[engine.UndoRemove] = removeAll, engine.Undo

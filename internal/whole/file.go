@@ -1,4 +1,4 @@
-// Package whole writes files that are there whole or not at all.
+// Package whole writes files atomically: a file is either complete or absent.
 package whole
 
 import (
@@ -10,13 +10,12 @@ import (
 	"os"
 )
 
-// part ends the name of a file that is not written to its end.
+// partialSuffix ends the name of a file that is still being written.
 const part = ".part"
 
-// File writes the file at path: under another name in the same folder, which then
-// takes the place of what was there. After an error that is still there, and
-// nothing else is. The error is an [*Error]. Two writers of one path
-// at the same time are not kept apart.
+// File writes a file under a temporary name in the same folder, and then renames it to path. After an error, the
+// old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the same
+// path are not supported.
 func File(path string, write func(io.Writer) error) error {
 	err := file(path+part, write)
 	if err == nil {
@@ -28,7 +27,7 @@ func File(path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// Bytes writes a file of this content, in the same way.
+// Bytes is [File] for content that is already in memory.
 func Bytes(path string, content []byte) error {
 	return File(path, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -53,7 +52,7 @@ func file(path string, write func(io.Writer) error) error {
 	return f.Close()
 }
 
-// Folder copies a folder to path, in the same way.
+// Folder copies a folder to path, by way of a temporary name as [File] does.
 func Folder(path, from string) error {
 	if from == "" {
 		return &Error{path, errors.New("what it is a copy of is not there any more")}
@@ -81,7 +80,7 @@ func remove(path string) error {
 	return nil
 }
 
-// Error says that there is nothing new at a path, and why.
+// Error says why a path could not be written.
 type Error struct {
 	Path   string
 	Reason error
@@ -90,7 +89,7 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("%s: %v", e.Path, e.Reason) }
 func (e *Error) Unwrap() error { return e.Reason }
 
-// failure leaves out the name of the part, which means nothing to a reader.
+// pathError returns an [*Error] without the temporary name, which means nothing to a user.
 func failure(path string, err error) error {
 	var at *fs.PathError
 	var link *os.LinkError

@@ -1,6 +1,6 @@
-// Package amqpheader writes the properties and headers of a message of RabbitMQ as
-// text, by name. It says the same as the codec of the wire, so that a manifest's rules
-// read an event alike on a link, in the broker's log and at a consumer.
+// Package amqpheader turns the properties and headers of a RabbitMQ message into named text values. It gives the
+// same result as the wire's codec. So a manifest's rules read an event in the same way on a link, in the broker's
+// log and in a consumer.
 package amqpheader
 
 import (
@@ -13,10 +13,10 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// Of are the headers of a message and, under the names of AMQP (message-id), its
-// properties, but for those that are empty. Where both have a name it is the header's. The
-// fields of a table in a header have its name and a dot in front; the values of an
-// array are the values of one name. It returns nil when there is nothing.
+// Of returns the headers of a message together with its non-empty properties, which get their AMQP names
+// (message-id). If a header and a property have the same name, the header wins. A field of a nested table is named
+// "table.field". An array becomes several values under one name. The result is nil if the message has no headers
+// and no properties.
 func Of(properties map[string]any, headers amqp.Table) map[string][]string {
 	h := map[string][]string{}
 	table(h, "", headers)
@@ -32,13 +32,13 @@ func Of(properties map[string]any, headers amqp.Table) map[string][]string {
 	return h
 }
 
-// OfDelivery is [Of] for a message that a consumer was given.
+// OfDelivery is [Of] for a message that a consumer has received.
 func OfDelivery(d amqp.Delivery) map[string][]string {
 	properties := map[string]any{
 		"content-type": d.ContentType, "content-encoding": d.ContentEncoding, "correlation-id": d.CorrelationId, "reply-to": d.ReplyTo,
 		"expiration": d.Expiration, "message-id": d.MessageId, "type": d.Type, "user-id": d.UserId, "app-id": d.AppId,
 	}
-	// The client does not tell whether these are there, and 0 means nothing.
+	// The client library reports a missing property as 0, and 0 is not a meaningful value for these.
 	if d.DeliveryMode != 0 {
 		properties["delivery-mode"] = d.DeliveryMode
 	}
@@ -91,7 +91,7 @@ func scalar(value any) string {
 	}
 }
 
-// decimal writes a number whose last digits, as many as its scale, are behind the point.
+// formatDecimal formats an AMQP decimal. Its scale is the number of digits after the point.
 func decimal(d amqp.Decimal) string {
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
 	return new(big.Rat).SetFrac(big.NewInt(int64(d.Value)), unit).FloatString(int(d.Scale))

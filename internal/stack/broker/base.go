@@ -36,8 +36,8 @@ func (b *Base) Addr() string { return b.ServerAddr }
 // Version implements [Broker].
 func (b *Base) Version() string { return b.ServerVersion }
 
-// Strangers implements [Broker] by looking at the sockets of this machine, so it does not
-// need the ids of the proxied connections.
+// UnproxiedConnections implements [Broker] by looking at the sockets of this machine, so it does not need the ids
+// of the proxied connections.
 func (b *Base) Strangers(context.Context, []uint64) ([]string, error) {
 	if !b.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
@@ -45,7 +45,7 @@ func (b *Base) Strangers(context.Context, []uint64) ([]string, error) {
 	return server.Strangers(b.Addr())
 }
 
-// ReserveStream is [server.Life.Reserve] for a stream of this broker.
+// ReserveStream is [server.Handle.Reserve] for a stream of this broker.
 func (b *Base) ReserveStream(url string) (name string, release func(), err error) {
 	return b.Reserve(UndoKind(b.kind), url)
 }

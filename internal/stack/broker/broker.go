@@ -1,6 +1,5 @@
-// Package broker is what every broker gives a job: a life that faults can end,
-// a fresh [Stream] for each trial, and the ledger of that stream. Each broker has
-// a room of its own beside this one.
+// Package broker defines what every broker offers to a job: a server that faults can kill and restart, a fresh
+// [Stream] for each trial, and the log of that stream. Each broker is implemented in a package beside this one.
 package broker
 
 import (
@@ -11,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Broker is a job's broker. Its methods may be called from several goroutines.
+// Broker is a job's message broker. Its methods are safe for concurrent use.
 type Broker interface {
 	// Descriptor returns the facts about this kind of broker.
 	Descriptor() brokers.Descriptor
@@ -19,177 +18,170 @@ type Broker interface {
 	// Call Codec once for each link: the connections of a link may share state.
 	Codec() func() frame.Conversation
 	legacy
-	// Version is the server's.
+	// Version returns the server's version.
 	Version() string
-	// Addr is the server's own host:port.
+	// Addr returns the host:port at which clients reach the server without a proxy.
 	Addr() string
-	// URL is how to connect to the server itself, with credentials.
+	// URL returns the URL for a direct connection, with credentials.
 	URL() string
-	// Own says whether the stack started the server, so that Kill and Restart work.
+	// IsManaged reports whether the harness started the server. Kill and Restart work only then.
 	Own() bool
-	// Stream makes what a trial publishes to. The caller drops it.
+	// NewStream creates the stream that a trial publishes to. The caller drops it.
 	Stream(ctx context.Context, l Layout) (Stream, error)
-	// Strangers are the connections of clients that neither the harness nor a proxy
-	// of the trial made, each as "a connection by ...". carried are the server's
-	// own ids of the connections that the proxies have read. The error wraps
-	// server.ErrUnknown where that cannot be found out.
+	// UnproxiedConnections describes each client connection that comes neither from the harness nor from a trial's
+	// proxy, as "a connection to the broker by ...". proxiedIDs are the ids that the server gave to the proxied
+	// connections. The error wraps server.ErrUnknown if the connections cannot be listed.
 	Strangers(ctx context.Context, carried []uint64) ([]string, error)
-	// Kill sends SIGKILL to an own server and returns when it is dead. The error
-	// wraps server.ErrNotOurs for a server given by URL.
+	// Kill sends SIGKILL to a managed server and waits until it is dead. For an external server the error wraps
+	// server.ErrNotManaged.
 	Kill() error
-	// Restart starts an own server again on its port and data, killing it first
-	// if it runs, and returns when it takes connections.
+	// Restart kills a managed server if it is running, starts it on the same port and data, and waits until it
+	// accepts connections.
 	Restart(ctx context.Context) error
-	// Check returns an error when an own server is not running.
+	// Check returns an error if a managed server is not running.
 	Check() error
-	// Close drops nothing of what streams hold: an own server goes with its data.
+	// Close disconnects and stops a managed server, whose data is then lost. It does not drop streams.
 	Close() error
 }
 
-// Layout is what has to be there before the roles of a trial start.
+// Layout lists what must exist on the broker before the roles of a trial start.
 type Layout struct {
-	// Topics are what is published to: subjects of NATS, exchanges of RabbitMQ,
-	// topics of Kafka, queues of SQS. Without any the stream gets one of its own.
-	// Those given must not be taken by another stream of the server where it keeps
-	// them apart by their names alone, so the one of the trial before is dropped first.
+	// Topics are the destinations of messages: NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues. If
+	// the list is empty, the stream gets one generated topic. Most servers do not let two streams share a topic
+	// name, so drop the previous trial's stream first.
 	Topics []string
-	// Stream is the name of the stream of NATS, if the roles make it themselves: then
-	// there is none before they start.
+	// Stream names a NATS stream that the target creates itself. That stream does not exist before the roles
+	// start.
 	Stream string
-	// ExchangeType is that of the exchanges of RabbitMQ; empty is topic.
+	// ExchangeType is the type of the RabbitMQ exchanges. Empty means topic.
 	ExchangeType string
-	// DeduplicationScope is that of the FIFO queues of SQS, as SQS calls it; empty is queue.
+	// DeduplicationScope is the SQS attribute of that name, for FIFO queues. Empty means queue.
 	DeduplicationScope string
-	// Queues are the queues of RabbitMQ that take whatever is published to the
-	// topics. Other brokers have no use for them.
+	// Queues are RabbitMQ queues that receive everything published to the topics. Other brokers ignore them.
 	Queues []string
-	// Quorum are those of them that are quorum queues, with the limit of their deliveries; 0 is the
-	// default of RabbitMQ 4.
+	// Quorum maps the names of quorum queues to their delivery limits. A limit of 0 means the default of RabbitMQ
+	// 4.
 	Quorum map[string]int
 }
 
-// Stream is what the events of one trial go to, with whatever the broker needs
-// around it.
+// Stream is the destination for the events of one trial, together with everything that the broker needs for it.
 type Stream interface {
-	// Name is its name on the server.
+	// Name returns the stream's name on the server.
 	Name() string
-	// Topics are what it takes, patterns included.
+	// Topics returns the topics that the stream covers, including patterns.
 	Topics() []string
-	// Topic is the one to give to who publishes.
+	// Topic returns the topic that publishers should use.
 	Topic() string
-	// Address is how a client reaches it through the given host:port, or through the
-	// server's own when that is empty.
+	// Address returns how a client reaches the stream through the given host:port. An empty addr means the
+	// server's own address.
 	Address(addr string) Address
-	// Log reads the broker's log from a position on; 0 and 1 are its beginning.
+	// Log reads the broker's log, starting at a position. Both 0 and 1 mean the beginning.
 	Log(ctx context.Context, from uint64) (Log, error)
-	// Consumers lists who takes messages from it.
+	// Consumers lists the consumers of the stream.
 	Consumers(ctx context.Context) ([]Consumer, error)
-	// Hasten has the broker deliver again, within the given time, what is not
-	// acknowledged by then, to the consumers that asked for a longer wait.
+	// ForceRedelivery makes the broker redeliver unacknowledged messages within the given time, even if their
+	// consumers asked for a longer wait.
 	Hasten(ctx context.Context, within time.Duration) error
-	// Expel has the broker give the places of members of consumer groups to others, as
-	// it does by itself when it has not heard of them for the time that they asked for.
-	// They have to be dead. Brokers without such groups do nothing.
+	// RemoveMembers removes dead members from their consumer groups, as the broker would do after their session
+	// timeout. The members must really be dead. A broker without consumer groups does nothing.
 	Expel(ctx context.Context, dead []Member) error
-	// Drop removes it with its consumers. Calling it again does nothing.
+	// Drop removes the stream with its consumers. A second call does nothing.
 	Drop(ctx context.Context) error
 }
 
-// Watched is a [Stream] whose broker tells what was published, and not whether any queue took it.
-// The clients' connections show that.
+// PublishObserver is a [Stream] whose broker reports what was published, but not whether a queue accepted it. The
+// proxies see that on the clients' connections and pass it on.
 type Watched interface {
-	// Sent is told a message before it goes to the broker, and whether it waits there for the commit of
-	// a transaction. What it returns is called when the connection shows whether a queue took it, and
-	// may never be where a transaction does not commit.
+	// ObservePublish is called before a message goes to the broker. inTransaction means that the message waits
+	// there for a commit. The caller calls resolve when the connection shows whether a queue accepted the message.
+	// If a transaction never commits, resolve may never be called.
 	Sent(m Message, inTransaction bool) (became func(taken bool))
 }
 
-// Parking is a [Stream] whose consumers put off a message by publishing it to a topic of their own, which
-// need not be part of the log. The clients' connections show which topics these are.
+// RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a
+// topic need not be part of the log. The proxies learn the retry topics from the clients' connections.
 type Parking interface {
-	// Parked is told the topics that consumers have published to, and of each whether a client has
-	// fetched from it or looks for it. What waits there for a reader counts as pending from then on.
+	// ObserveRetryTopics receives the topics that consumers have published to. A topic maps to true if a client
+	// has fetched from it or is looking for it. From then on, messages that wait there for a reader count as
+	// pending.
 	Parked(fetched map[string]bool)
 }
 
-// Address is what a client is told of a broker.
+// Address holds what a client needs to connect to a broker.
 type Address struct {
-	// URL has the credentials in it.
+	// URL includes the credentials.
 	URL string
-	// User and Password are those of the URL; for a NATS token the user is the token.
+	// User and Password are the credentials in the URL. A NATS token is in User.
 	User, Password string
 }
 
 // Message is one entry of the broker's log.
 type Message struct {
-	// Sequence is the broker's position or, where it has none for the whole
-	// stream, the place in the order of reading, from 1.
+	// Sequence is the message's position in the broker's log. If the broker has no single order for the stream,
+	// messages are numbered from 1 as the harness reads them.
 	Sequence uint64
-	// Topic is what it was published to, Key what the broker orders or routes by.
+	// Topic is where the message was published. Key is what the broker orders or routes it by.
 	Topic, Key string
-	// Partition is the part of the stream within which the broker keeps the order;
-	// empty where it keeps that of the whole stream.
+	// Partition is the part of the stream in which the broker keeps messages in order. It is empty if the whole
+	// stream is ordered.
 	Partition string
-	// Stored is the name by which the broker acknowledged it, where that is not the sequence.
+	// BrokerID is the id that the broker gave in its acknowledgement, if that id is not the sequence.
 	Stored string
 	Header map[string][]string
 	Data   []byte
-	// Time is when the broker stored it; zero where it does not tell.
+	// Time is when the broker stored the message. It is zero if the broker does not report it.
 	Time time.Time
 }
 
-// Log is a reading of the broker's log from a position on, up to what it held
-// when the reading began: everything that was acknowledged before is within.
+// Log is a part of the broker's log, from some position to the end at the time of reading. It includes every
+// message that the broker had acknowledged before.
 type Log struct {
 	Messages []Message
-	// Last is the position up to which was read.
+	// Last is the last position that was read.
 	Last uint64
-	// Gone are the positions that were given out and are no longer held: what
-	// the broker acknowledged and lost, or was told to delete.
+	// Missing lists positions that the broker assigned but no longer holds. The broker lost those messages after
+	// acknowledging them, or a client deleted them.
 	Gone []uint64
-	// Open says that there may be messages behind Last which nobody is shown before a client's
-	// transaction ends, or before the broker says whether it takes what was published.
+	// Incomplete means that there may be hidden messages after Last. They become visible when a client's
+	// transaction ends, or when the broker confirms or refuses them.
 	Open bool
-	// Unroutable are the messages that the broker took and had nowhere to put: it
-	// acknowledges them all the same.
+	// Unroutable are messages that the broker acknowledged although it had no queue for them.
 	Unroutable []Message
 }
 
-// Consumer is what the broker says of a consumer of a stream.
+// Consumer is the state of one consumer, as the broker reports it.
 type Consumer struct {
 	Name string
-	// Pending is how many messages it has still to be sent; AckPending how many
-	// it was sent and has not acknowledged; Redelivered how many of those were
-	// sent more than once.
+	// Pending counts the messages that the broker has not delivered yet. AckPending counts those that are
+	// delivered but not acknowledged. Redelivered counts the unacknowledged messages that were delivered more than
+	// once.
 	Pending, AckPending, Redelivered int
-	// Delay is how long some of the pending messages may wait until they are sent, where that is how
-	// a delayed retry is made.
+	// Delay is the longest time for which a pending message may be held back for a delayed retry.
 	Delay time.Duration
-	// AckWait is how long the broker waits for an acknowledgement before it
-	// delivers again; 0 where it waits for the end of the connection.
+	// AckWait is how long the broker waits for an acknowledgement before it redelivers. It is 0 if the broker
+	// waits until the connection ends.
 	AckWait time.Duration
-	// Backoff is how long it may wait in place of that for the messages that it has delivered again,
-	// where the consumer has a time for each delivery.
+	// Backoff replaces AckWait for redelivered messages, if the consumer has a separate wait for each delivery.
 	Backoff time.Duration
-	// Unmarked are those of the pending messages that are in partitions of which it has
-	// never told how far it is: where it goes on after a restart is for itself to say.
+	// WithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
+	// After a restart, the consumer's own settings decide whether it reads them.
 	Unmarked []Place
-	// Durable: it stays when nobody uses it. Attended: somebody waits for its next
-	// message.
+	// Durable means that the consumer survives without clients. HasReader means that a client is waiting for the
+	// next message.
 	Durable, Attended bool
 }
 
-// Place is where a broker keeps a message that counts by partition.
+// RecordPosition locates a message on a broker that has partitions.
 type Place struct {
 	Topic     string
 	Partition int32
 	Offset    int64
 }
 
-// Member is a client in a group of consumers, by the id that the group has for it.
+// Member is a client in a consumer group, with the id that the group gave it.
 type Member struct{ Group, ID string }
 
-// LongestAckWait is the longest of the consumers'; 0 when there is none.
+// LongestAckWait returns the longest AckWait of the consumers, or 0 if there are none.
 func LongestAckWait(consumers []Consumer) time.Duration {
 	var longest time.Duration
 	for _, c := range consumers {

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Names are the topics of Kafka, or the queues of SQS, that a [Stream] is named for. A name with *
-// is a pattern, and takes every topic that it fits.
+// Names lists the Kafka topics or SQS queues of a [Stream]. A name with * is a pattern that covers every matching
+// topic.
 type Names []string
 
-// Name is the first of them.
+// Name returns the first name.
 func (n Names) Name() string { return n[0] }
 
-// Topics are all of them, patterns included.
+// Topics returns all names, including patterns.
 func (n Names) Topics() []string { return n }
 
-// Plain are those that are no patterns.
+// Literals returns the names that are not patterns.
 func (n Names) Plain() []string {
 	return slices.DeleteFunc(slices.Clone(n), func(name string) bool { return strings.Contains(name, "*") })
 }
 
-// Topic is the one to give to who publishes: the first without a pattern, or one that
-// the first pattern takes.
+// Topic returns the topic that publishers should use: the first literal name, or else a name that matches the
+// first pattern.
 func (n Names) Topic() string {
 	if plain := n.Plain(); len(plain) > 0 {
 		return plain[0]
@@ -30,10 +30,10 @@ func (n Names) Topic() string {
 	return strings.ReplaceAll(n[0], "*", "event")
 }
 
-// Fits reports whether one of them takes a topic.
+// Matches reports whether a name or pattern in the list covers the topic.
 func (n Names) Fits(topic string) bool {
 	return slices.ContainsFunc(n, func(name string) bool {
-		// Of what has a meaning in a pattern, names of topics have nothing.
+		// Topic names cannot contain the other characters that are special to path.Match.
 		fits, err := path.Match(name, topic)
 		return err == nil && fits
 	})

@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Classes returns the archive of the classes that a Java reads of a folder of archives for a
-// server; it is kept in the folder of [Cache]. The first time train makes it: it runs the
-// server with the flag, has it do what such servers do, and ends it by [End].
+// classArchive returns the path of the class data archive for this Java and these jars. The archive is kept in the
+// cache folder. If it does not exist yet, train creates it: train runs the server with the given flag, uses the
+// server, and stops it with [StopGracefully].
 func Classes(program, libs, cache string, train func(flag string) error) (archive string, err error) {
 	name, err := fingerprint(program, libs)
 	if err != nil {
@@ -35,8 +35,8 @@ func Classes(program, libs, cache string, train func(flag string) error) (archiv
 	return archive, nil
 }
 
-// End has a server end by itself, which is when Java writes its classes down. It is killed
-// when it has not by the end of the context.
+// StopGracefully sends SIGTERM and waits, because Java writes the class archive only on a normal exit. If the
+// context ends first, the process is killed.
 func End(ctx context.Context, p *proc.Process) error {
 	if err := p.Signal(syscall.SIGTERM); err != nil {
 		return errors.Join(err, p.Kill())
@@ -49,8 +49,7 @@ func End(ctx context.Context, p *proc.Process) error {
 	}
 }
 
-// fingerprint names a Java and a folder of archives: an archive of classes is good for
-// these alone.
+// fingerprint identifies a Java program and a folder of jars. A class archive is valid only for that combination.
 func fingerprint(program, libs string) (string, error) {
 	h := sha256.New()
 	program, err := filepath.EvalSymlinks(program)

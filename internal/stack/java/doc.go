@@ -1,4 +1,3 @@
-// Package java is what the servers of a stack that run on Java have in common: to find a
-// Java, to fetch archives once for all runs of a user, and to keep an archive of the classes
-// that such a server reads, without which each start takes twice to three times the time.
+// Package java installs the servers that run on Java. It finds a Java runtime and downloads the jars once for each
+// user. It also keeps a class data archive, without which a start takes two to three times as long.
 package java

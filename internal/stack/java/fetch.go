@@ -13,11 +13,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Archive is one that Maven knows.
+// Jar names a Maven artifact.
 type Archive struct{ Group, Artifact, Version string }
 
-// Fetch returns the folder with the archives and all that they need, below the folder of
-// [Cache]. The first time they come from where the user's mvn takes everything from.
+// fetchJars returns the folder in the cache that holds the jars and their dependencies. The first time, the user's
+// mvn downloads them from the repositories that it is configured with.
 func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive) (libs string, err error) {
 	libs = filepath.Join(cache, "libs")
 	if _, err := os.Stat(libs); err == nil {
@@ -42,7 +42,7 @@ func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive)
 	return libs, nil
 }
 
-// project is what mvn is told to resolve.
+// mavenProject returns a pom.xml that depends on the jars.
 func project(list []Archive) string {
 	var b strings.Builder
 	b.WriteString(`<project>

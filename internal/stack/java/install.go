@@ -20,14 +20,14 @@ const installTimeout = 10 * time.Minute
 type Server struct {
 	// Name is the product's name, for messages.
 	Name string
-	// Archives are the jars to download with their dependencies. The first is the server's own.
+	// Jars are downloaded with their dependencies. The first jar is the server's own.
 	Archives []Archive
 	// HomeVariable, if set, names an environment variable. That variable can point to an
 	// unpacked server, whose libs folder then replaces the download.
 	HomeVariable string
 	// Alternative ends the advice for a machine without Java or Maven.
 	Alternative string
-	// Train starts the server with one more flag for Java, uses it, and stops it with [End].
+	// Train starts the server with one more flag for Java, uses it, and stops it with [StopGracefully].
 	Train func(ctx context.Context, in Installation, o server.Options, flag string) error
 }
 

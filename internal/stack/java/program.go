@@ -12,12 +12,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Least is the oldest Java that the servers run on.
+// minVersion is the oldest Java that the servers run on.
 const Least = 17
 
 var version = regexp.MustCompile(`version "(\d+)`)
 
-// Find looks for a Java of the version [Least] or newer at JAVA_HOME and on the PATH.
+// Find returns the java program in JAVA_HOME, or else on the PATH. It returns an error if that Java is too old.
 func Find(ctx context.Context) (program string, err error) {
 	name := "java"
 	if home := os.Getenv("JAVA_HOME"); home != "" {

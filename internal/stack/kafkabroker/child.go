@@ -12,19 +12,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// patient is for a first start, behind which no other broker waits: on a busy machine
-// a controller that hears nothing from its broker for two seconds fences it, and clients
-// are refused without any fault.
+// longSessionTimeout applies to the first start only, when there is no killed broker to wait for. On a busy
+// machine the broker can be silent for two seconds. The controller would then fence it, and clients would be
+// refused without any fault.
 const patient = "broker.session.timeout.ms=120000"
 
-// child is the process of an own broker.
+// child is the process of a managed broker.
 type child struct {
 	server.Child
 	spec proc.Spec
 	addr string
 }
 
-// startChild starts a broker with fresh storage in the stack's folder, with more flags for Java.
+// startChild starts a broker with fresh storage in the stack's folder. The flags are passed to Java.
 func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	dir := filepath.Join(o.Dir, "kafka")
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
@@ -44,7 +44,7 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	})
 }
 
-// Restart is that of [server.Own].
+// Restart implements [server.Managed].
 func (c *child) Restart(ctx context.Context) error {
 	return c.Start(ctx, c.spec, server.Listens(c.addr))
 }

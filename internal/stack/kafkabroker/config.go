@@ -11,25 +11,23 @@ import (
 
 const (
 	loopback = "127.0.0.1"
-	// partitions is how many a topic has that does not say: enough for events to be
-	// out of order where a publisher leaves out the key.
+	// defaultPartitions is the number of partitions of a new topic. It is enough to reorder events if a publisher
+	// leaves out the key.
 	partitions = 3
 	nodeID     = 1
 	metaFile   = "meta.properties"
 )
 
-// ports are those of an own broker: for clients, for what it says to itself as a
-// broker, and for its controller.
+// ports are the ports of a managed broker: for clients, for traffic between brokers, and for the controller.
 type ports struct{ clients, brokers, controller int }
 
 const portCount = 3
 
 func portsOf(free []int) ports { return ports{free[0], free[1], free[2]} }
 
-// format makes the storage and the configuration of a fresh broker. What makes a
-// folder Kafka's is meta.properties; the rest of what its own tool writes is the
-// version of the metadata, for which the broker has a default (its own), so that no
-// second Java process has to start for it.
+// formatStorage creates the data folder and the configuration of a new broker. Kafka needs only meta.properties in
+// that folder. Kafka's own tool also writes the metadata version, but the broker has a default for that. Skipping
+// the tool saves the start of a second Java process.
 func format(dir string, p ports) error {
 	data := filepath.Join(dir, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {
@@ -44,19 +42,19 @@ func format(dir string, p ports) error {
 	return nil
 }
 
-// meta is what makes a folder that of a new cluster.
+// metaProperties returns the content of meta.properties for a new cluster.
 func meta() string {
 	id := make([]byte, 16)
-	_, _ = rand.Read(id) // it never fails
-	id[0] &= 0x7f        // Kafka's own begin with no dash
+	_, _ = rand.Read(id) // rand.Read never fails
+	id[0] &= 0x7f        // like Kafka's own ids, this one must not begin with a dash
 	return fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\n", base64.RawURLEncoding.EncodeToString(id), nodeID)
 }
 
 func propertiesIn(dir string) string { return filepath.Join(dir, "server.properties") }
 
-// properties is the broker's configuration. Its durability is that of a default
-// broker with one replica; the rest is made for a small one that starts fast. It
-// listens for clients at an address, and tells them that it is on the loopback.
+// serverProperties returns the broker's configuration. The broker is as durable as a default broker with one
+// replica. The other settings make it small and quick to start. It listens for clients on listenHost and
+// advertises the loopback address.
 func properties(data string, p ports, clientsAt string) string {
 	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopback, port) }
 	brokers := listener("CLIENTS", p.clients) + "," + listener("BROKERS", p.brokers)
@@ -70,7 +68,7 @@ func properties(data string, p ports, clientsAt string) string {
 		"listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"inter.broker.listener.name=BROKERS",
 		"controller.listener.names=CONTROLLER",
-		// In properties a backslash begins an escape.
+		// In a properties file a backslash begins an escape.
 		"log.dirs=" + strings.ReplaceAll(data, `\`, `\\`),
 
 		fmt.Sprintf("num.partitions=%d", partitions),
@@ -78,18 +76,18 @@ func properties(data string, p ports, clientsAt string) string {
 		"offsets.topic.num.partitions=1", "offsets.topic.replication.factor=1",
 		"transaction.state.log.num.partitions=1", "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
 		"share.coordinator.state.topic.num.partitions=1", "share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
-		// How often the broker looks for transactions that were open for too long: 10 s by default.
+		// The broker looks for timed-out transactions at this interval. The default is 10 s.
 		"transaction.abort.timed.out.transaction.cleanup.interval.ms=500",
-		// So that a test may have a dead consumer's place given away soon.
+		// A short session timeout lets a test replace a dead consumer quickly.
 		"group.min.session.timeout.ms=100",
 		"group.initial.rebalance.delay.ms=0",
-		// A controller that has just started takes its killed broker for alive until this is
-		// over, and lets the new one wait: 9 s by default. See also patient.
+		// After a restart the controller treats the killed broker as alive until this timeout ends, and makes the
+		// new broker wait. The default is 9 s. See also longSessionTimeout.
 		"broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=200",
 
 		"num.network.threads=1", "num.io.threads=2", "background.threads=2", "num.recovery.threads.per.data.dir=1",
 		"group.coordinator.threads=1", "share.coordinator.threads=1",
-		"log.cleaner.enable=false", // its buffer alone is 128 MiB
+		"log.cleaner.enable=false", // the cleaner's buffer alone takes 128 MiB
 		"log.index.size.max.bytes=1048576",
 	}, "\n") + "\n"
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	consumerTimeout = time.Second
-	// topicRefreshInterval is how often the client looks for topics that the target has made.
+	// topicRefreshInterval is how often the client looks for topics that the target has created.
 	topicRefreshInterval = 500 * time.Millisecond
 )
 
@@ -23,12 +23,12 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consume(ctx, sub) })
 }
 
-// consume gives each record of all topics to apply until something fails, and
-// commits it then. There is one broker with one trial on it.
+// consume applies each record of all topics and then commits its offset, until something fails. Reading all topics
+// is safe because only one trial runs on the broker.
 func consume(ctx context.Context, sub broker.Subscription) error {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.TrimPrefix(sub.URL, "kafka://")),
-		kgo.ConsumerGroup(sub.Name), kgo.ConsumeRegex(), kgo.ConsumeTopics(`^[^_].*`), // those of Kafka itself begin with __
+		kgo.ConsumerGroup(sub.Name), kgo.ConsumeRegex(), kgo.ConsumeTopics(`^[^_].*`), // Kafka's internal topics begin with __
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(consumerTimeout), kgo.HeartbeatInterval(consumerTimeout/5), kgo.RebalanceTimeout(consumerTimeout),
 		kgo.DialTimeout(consumerTimeout), kgo.RequestTimeoutOverhead(consumerTimeout), kgo.FetchMaxWait(consumerTimeout/2),
@@ -48,7 +48,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 		}
 		for _, r := range fetches.Records() {
 			for sub.Apply(ctx, messageOf(0, r)) != nil {
-				// Kafka delivers in order, and nothing again.
+				// Kafka does not redeliver a single record, so the consumer retries it here.
 				if err := server.Sleep(ctx, broker.RetryDelay); err != nil {
 					return err
 				}

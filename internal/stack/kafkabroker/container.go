@@ -13,22 +13,22 @@ import (
 )
 
 const (
-	// containedStart is where the official image has Kafka's own script.
+	// containerStartScript is the path of Kafka's start script in the official image.
 	containedStart = "/opt/kafka/bin/kafka-server-start.sh"
-	// containedDir takes the configuration, containedData what the broker keeps.
+	// containerDir holds the configuration, and containerData the broker's data.
 	containedDir  = "/outboxtest"
 	containedData = containedDir + "/data"
-	// containedScript starts Kafka on the configuration that it is given as $0: patient the
-	// first time, and not when the container is started again.
+	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeout on the first
+	// start only.
 	containedScript = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + patient + `; }
 exec ` + containedStart + ` "$0" "$@"`
 )
 
 var tagVersion = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 
-// contain starts the broker in a container, with the configuration of any own one. The
-// image's script for that takes only some of it, and is passed by. Clients are told to
-// come to a port, so it has to be the same inside and out.
+// startContainer starts the broker in a container, with the same configuration as a local broker. It bypasses the
+// image's setup script, which supports only some of the settings. The broker advertises its port to clients, so
+// the port must be the same inside and outside.
 func (k *Kafka) contain(ctx context.Context, o server.Options) error {
 	return server.OnFreePorts(ctx, portCount, func(free []int) error {
 		p := portsOf(free)
@@ -53,7 +53,7 @@ func (k *Kafka) contain(ctx context.Context, o server.Options) error {
 	})
 }
 
-// serves says whether a broker answers, as a part of its own cluster.
+// checkServing returns an error unless the broker answers and has joined its own cluster.
 func serves(ctx context.Context, addr string) error {
 	client, err := dial(addr)
 	if err != nil {

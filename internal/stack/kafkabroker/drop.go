@@ -29,10 +29,9 @@ func Drop(ctx context.Context, topic server.Thing) error {
 	return nil
 }
 
-// Drop deletes the stream's topics and returns when they are gone. On an own broker it
-// also deletes every topic that was made since, and all groups, for the next trial has
-// consumers of the same names: whoever was a member has to be dead by now. Calling it
-// again does nothing.
+// Drop deletes the stream's topics and waits until they are gone. On a managed broker it also deletes all topics
+// created since the stream was, and all groups, because the next trial's consumers have the same names. All group
+// members must be dead by now. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

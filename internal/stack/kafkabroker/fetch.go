@@ -10,11 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// readBytes is about how much one request asks for.
+// maxFetchBytes is the approximate size limit of one fetch response.
 const readBytes = 8 << 20
 
-// fetch reads partitions from where to where they say, on the broker itself and in no
-// group.
+// fetch reads the requested range of each partition. It asks the broker directly and joins no group.
 func (k *Kafka) fetch(ctx context.Context, parts []*part) error {
 	client, node, err := k.links()
 	if err != nil {
@@ -58,8 +57,8 @@ func (k *Kafka) fetch(ctx context.Context, parts []*part) error {
 
 type asked []*part
 
-// of finds a partition of a response, which has the topic's id since Kafka 3.1, and
-// its name before.
+// find returns the partition that a response refers to. Since Kafka 3.1 a response names the topic by its id, and
+// before that by its name.
 func (a asked) of(name string, id kadm.TopicID, number int32) *part {
 	for _, p := range a {
 		if p.number == number && (p.partition.topic == id || name != "" && p.name == name) {
@@ -69,12 +68,12 @@ func (a asked) of(name string, id kadm.TopicID, number int32) *part {
 	return nil
 }
 
-// fetchOf asks for what is missing of the partitions.
+// fetchRequestFor builds a request for the unread part of each partition.
 func fetchOf(parts []*part) (*kmsg.FetchRequest, asked) {
 	request := kmsg.NewPtrFetchRequest()
 	request.MinBytes, request.MaxBytes = 0, readBytes
-	request.IsolationLevel = 1 // committed
-	request.SessionEpoch = -1  // no session
+	request.IsolationLevel = 1 // read committed
+	request.SessionEpoch = -1  // no fetch session
 	var missing asked
 	for _, p := range parts {
 		if p.from >= p.to {
@@ -91,7 +90,7 @@ func fetchOf(parts []*part) (*kmsg.FetchRequest, asked) {
 	return request, missing
 }
 
-// add takes what the broker returned of a partition, up to where it is read.
+// add stores the fetched records that lie within the requested range.
 func (p *part) add(got *kmsg.FetchResponseTopicPartition, unpack kgo.Decompressor) error {
 	options := kgo.ProcessFetchPartitionOpts{Offset: p.from, IsolationLevel: kgo.ReadCommitted(), Topic: p.name, Partition: p.number}
 	read, next := kgo.ProcessFetchPartition(options, got, unpack, nil)

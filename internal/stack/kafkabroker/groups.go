@@ -16,25 +16,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// The types of groups (KIP-848), and what members of a classic one are.
+// The group types of KIP-848, and the protocol type of a classic group of consumers.
 const (
 	typeClassic  = "classic"
 	typeConsumer = "consumer"
 	consumers    = "consumer"
 )
 
-// group is a group of consumers as the broker describes it.
+// group is a consumer group as the broker describes it.
 type group struct {
 	name      string
-	newer     bool     // of the type consumer
-	members   []string // their ids
-	topics    []string // that they ask for or are given
+	newer     bool     // the group has the type "consumer" of KIP-848
+	members   []string // member ids
+	topics    []string // subscribed or assigned topics
 	committed kadm.OffsetResponses
 }
 
-// Consumers lists the groups that read the stream's topics, or retry topics. Pending are the records of
-// those topics that a group has not committed to have taken; how long the broker waits
-// for a member that is silent, its session timeout, it tells nobody.
+// Consumers lists the groups that read the stream's topics or retry topics. A record is pending until its group
+// has committed an offset past it. The broker does not report a group's session timeout, so AckWait stays zero.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +55,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	if err != nil || len(groups)+len(s.fetched) == 0 {
 		return nil, err
 	}
-	// What is there to be taken.
+	// Bring the ledger up to date with the records that exist.
 	if _, err := s.read(ctx, uint64(len(s.order))+1); err != nil {
 		return nil, err
 	}
@@ -79,14 +78,13 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return s.withParked(ctx, admin, list, groups, topics)
 }
 
-// pending counts the records that a group has still to take, lists those of partitions
-// of which it has committed no offset, and reports whether it reads any of the topics.
-// A group that is only forming does not say yet which, and counts as one that reads all
-// of an own broker's.
+// countPending counts the records that a group has not committed. It also lists those in partitions without any
+// committed offset, and reports whether the group reads any of the topics. A group that is still forming does not
+// show its topics yet. On a managed broker such a group counts as reading all topics.
 func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarked []broker.Place, reads bool) {
 	forming := len(g.topics) == 0 && len(g.members) > 0 && s.k.Own()
 	taken := map[partition]int64{}
-	fresh := map[partition]string{} // the topics' names, of those without an offset
+	fresh := map[partition]string{} // topic names of the partitions without a committed offset
 	for _, t := range topics {
 		if !forming && !slices.Contains(g.topics, t.Topic) {
 			continue
@@ -112,7 +110,7 @@ func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarke
 	return count, unmarked, reads
 }
 
-// groupsOf lists the groups of consumers that a broker knows, with their members.
+// listGroups returns the broker's consumer groups with their members.
 func groupsOf(ctx context.Context, admin *kadm.Client) ([]group, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
@@ -127,10 +125,10 @@ func groupsOf(ctx context.Context, admin *kadm.Client) ([]group, error) {
 		case (l.GroupType == "" || l.GroupType == typeClassic) && (l.ProtocolType == "" || l.ProtocolType == consumers):
 			err = g.describe(ctx, admin)
 		default:
-			continue // of Connect, of share groups, of Streams
+			continue // a Connect, Streams or share group
 		}
 		if errors.Is(err, kerr.GroupIDNotFound) {
-			continue // gone since
+			continue // the group was deleted meanwhile
 		}
 		if err != nil {
 			return nil, fmt.Errorf("describe the group %s: %w", g.name, err)
@@ -167,14 +165,13 @@ func (g *group) describeNewer(ctx context.Context, admin *kadm.Client) error {
 	return told.Err
 }
 
-// Hasten does nothing. A member that was killed keeps its partitions until its session
-// ends, and to take it out of its group sooner one has to know that it is dead: the
-// broker tells a member's id, client id and host, and nothing by which it could be told
-// from one that lives (not its connection, nor when it was last heard of).
+// ForceRedelivery does nothing. A killed member keeps its partitions until its session times out. To remove it
+// sooner, the caller must know that it is dead. The broker reports only a member's id, client id and host, and not
+// its connection or its last heartbeat.
 func (s *Stream) Hasten(context.Context, time.Duration) error { return nil }
 
-// Expel has dead members leave their groups, whose partitions go to those that are
-// left. One that the broker has given up already is no error.
+// RemoveMembers removes dead members from their groups, so that their partitions go to the remaining members. It
+// is not an error if the broker has removed a member already.
 func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 	if len(dead) == 0 {
 		return nil
@@ -198,8 +195,8 @@ func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 	return nil
 }
 
-// empty has all members leave a group. Their ids are enough for that, from any
-// connection: an administrator's tool does the same (KIP-345).
+// removeMembers makes all members in g.members leave the group. Any connection can do that with the member ids, as
+// Kafka's admin tools do (KIP-345).
 func (g group) empty(ctx context.Context, client *kgo.Client) error {
 	for _, id := range g.members {
 		if g.newer {

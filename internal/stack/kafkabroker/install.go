@@ -31,7 +31,7 @@ func javaServer() java.Server {
 	}
 }
 
-// train runs a broker that does what brokers do.
+// train runs a broker through a typical workload, so that Java records the classes that it loads.
 func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing Kafka's classes, once for all runs")
 	dir, err := os.MkdirTemp(o.Dir, "kafka-train-")
@@ -46,7 +46,7 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	return errors.Join(exercise(ctx, c.addr), java.End(ctx, c.Process()), os.RemoveAll(dir))
 }
 
-// exercise publishes and consumes, so that the classes for it are read.
+// exercise publishes and consumes one record, so that Java loads the classes for both.
 func exercise(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()

@@ -1,14 +1,8 @@
-// Package kafkabroker gives a job Kafka: a broker of one node (KRaft, controller and
-// broker in one process) on the Java of this machine, or one given by URL; the topics
-// of each trial, and what they hold.
+// Package kafkabroker gives a job a Kafka broker, the topics of each trial, and their log. A managed broker is a
+// single KRaft node, with controller and broker in one process. It runs on this machine's Java or in a container.
 //
-// An own broker listens on the loopback only and asks for no credentials, as a fresh
-// Kafka does: whoever is on this machine can use it while the run lasts.
-//
-// The files: install.go and train.go (the broker's Java archives, fetched once a user,
-// and what makes its start fast), config.go, child.go (its process), ready.go, stream.go
-// (the topics of a trial), log.go and fetch.go (what they hold), groups.go
-// (who reads them), drop.go.
+// A managed broker listens only on the loopback address. Like a fresh Kafka it asks for no credentials, so every
+// user of this machine can connect while the run lasts.
 package kafkabroker
 
 import (
@@ -30,10 +24,10 @@ import (
 )
 
 const (
-	// retryFirst and retryMost are how long our client waits until it tries again.
+	// The harness's client waits between minRetryDelay and maxRetryDelay before a retry.
 	retryFirst = 10 * time.Millisecond
 	retryMost  = 250 * time.Millisecond
-	// answerPatience bounds a question when the context does not.
+	// requestTimeout limits a request if the context has no earlier deadline.
 	answerPatience = 30 * time.Second
 )
 
@@ -46,10 +40,9 @@ type Kafka struct {
 	node   int32 // the broker's id
 }
 
-// Start starts a broker, or connects to the one given. The context bounds the start
-// only; the caller closes what is returned. The first start of a user fetches Kafka's
-// archives with mvn, which takes a minute or more. The error is a
-// [*server.MissingError] where this machine lacks what it takes.
+// Start starts a broker or connects to an external one. The context limits only the start. The caller closes the
+// broker. A user's first start downloads Kafka's jars with mvn, which takes a minute or more. The error is a
+// [*server.MissingError] if this machine lacks something.
 func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	k := &Kafka{Base: broker.NewBase(brokers.Kafka, o)}
 	var err error
@@ -73,7 +66,7 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	return k, nil
 }
 
-// find reads the URL of a broker given.
+// useExternal reads the URL of an external broker.
 func (k *Kafka) find(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
@@ -86,7 +79,7 @@ func (k *Kafka) find(address string) error {
 	return nil
 }
 
-// startHere starts a broker on this machine.
+// startLocal starts a broker as a process on this machine.
 func (k *Kafka) startHere(ctx context.Context, o server.Options) error {
 	in, err := javaServer().Install(ctx, o)
 	if err != nil {
@@ -100,8 +93,7 @@ func (k *Kafka) startHere(ctx context.Context, o server.Options) error {
 	return nil
 }
 
-// connect makes the harness's own client, in place of an earlier one, and returns
-// when the broker serves.
+// connect replaces the harness's client with a new one, and waits until the broker is serving.
 func (k *Kafka) connect(ctx context.Context) error {
 	client, err := dial(k.Addr())
 	if err != nil {
@@ -121,8 +113,8 @@ func (k *Kafka) connect(ctx context.Context) error {
 	return nil
 }
 
-// greet asks until the broker is a part of its own cluster, and returns its id. Of a
-// cluster of several the proxies would hide all but one.
+// awaitNodeID waits until the broker has joined its own cluster, and returns its id. It refuses a cluster of
+// several brokers, because the proxies would hide all but one of them.
 func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err error) {
 	for {
 		nodes, err := kadm.NewClient(client).ListBrokers(ctx)
@@ -144,7 +136,7 @@ func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err 
 	}
 }
 
-// dial makes a client, which connects when it is used.
+// dial returns a client that connects on first use.
 func dial(addr string) (*kgo.Client, error) {
 	return kgo.NewClient(
 		kgo.SeedBrokers(addr), kgo.ClientID(server.Application), kgo.DisableClientMetrics(), kgo.MetadataMinAge(retryFirst),
@@ -161,7 +153,7 @@ func (k *Kafka) disconnect() {
 	k.client = nil
 }
 
-// links are the harness's client and the broker's id.
+// currentClient returns the harness's client and the broker's id.
 func (k *Kafka) links() (*kgo.Client, int32, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -171,7 +163,7 @@ func (k *Kafka) links() (*kgo.Client, int32, error) {
 	return k.client, k.node, nil
 }
 
-// admin asks the broker for what is not in a topic.
+// admin returns a client for administrative requests.
 func (k *Kafka) admin() (*kadm.Client, error) {
 	client, _, err := k.links()
 	if err != nil {
@@ -183,12 +175,12 @@ func (k *Kafka) admin() (*kadm.Client, error) {
 // Codec implements [broker.Broker].
 func (k *Kafka) Codec() func() frame.Conversation { return new(kafkawire.Link).Conversation }
 
-// URL is how to connect to the broker itself: kafka://host:port.
+// URL returns kafka://host:port for a direct connection.
 func (k *Kafka) URL() string { return urlOf(k.Addr()) }
 
 func urlOf(addr string) string { return "kafka://" + addr }
 
-// Restart is that of [server.Life], after which the harness connects again.
+// Restart restarts the broker and reconnects the harness's client.
 func (k *Kafka) Restart(ctx context.Context) error {
 	if err := k.Life.Restart(ctx); err != nil {
 		return fmt.Errorf("restart: %w", err)
@@ -196,7 +188,7 @@ func (k *Kafka) Restart(ctx context.Context) error {
 	return k.connect(ctx)
 }
 
-// Close ends an own server, whose data goes with the stack.
+// Close disconnects and stops a managed broker.
 func (k *Kafka) Close() error {
 	k.disconnect()
 	return k.End()

@@ -13,24 +13,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// maxGone bounds how many records that nobody has read may be missing from the
-// beginning of a partition.
+// maxMissingRecords limits how many unread records may be missing from the beginning of a partition.
 const maxGone = 1 << 20
 
-// partition is one of a topic, told from one of an earlier topic of the same name.
+// partition identifies a partition by its topic's id, because an earlier topic may have had the same name.
 type partition struct {
 	topic  kadm.TopicID
 	number int32
 }
 
-// spot is where a record is.
+// recordID is the partition and offset of a record.
 type spot struct {
 	partition
 	offset int64
 }
 
-// ledger gives records their sequences. Kafka counts by partition, so a record has the
-// number in which it was first read, and keeps it: order[i] has the sequence i+1.
+// ledger assigns sequence numbers to records. Kafka numbers records only within a partition. So a record gets the
+// next number when it is first read, and keeps it: order[i] has the sequence i+1.
 type ledger struct {
 	order []spot
 	known map[spot]uint64
@@ -44,21 +43,20 @@ func (l *ledger) number(at spot) {
 	l.known[at] = uint64(len(l.order))
 }
 
-// part is a partition as it is being read.
+// partitionRead is the state of reading one partition.
 type part struct {
 	partition
-	name            string // of the topic
-	begin, from, to int64  // where the log begins; what is read
+	name            string // the topic's name
+	begin, from, to int64  // the first offset of the log, and the range to read
 	records         []*kgo.Record
 }
 
-// Log reads what the topics hold: every partition up to its end when it is asked, as a
-// consumer sees it that leaves out transactions which are open or aborted. Records that
-// are new to us are numbered by their time, those of a partition in their order.
+// Log reads every partition of the stream up to its current end. Like a read_committed consumer, it skips open and
+// aborted transactions. New records are numbered by their timestamps, and in offset order within a partition.
 //
-// Gone are records that were read before and are not there any more, and those that a
-// partition began with before anything was read of it, which it has dropped since.
-// Offsets in between that have no record, as the ends of transactions, are not.
+// Missing lists records that an earlier call saw and that are gone now. It also lists records that were deleted
+// from the beginning of a partition before any call saw them. Offsets that never held a record, such as
+// transaction markers, are not listed.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,13 +67,13 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	return log, nil
 }
 
-// read reads from a sequence on. The lock is held.
+// read reads the log from a sequence on. The caller holds the lock.
 func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerPatience)
 	defer cancel()
 	var parts []*part
 	var open bool
-	// On a busy machine the partitions of a new topic are without their leader for a while.
+	// On a busy machine the partitions of a new topic have no leader for a while.
 	err = insist(ctx, nil, func(ctx context.Context) (err error) {
 		parts, open, err = s.extent(ctx)
 		return err
@@ -112,8 +110,8 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 	return log, nil
 }
 
-// extent lists the partitions, and from where to where they hold something that a
-// consumer is shown. Open says that a transaction is, and may hide more.
+// visibleRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
+// means that an open transaction may hide more records.
 func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err error) {
 	admin, err := s.k.admin()
 	if err != nil {
@@ -131,12 +129,12 @@ func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err erro
 	if err != nil {
 		return nil, false, err
 	}
-	// The one that may grow meanwhile is asked for last.
+	// The committed offsets are requested last, because they may grow in between.
 	all, err := admin.ListEndOffsets(ctx, names...)
 	if err != nil {
 		return nil, false, err
 	}
-	ends, err := admin.ListCommittedOffsets(ctx, names...) // up to the first open transaction
+	ends, err := admin.ListCommittedOffsets(ctx, names...) // these end at the first open transaction
 	if err != nil {
 		return nil, false, err
 	}
@@ -155,7 +153,7 @@ func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err erro
 	return parts, open, nil
 }
 
-// dropped is an error when a stream that had topics made for it has none.
+// checkTopicsExist returns an error if the harness created topics for the stream and none is left.
 func (s *Stream) dropped(topics []kadm.TopicDetail) error {
 	if len(topics) == 0 && len(s.Plain()) == len(s.Names) {
 		return errors.New("its topics are not there")
@@ -163,8 +161,8 @@ func (s *Stream) dropped(topics []kadm.TopicDetail) error {
 	return nil
 }
 
-// take numbers the records that are new. Of the partitions the one goes on whose next
-// record is the oldest: that is near the order in which they were published.
+// numberNewRecords assigns sequences to the records that have none. It always continues with the partition whose
+// next record is the oldest, which approximates the order of publishing.
 func (s *Stream) take(parts []*part) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {
@@ -187,14 +185,14 @@ func (s *Stream) take(parts []*part) {
 	}
 }
 
-// since puts what was read into the order of its sequences.
+// logFrom returns the fetched records from a sequence on, in sequence order.
 func (s *Stream) since(from uint64, parts []*part) broker.Log {
 	log := broker.Log{Last: uint64(len(s.order))}
 	held := map[uint64]broker.Message{}
 	for _, p := range parts {
 		for _, r := range p.records {
-			// What has no number is a record of an offset that had none when it was read
-			// before, which does not happen.
+			// Every record has a number here, unless an offset that was empty in an earlier read now holds a
+			// record. Kafka does not do that.
 			if sequence := s.known[spot{p.partition, r.Offset}]; sequence >= from {
 				held[sequence] = messageOf(sequence, r)
 			}

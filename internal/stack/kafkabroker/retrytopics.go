@@ -11,13 +11,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// retryDelay is how long a consumer may leave a record in its retry topic. Its timer is its own, and the
-// broker knows nothing of it.
+// retryDelay is how long a consumer is allowed to leave a record in its retry topic. The broker knows nothing
+// about the consumer's real timer.
 const retryDelay = 5 * time.Minute
 
 var _ broker.Parking = (*Stream)(nil)
 
-// Parked takes note of the topics that consumers publish to.
+// ObserveRetryTopics implements [broker.RetryTopicObserver].
 func (s *Stream) Parked(fetched map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -27,10 +27,10 @@ func (s *Stream) Parked(fetched map[string]bool) {
 	s.parked.Names = slices.Sorted(maps.Keys(fetched))
 }
 
-// withParked adds to the consumers what waits for them in the topics that they have published to. Kafka
-// cannot give a single record back, so a consumer that wants to try one later copies it to such a topic and
-// commits past it. What waits in a topic that nobody reads is given up, as dead letters are.
-// The records of the logged topics are counted already.
+// addRetryTopics adds the records in retry topics to the pending counts of their consumers. Kafka cannot redeliver
+// a single record. So a consumer that wants to retry later copies the record to a retry topic and commits past it.
+// Records in a topic that no client reads count as dead letters and are ignored. Records in the logged topics are
+// already counted.
 func (s *Stream) withParked(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []group, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
 	if len(s.fetched) == 0 {
 		return list, nil
@@ -63,9 +63,9 @@ func (s *Stream) withParked(ctx context.Context, admin *kadm.Client, list []brok
 	return list, nil
 }
 
-// readers are the groups that read a topic. A client that assigns the partitions to itself is in none
-// until it commits an offset, and one that has yet to find the topic does not name it. Such a reader
-// stands here under the topic's name, with everything still to take.
+// readersOf returns the groups that read a topic. A client that assigns partitions to itself is in no group until
+// it commits an offset. A client that has not found the topic yet does not name it. For such a reader the result
+// has a placeholder group, for which all records are pending.
 func (s *Stream) readers(topic string, groups []group) (list []group) {
 	for _, g := range groups {
 		if slices.Contains(g.topics, topic) && (len(g.members) > 0 || s.fetched[topic]) {

@@ -14,30 +14,29 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Stream are the topics of one trial.
+// Stream is the set of topics of one trial.
 //
-// Without topics of its own in the layout it has one with a name of ours, and on an
-// own broker every topic that the target makes while the stream is there is part of
-// it: nothing else makes any. Where the layout names topics these are all that there
-// is to the log, so that what a target keeps for itself (its offsets, its dead letters)
-// is none of it; a name with * takes every topic that it fits, as soon as it is there.
+// If the layout names no topics, the stream has one generated topic. On a managed broker it then also includes
+// every topic that is created while the stream exists, because only the target creates topics there. If the layout
+// names topics, the log covers only those, so the target's own topics (offsets, dead letters) stay out of it. A
+// name with * covers every matching topic as soon as that exists.
 type Stream struct {
 	broker.Names
 	k       *Kafka
-	named   bool // by the layout
+	named   bool // the layout names the topics
 	before  map[kadm.TopicID]bool
 	release func()
 
 	mu sync.Mutex
 	ledger
-	// parked are the topics that consumers publish to, and fetched says of each whether a client reads it.
+	// retryTopics covers the topics that consumers publish to. fetched says for each of them whether a client
+	// reads it.
 	parked  *Stream
 	fetched map[string]bool
 }
 
-// Stream makes the topics of a layout, or one with a name of its own. On an own broker
-// a topic that is there already is dropped first: a client of the trial before may have
-// made it again.
+// NewStream creates the layout's topics, or one topic with a generated name. On a managed broker it first deletes
+// existing topics with those names, because a client of the previous trial may have recreated them.
 func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	s := &Stream{k: k, Names: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
 	if !s.named {
@@ -81,7 +80,7 @@ func (s *Stream) make(ctx context.Context) error {
 	return createTopics(ctx, admin, s.Plain()...)
 }
 
-// find returns the topics that are there now and belong to the stream.
+// currentTopics returns the existing topics that belong to the stream.
 func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDetail, error) {
 	there, err := admin.ListTopics(ctx)
 	if err != nil {
@@ -97,7 +96,7 @@ func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDeta
 	return found, nil
 }
 
-// createTopics makes topics and returns when they can be written and read.
+// createTopics creates topics and waits until they can be written and read.
 func createTopics(ctx context.Context, admin *kadm.Client, names ...string) error {
 	if len(names) == 0 {
 		return nil
@@ -116,7 +115,7 @@ func createTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 	return err
 }
 
-// deleteTopics deletes topics and returns when nobody is told of them any more.
+// deleteTopics deletes topics and waits until the broker no longer lists them.
 func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) error {
 	if len(names) == 0 {
 		return nil
@@ -141,7 +140,7 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 // pause waits before a request is sent again.
 func pause(ctx context.Context) error { return server.Sleep(ctx, retryFirst) }
 
-// Address is how to connect through the given host:port; empty is the broker's own.
+// Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
 	return broker.Address{URL: urlOf(cmp.Or(addr, s.k.Addr()))}
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// ready has an own broker make what its first transaction and its first group need.
-// Until that is there it turns clients away, for a second or more: too long for a relay
-// that holds locks, and a consumer's first message comes late.
+// warmUp makes a managed broker create its internal topics for transactions and groups. Until they exist, the
+// broker refuses clients for a second or more. That is too long for a relay that holds locks, and it delays a
+// consumer's first message.
 func (k *Kafka) ready(ctx context.Context) error {
 	if !k.Own() {
 		return nil
@@ -41,15 +41,15 @@ func (k *Kafka) beginTransactions(ctx context.Context) error {
 	return kerr.ErrorForCode(answer.ErrorCode)
 }
 
-// beginGroups asks for the offsets of a group that there is not.
+// initGroups asks for the offsets of a group that does not exist.
 func (k *Kafka) beginGroups(ctx context.Context) error {
 	_, err := kadm.NewClient(k.client).FetchOffsets(ctx, server.Application)
 	return err
 }
 
-// insist tries again for as long as the broker says that it will do later what it is
-// asked for: the client gives up after some tries, which a busy machine outlasts. It
-// returns the last error when the context or the broker's process has ended; nil never ends.
+// retryWhileRetriable calls try until it returns something other than a retriable Kafka error. The client library
+// gives up after a few attempts, which is too early on a busy machine. If the context ends or the channel ended is
+// closed, the last error is returned. That channel may be nil.
 func insist(ctx context.Context, ended <-chan struct{}, try func(context.Context) error) error {
 	for pause := retryFirst; ; pause = min(2*pause, retryMost) {
 		err := try(ctx)

@@ -9,15 +9,15 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// backoff is the longest step of a consumer's backoff that an unacknowledged message may have come
-// to; 0 where none was delivered twice, since the server shows the first step as ack_wait. The last
-// step would not do in its place: it is often an hour, and no message gets there.
+// longestBackoff returns the longest step of a consumer's backoff list that an unacknowledged message may have
+// reached. It returns 0 if no message was redelivered, because the server reports the first step as ack_wait.
+// Simply using the last step would be wrong: it is often an hour, and no message gets that far.
 func (s *Stream) backoff(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
 	steps := info.Config.BackOff
 	if len(steps) == 0 || info.NumRedelivered == 0 || info.NumAckPending == 0 {
 		return 0, nil
 	}
-	// The server counts a consumer's deliveries, and does not tell those of one message.
+	// The server counts deliveries for each consumer, not for each message.
 	deliveries := int(info.Delivered.Consumer)
 	repeats := deliveries - int(info.AckFloor.Consumer) - info.NumAckPending
 	if info.Config.DeliverPolicy == jetstream.DeliverAllPolicy {
@@ -27,11 +27,11 @@ func (s *Stream) backoff(ctx context.Context, info *jetstream.ConsumerInfo) (tim
 		}
 		repeats = min(repeats, deliveries-(all-int(info.NumPending)))
 	}
-	most := max(1, repeats-(info.NumRedelivered-1)) // each of the others had one repeat at least
+	most := max(1, repeats-(info.NumRedelivered-1)) // each other redelivered message used at least one redelivery
 	return slices.Max(steps[:min(most+1, len(steps))]), nil
 }
 
-// messagesFor counts the messages of the stream that pass a consumer's filters, which never overlap.
+// countMessagesFor counts the stream's messages that pass a consumer's filters. The filters never overlap.
 func (s *Stream) messagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
 	_, js, _ := s.n.links()
 	stream, err := js.Stream(ctx, s.name)

@@ -12,7 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// child is the process of an own broker.
+// child is the process of a managed broker.
 type child struct {
 	server.Child
 	config config
@@ -40,11 +40,11 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	return nil
 }
 
-// Restart is that of [server.Own]. The first start is on any port.
+// Restart implements [server.Managed]. The first start lets the server choose its port.
 func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.talk) }
 
 func (c *child) talk(ctx context.Context, p *proc.Process) error {
-	// A program that does not listen may have ended already: what it said tells more.
+	// The write fails if the program has already exited. Its output then explains more than the write error.
 	told := json.NewEncoder(p.Stdin()).Encode(c.config)
 	line, err := p.ReadLine(ctx)
 	if err != nil {

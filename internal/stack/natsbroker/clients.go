@@ -12,26 +12,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Client is a connection to an own broker, as the server sees it.
+// Client is a connection to a managed broker, as the server reports it.
 type Client struct {
-	// ID is the number that the server gave the client, in its INFO too.
+	// ID is the number that the server gave the client. It also appears in the server's INFO message.
 	ID uint64
-	// Name is what the client calls itself.
+	// Name is the name that the client gave itself.
 	Name string
 	// Addr is the client's host:port.
 	Addr string
-	// Ours is set for the harness's own connections.
+	// FromHarness is set for the harness's own connections.
 	Ours bool
 }
 
-// connectionsPatience bounds the question when the context does not.
+// connectionsTimeout limits listing the connections if the context has no earlier deadline.
 const connectionsPatience = 10 * time.Second
 
-// connectionsPage is how many connections are asked for at once.
+// connectionsPageSize is the number of connections in one reply.
 const connectionsPage = 1024
 
-// Connections lists the clients of an own broker, all accounts together. The
-// error is server.ErrUnknown for a server given by URL: its list is for its operators.
+// Connections lists the clients of all accounts on a managed broker. For an external server the error wraps
+// server.ErrUnknown, because only its operators may see that list.
 func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
 	if !n.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", n.Addr(), server.ErrUnknown)
@@ -42,8 +42,7 @@ func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
 	var all []Client
 	for {
 		request := fmt.Appendf(nil, `{"limit":%d,"offset":%d}`, connectionsPage, len(all))
-		// The monitoring service of the system account; the answer is that of
-		// the endpoint /connz.
+		// The system account's monitoring service gives the same answer as the HTTP endpoint /connz.
 		reply, err := system.RequestWithContext(ctx, "$SYS.REQ.SERVER.PING.CONNZ", request)
 		if err != nil {
 			return nil, fmt.Errorf("list the connections of the broker: %w", err)
@@ -89,7 +88,8 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 	return page, answer.Data.Total, nil
 }
 
-// Strangers are the clients whose server's id is not among the carried ones.
+// UnproxiedConnections implements [broker.Broker] by comparing the server's client ids with those that the proxies
+// have seen.
 func (n *NATS) Strangers(ctx context.Context, carried []uint64) ([]string, error) {
 	clients, err := n.Connections(ctx)
 	if err != nil {

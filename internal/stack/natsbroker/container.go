@@ -14,13 +14,12 @@ import (
 
 const (
 	logFile = "nats.log"
-	// containedConfig and containedStore are paths in the container.
+	// containerConfig and containerStore are paths inside the container.
 	containedConfig = "/outboxtest.conf"
 	containedStore  = "/data"
 )
 
-// contain starts the server in a container, with the accounts and the bounds of any own
-// one.
+// startContainer starts the server in a container, with the same accounts and limits as a local server.
 func (n *NATS) contain(ctx context.Context, o server.Options) error {
 	c := newConfig(containedStore)
 	text := accountsOf(c)

@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// The headers of an answer to a direct get, see ADR-31 of the NATS project.
+// The headers of a reply to a direct get. See ADR-31 of the NATS project.
 const (
 	headerStream   = "Nats-Stream"
 	headerSubject  = "Nats-Subject"
@@ -29,13 +29,13 @@ const (
 )
 
 const (
-	// readBatch is how many messages one request asks for.
+	// readBatchSize is the number of messages that one request asks for.
 	readBatch = 1000
-	// readPatience bounds the wait for one batch when the context does not.
+	// readTimeout limits reading the log if the context has no earlier deadline.
 	readPatience = 30 * time.Second
 )
 
-// Log reads the log from a sequence on; 0 and 1 are its beginning.
+// Log implements [broker.Stream].
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	log, err := s.readLog(ctx, max(from, 1))
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
-	stream, err := js.Stream(ctx, s.name) // asks the server
+	stream, err := js.Stream(ctx, s.name) // this call fetches the current state
 	if s.absent(err) {
 		return broker.Log{}, nil
 	}
@@ -82,7 +82,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	return log, nil
 }
 
-// gaps are the sequences from first to last that no message has.
+// missingSequences returns the sequences from first to last that no message has.
 func gaps(messages []broker.Message, first, last uint64) []uint64 {
 	var gone []uint64
 	for _, m := range messages {
@@ -97,8 +97,8 @@ func gaps(messages []broker.Message, first, last uint64) []uint64 {
 	return gone
 }
 
-// batch reads some messages from a sequence on, none after last. An empty batch
-// is the end.
+// readBatch reads some of the messages with sequences between from and last. An empty batch means that there are
+// no more.
 func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
 	if !direct || !readsBatches(s.n.ServerVersion) {
 		return one(ctx, conn, s.name, from, last)
@@ -129,27 +129,27 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 		if err != nil {
 			return nil, err
 		}
-		// A batch counts messages, not sequences: with gaps it reaches further.
+		// The server counts messages, not sequences, so after a gap a batch can reach past last.
 		if m.Sequence <= last {
 			batch = append(batch, m)
 		}
 	}
 }
 
-// readsBatches: servers have batches of direct gets since 2.11.
+// supportsBatchGet reports whether a server has batched direct gets, which came with 2.11.
 func readsBatches(version string) bool { return since(version, 11) }
 
-// since reports whether a server's version is 2.least or later.
+// versionAtLeast reports whether a server's version is 2.minMinor or later.
 func since(version string, least int) bool {
 	var major, minor int
 	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor)
 	return err == nil && (major > 2 || major == 2 && minor >= least)
 }
 
-// noMessage is the error code of JetStream for a sequence that it does not hold.
+// codeNoMessage is JetStream's error code for a sequence that the stream does not hold.
 const noMessage = 10037
 
-// one reads the next message in the way of older servers.
+// readNext reads the next message with a plain get, which older servers support too.
 func one(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
 	for seq := from; seq <= last; seq++ {
 		answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+name, fmt.Appendf(nil, `{"seq":%d}`, seq))
@@ -167,7 +167,7 @@ func one(ctx context.Context, conn *nats.Conn, name string, from, last uint64) (
 	return nil, nil
 }
 
-// parseGot takes the stored message out of the answer to a plain get.
+// parseGetReply extracts the stored message from the reply to a plain get.
 func parseGot(data []byte) (m broker.Message, found bool, err error) {
 	var got struct {
 		Message *struct {
@@ -202,8 +202,8 @@ func parseGot(data []byte) (m broker.Message, found bool, err error) {
 	return m, true, nil
 }
 
-// parseStored takes the stored message out of the answer to a direct get. The
-// broker puts its headers behind the message's own.
+// parseDirectGetReply extracts the stored message from the reply to a direct get. The server appends its own
+// headers after the message's.
 func parseStored(answer *nats.Msg) (broker.Message, error) {
 	last := func(name string) string {
 		values := answer.Header[name]

@@ -16,24 +16,24 @@ import (
 	ours "github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// What an own broker may hold, in bytes: more than any run puts into it.
+// The storage limits of a managed broker, in bytes. No run comes near them.
 const (
 	maxMemory = 1 << 30
 	maxStore  = 64 << 30
 )
 
-// config is what the stack tells its broker's process, as one line on
-// standard input: credentials do not belong on a command line.
+// config is what the harness sends to the broker's process, as one line on standard input. A command line would
+// expose the credentials.
 type config struct {
 	Store          string `json:"store"`
-	Port           int    `json:"port"` // 0 for any
+	Port           int    `json:"port"` // 0 lets the server choose
 	User           string `json:"user"`
 	Password       string `json:"password"`
 	SystemUser     string `json:"system_user"`
 	SystemPassword string `json:"system_password"`
 }
 
-// newConfig draws the credentials of a server.
+// newConfig returns a configuration with random passwords.
 func newConfig(store string) config {
 	return config{
 		Store: store, User: ours.User, Password: rand.Text(),
@@ -41,20 +41,18 @@ func newConfig(store string) config {
 	}
 }
 
-// ready is what the process answers, as one line on standard output, once
-// it listens.
+// readyMessage is the line that the broker's process prints on standard output once it is listening.
 type ready struct {
 	Port    int    `json:"port"`
 	Version string `json:"version"`
 	Error   string `json:"error,omitempty"`
 }
 
-// Role is the name under which our own binary runs the broker.
+// Role is the role in which the harness's own binary runs the NATS server.
 const Role = "harness/nats"
 
-// Main is the main function of the process that [server.Options] starts: a NATS
-// server with JetStream on file storage, until the context ends or standard
-// input does.
+// Main is the main function of that role. It runs a NATS server with JetStream on file storage, until the context
+// or standard input ends.
 func Main(ctx context.Context) error {
 	return serveNATS(ctx, os.Stdin, os.Stdout)
 }
@@ -80,7 +78,7 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 		return fmt.Errorf("say that the broker is ready: %w", err)
 	}
 	ended := make(chan struct{})
-	// It ends with its pipe, at the latest with the process.
+	// This goroutine ends when the pipe closes, or else with the process.
 	go func() {
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, lines)
@@ -92,9 +90,8 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	return nil
 }
 
-// accountsOf is a configuration with two accounts, of which JSON is a form. The
-// clients' is not the global one: with that and the system account alone the
-// server lets in who gives no password.
+// accountsConfig returns a server configuration with two accounts, to be written as JSON. Clients do not use the
+// global account: with only that and the system account, the server admits clients without a password.
 func accountsOf(c config) map[string]any {
 	type login struct {
 		User     string `json:"user"`
@@ -109,8 +106,7 @@ func accountsOf(c config) map[string]any {
 	}
 }
 
-// startNATS starts a server and waits until it listens. Its durability is that
-// of a default server.
+// startNATS starts a server and waits until it listens. The server has the default durability settings.
 func startNATS(c config) (*server.Server, error) {
 	accounts, err := json.Marshal(accountsOf(c))
 	if err != nil {
@@ -118,14 +114,14 @@ func startNATS(c config) (*server.Server, error) {
 	}
 	options := &server.Options{}
 	if err := options.ProcessConfigString(string(accounts)); err != nil {
-		// Not the error: it may quote the text.
+		// The original error is not included, because it may quote a password.
 		return nil, errors.New("make the broker: it refuses its accounts")
 	}
 	options.ServerName, options.Host, options.Port = ours.Application, "127.0.0.1", c.Port
 	if c.Port == 0 {
 		options.Port = server.RANDOM_PORT
 	}
-	options.NoSigs = true // the process is ended by the stack and by nothing else
+	options.NoSigs = true // only the stack stops this process
 	options.JetStream, options.StoreDir = true, c.Store
 	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemory, maxStore
 	s, err := server.NewServer(options)
@@ -133,7 +129,7 @@ func startNATS(c config) (*server.Server, error) {
 		return nil, fmt.Errorf("make the broker: %w", err)
 	}
 	s.ConfigureLogger()
-	go s.Start() // returns at once; Shutdown ends what it started
+	go s.Start() // Start returns at once, and Shutdown stops what it started
 	if !s.ReadyForConnections(ours.StartPatience) {
 		s.Shutdown()
 		return nil, fmt.Errorf("the broker does not listen on port %d within %v: is it taken?", c.Port, ours.StartPatience)

@@ -1,6 +1,5 @@
-// Package natsbroker gives a job NATS with JetStream: its server, a child process
-// that is our own binary, or one given by URL; a stream for each trial, and what
-// that holds.
+// Package natsbroker gives a job a NATS server with JetStream, a stream for each trial, and that stream's log. A
+// managed server is the harness's own binary in a child process, or a container.
 package natsbroker
 
 import (
@@ -25,17 +24,17 @@ import (
 type NATS struct {
 	broker.Base
 	address *url.URL // with credentials
-	// operator logs in to the system account of an own server.
+	// systemLogin holds the credentials for the system account of a managed server.
 	operator *url.Userinfo
 
 	mu     sync.Mutex
 	conn   *nats.Conn
 	js     jetstream.JetStream
-	system *nats.Conn // nil for a server given by URL
+	system *nats.Conn // nil for an external server
 }
 
-// Start starts a server, or connects to the one given. The context bounds the
-// start only; the caller closes what is returned.
+// Start starts a server or connects to an external one. The context limits only the start. The caller closes the
+// broker.
 func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	n := &NATS{Base: broker.NewBase(brokers.NATS, o)}
 	var err error
@@ -56,7 +55,7 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	return n, nil
 }
 
-// find reads the URL of a server given.
+// useExternal reads the URL of an external server.
 func (n *NATS) find(address string) error {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -67,13 +66,13 @@ func (n *NATS) find(address string) error {
 	return nil
 }
 
-// owns takes over a server that runs.
+// adopt records a managed server that has just started.
 func (n *NATS) owns(o server.Own, addr string, c config) {
 	n.Started, n.ServerAddr, n.operator = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
 	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
 }
 
-// connect makes the harness's own connections, in place of earlier ones.
+// connect replaces the harness's connections with new ones.
 func (n *NATS) connect(ctx context.Context) error {
 	conn, err := dial(ctx, n.address)
 	if err != nil {
@@ -140,10 +139,10 @@ func (n *NATS) Codec() func() frame.Conversation {
 	return func() frame.Conversation { return natswire.NewLogin(login.User, login.Password) }
 }
 
-// URL is how to connect to the server itself.
+// URL implements [broker.Broker].
 func (n *NATS) URL() string { return n.address.String() }
 
-// Restart is that of [server.Life], after which the harness connects again.
+// Restart restarts the server and reconnects the harness's clients.
 func (n *NATS) Restart(ctx context.Context) error {
 	if err := n.Life.Restart(ctx); err != nil {
 		return fmt.Errorf("restart: %w", err)
@@ -151,7 +150,7 @@ func (n *NATS) Restart(ctx context.Context) error {
 	return n.connect(ctx)
 }
 
-// Close ends an own server, whose data goes with the stack.
+// Close disconnects and stops a managed server.
 func (n *NATS) Close() error {
 	n.disconnect()
 	return n.End()

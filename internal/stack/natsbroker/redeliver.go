@@ -8,20 +8,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// hastenPatience bounds the wait until the broker has taken what it is told, when
-// the context does not.
+// flushTimeout limits the wait until the server has received the NAKs.
 const hastenPatience = 10 * time.Second
 
-// Hasten has the broker deliver again, within the given time, what is not
-// acknowledged by then, to the consumers that asked for a longer wait. What they
-// asked for stays as it is: a client that declares its consumer again, as after a
-// restart, is refused by the server where the two differ.
+// ForceRedelivery makes the server redeliver unacknowledged messages within the given time, to consumers that
+// asked for a longer wait. It does not change the consumers' configuration. A restarted client declares its
+// consumer again, and the server would refuse it if the configuration differed.
 //
-// A refusal (-NAK) with a delay does it, as a client would send one. The server
-// goes by the stream sequence in the subject, passes over what is not
-// outstanding, and of the consumer sequence asks only that it has been given
-// out: nats-server, server/consumer.go, processNak; the subject and the delay are
-// those of ADR-15 and of the nats.go client.
+// Instead it sends a -NAK with a delay for each message, as a client would. The server finds the message by the
+// stream sequence in the subject, and ignores messages that are not outstanding. It accepts any consumer sequence
+// that it has already assigned (nats-server, server/consumer.go, processNak). The subject and the delay follow
+// ADR-15 and the nats.go client.
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	conn, _, _ := s.n.links()
 	infos, err := s.consumers(ctx)
@@ -37,8 +34,8 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 		if info.NumAckPending == 0 || wait <= within {
 			continue
 		}
-		// The server adds to the delay what a message's step of the backoff is longer than ack_wait.
-		// It takes a delay below zero.
+		// The server adds the difference between a message's backoff step and ack_wait to the delay, so that
+		// difference is subtracted here. The server accepts a negative delay.
 		refusal := fmt.Appendf(nil, `-NAK {"delay": %d}`, (within - (wait - info.Config.AckWait)).Nanoseconds())
 		for seq := info.AckFloor.Stream + 1; seq <= info.Delivered.Stream; seq++ {
 			subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.%d.0", s.name, info.Name, seq, info.Delivered.Consumer, time.Now().UnixNano())
@@ -55,5 +52,5 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	return nil
 }
 
-// Expel does nothing: a consumer has no place that somebody else could want.
+// RemoveMembers does nothing, because NATS has no consumer groups.
 func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }

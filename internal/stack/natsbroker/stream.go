@@ -18,17 +18,17 @@ type Stream struct {
 	subjects []string
 	n        *NATS
 	release  func()
-	// theirs: the roles make it, with a configuration of their own.
+	// createdByTarget means that the target creates the stream, with its own configuration.
 	theirs bool
 }
 
-// errTheirs: what a target makes on a server given we would have to remove.
+// errTargetStreamOnExternal exists because the harness would have to delete the target's stream from the user's
+// server.
 var errTheirs = errors.New("the target makes its stream itself, which is for a server that the harness starts: leave --broker out")
 
-// Stream makes a stream with file storage and a name of its own. Without
-// subjects it gets one of its own; those given must not be taken by another
-// stream of the server, so the one of the trial before is dropped first. The
-// caller drops it.
+// NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
+// gets a generated one. Two streams cannot share a subject, so the previous trial's stream must be dropped first.
+// The caller drops the stream.
 func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	if l.Stream != "" {
 		if !n.Own() {
@@ -47,9 +47,9 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 	_, js, _ := n.links()
 	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
-		// For reading the log without a consumer.
+		// Direct gets let the harness read the log without a consumer.
 		AllowDirect: true,
-		// A relay that publishes in batches has a stream that takes them. Older servers refuse these keys.
+		// Some relays publish in batches. Older servers refuse these two settings.
 		AllowAtomicPublish: since(n.ServerVersion, 12), AllowBatchPublish: since(n.ServerVersion, 14),
 	})
 	if err != nil {
@@ -58,24 +58,23 @@ func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, erro
 	return s, nil
 }
 
-// Name is its name on the server.
+// Name implements [broker.Stream].
 func (s *Stream) Name() string { return s.name }
 
-// Topics are the subjects that it takes.
+// Topics returns the stream's subjects.
 func (s *Stream) Topics() []string { return s.subjects }
 
-// Topic is a subject to publish to.
+// Topic returns a subject to publish to.
 func (s *Stream) Topic() string { return publishSubject(s.subjects) }
 
-// Address is how to connect through the given host:port; empty is the server's own.
+// Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
 	u := *s.n.address
 	u.Host = cmp.Or(addr, u.Host)
 	return broker.AddressOf(&u)
 }
 
-// publishSubject is the subject to give to who publishes to a stream: its first
-// subject without wildcards, or a subject that its first pattern takes.
+// publishSubject returns the first subject without wildcards, or else a subject that matches the first pattern.
 func publishSubject(subjects []string) string {
 	for _, s := range subjects {
 		if !strings.ContainsAny(s, "*>") {
@@ -133,7 +132,7 @@ func (s *Stream) consumers(ctx context.Context) (list []*jetstream.ConsumerInfo,
 	return list, nil
 }
 
-// absent reports whether an error says that the roles have not made their stream yet.
+// notCreatedYet reports whether an error means that the target has not created its stream yet.
 func (s *Stream) absent(err error) bool {
 	return s.theirs && errors.Is(err, jetstream.ErrStreamNotFound)
 }

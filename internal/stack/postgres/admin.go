@@ -8,11 +8,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// closePatience bounds the goodbye on a connection.
+// closeTimeout limits how long closing a connection may take.
 const closePatience = time.Second
 
-// admin is one connection to the administrative database, made when it is needed
-// and made again when the server was away.
+// adminConn is one connection to the administrative database. It connects on first use, and reconnects after the
+// server was down.
 type admin struct {
 	config *pgx.ConnConfig
 
@@ -20,11 +20,11 @@ type admin struct {
 	conn *pgx.Conn
 }
 
-// do has the connection for itself.
+// withConn calls use with exclusive access to the connection.
 func (a *admin) do(ctx context.Context, use func(*pgx.Conn) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	// A server that was restarted shows only when it is asked.
+	// The client notices a restart of the server only when it sends something.
 	if a.conn != nil && (a.conn.IsClosed() || a.conn.Ping(ctx) != nil) {
 		bye(a.conn)
 		a.conn = nil
@@ -46,7 +46,7 @@ func (a *admin) exec(ctx context.Context, sql string) error {
 	})
 }
 
-// scan reads the one row of a query.
+// scan runs a query and reads its single row.
 func (a *admin) scan(ctx context.Context, sql string, args []any, into ...any) error {
 	return a.do(ctx, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, sql, args...).Scan(into...) })
 }
@@ -60,7 +60,7 @@ func (a *admin) close() {
 	}
 }
 
-// bye closes a connection; what goes wrong with that matters to nobody.
+// closeConn closes a connection and ignores errors, because the connection is no longer needed.
 func bye(conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
 	defer cancel()

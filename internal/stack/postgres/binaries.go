@@ -13,18 +13,18 @@ import (
 	"strconv"
 )
 
-// leastPostgres is the oldest major version that can drop a database by force.
+// minMajorVersion is the oldest PostgreSQL that has DROP DATABASE WITH (FORCE).
 const leastPostgres = 13
 
-// binaries is a folder with a Postgres of a known version.
+// binaries is a folder with the programs of one PostgreSQL version.
 type binaries struct {
 	dir     string
-	version string // as postgres --version says it: 15.4
+	version string // as postgres --version prints it: 15.4
 	major   int
 }
 
-// usualPlaces are the folders of distributions and installers that do not put
-// the server's binaries on the PATH.
+// commonInstallDirs lists the folders of distributions and installers that do not put the server's programs on the
+// PATH.
 func usualPlaces() []string {
 	return []string{
 		"/usr/lib/postgresql/*/bin",
@@ -37,8 +37,7 @@ func usualPlaces() []string {
 	}
 }
 
-// findBinaries looks on the path first, then in the places, the newest version
-// first.
+// findBinaries returns the first usable PostgreSQL on the path, or else the newest one in the given places.
 func findBinaries(ctx context.Context, path string, places []string) (binaries, error) {
 	var why []error
 	for _, dir := range filepath.SplitList(path) {
@@ -78,7 +77,7 @@ func findBinaries(ctx context.Context, path string, places []string) (binaries, 
 var versionPattern = regexp.MustCompile(`\(PostgreSQL\) ((\d+)\S*)`)
 
 func binariesIn(ctx context.Context, dir string) (binaries, error) {
-	// Links lead to the folder with everything: initdb looks for postgres beside it.
+	// A symbolic link is resolved because initdb looks for postgres in its own real folder.
 	program, err := filepath.EvalSymlinks(filepath.Join(dir, "postgres"))
 	if err != nil {
 		return binaries{}, fmt.Errorf("%s: %w", dir, err)

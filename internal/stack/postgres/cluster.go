@@ -18,52 +18,53 @@ import (
 )
 
 const (
-	// stopPatience bounds an orderly stop; then the server is killed.
+	// stopTimeout limits a clean shutdown. After that the server is killed.
 	stopPatience = 5 * time.Second
-	// postgresLog is the name of an own server's log in the stack's folder.
+	// postgresLog is the name of a managed server's log file in the stack's folder.
 	postgresLog = "postgres.log"
 )
 
-// cluster is a Postgres of our own: its data, and its process while one runs.
+// cluster is a managed PostgreSQL on this machine: its data folder and its process.
 type cluster struct {
 	server.Child
 	Options
 	bin      binaries
-	data     string // the server's user's
+	data     string // the data folder, owned by the server's user
 	password string
 	user     *proc.Credential
-	release  func() // takes back the guard's order to remove the memory segment
+	release  func() // cancels the guard's task to remove the shared memory segment
 	port     int
 }
 
-// serverSettings are those of an own server. What is not named is at its default,
-// synchronous_commit above all.
+// serverSettings returns the settings of a managed server. All other settings keep their defaults, above all
+// synchronous_commit.
 func serverSettings() map[string]string {
 	return map[string]string{
 		"listen_addresses":        "127.0.0.1",
 		"unix_socket_directories": "",
-		// Logical decoding is for targets that read the log.
+		// Some targets read the write-ahead log by logical decoding.
 		"wal_level":                 "logical",
 		"max_prepared_transactions": "20",
 		"max_connections":           "200",
-		// A crash of processes loses nothing that the kernel has taken, and
-		// tears no page.
+		// Faults kill processes, not the machine. That loses nothing that the kernel has accepted, and tears no
+		// page.
 		"fsync":            "off",
 		"full_page_writes": "off",
 		"shared_buffers":   "32MB",
 		"max_wal_size":     "256MB",
 		"min_wal_size":     "32MB",
-		// A trial's database lives for seconds: there is nothing to clean, and
-		// a worker would hold back the xmin horizon at random moments.
+		// A trial's database lives for seconds, so there is nothing to vacuum. A vacuum worker would also hold
+		// back the xmin horizon at random moments.
 		"autovacuum": "off",
-		// Segments in the data folder go with it; others survive a kill -9.
+		// With mmap the segments are files in the data folder and are removed with it. Other kinds survive a kill
+		// -9.
 		"dynamic_shared_memory_type": "mmap",
 		"lc_messages":                "C",
 		"log_timezone":               "UTC",
 	}
 }
 
-// settingFlags are the arguments of postgres for settings, with others put over them.
+// settingFlags returns the arguments of postgres for the settings, with the overrides applied.
 func settingFlags(settings, over map[string]string) (flags []string) {
 	maps.Copy(settings, over)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
@@ -72,7 +73,7 @@ func settingFlags(settings, over map[string]string) (flags []string) {
 	return flags
 }
 
-// createData makes the data of a cluster. It is ready to be started.
+// createData creates the cluster's data folder, after which the cluster can start.
 func (c *cluster) createData(ctx context.Context) (err error) {
 	c.release = func() {}
 	if c.user, err = serverUser(); err != nil {
@@ -87,8 +88,8 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 	if err := c.makeFolder(c.data); err != nil {
 		return err
 	}
-	// Before the server can make its segment of shared memory, which outlives a
-	// kill -9 of it.
+	// The server's shared memory segment survives a kill -9, so the guard must know about it before the server
+	// starts.
 	if c.release, err = server.Undo(c.Guard, undoSegment, c.data); err != nil {
 		return err
 	}
@@ -98,8 +99,8 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 	return c.initdb(ctx, c.data)
 }
 
-// serverEnvironment is little, so that nothing of the user's (PGPORT,
-// PGOPTIONS, a locale) reaches an own server.
+// serverEnvironment is minimal, so that the user's settings (PGPORT, PGOPTIONS, a locale) do not reach a managed
+// server.
 func serverEnvironment() []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "TZ=UTC"}
 }
@@ -112,22 +113,21 @@ func (c *cluster) start(ctx context.Context) error {
 	})
 }
 
-// Restart is that of [server.Own]: the server takes connections after its recovery.
+// Restart implements [server.Managed]. It returns when the server has finished its recovery.
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
 		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.Dir, postgresLog), MaxLog: c.MaxLog,
 		User: c.user, Guard: c.Guard, Secrets: []string{c.password},
-		// Its backends are in sessions of their own, without their environment.
+		// The backends start their own sessions and wipe their environment, so only their parent identifies them.
 		Tree: true,
 	}, func(ctx context.Context, p *proc.Process) error {
 		return server.Await(ctx, p, func() error { return c.ready(p.Pid()) })
 	})
 }
 
-// ready reads the status that Postgres keeps in the eighth line of
-// postmaster.pid (src/include/utils/pidfile.h). The first line tells whether the
-// file is of this process or left by one that was killed.
+// checkReady reads the status in the eighth line of postmaster.pid (src/include/utils/pidfile.h). The first line
+// shows whether this process wrote the file, or a killed one left it behind.
 func (c *cluster) ready(pid int) error {
 	text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid"))
 	if lines := strings.Split(string(text), "\n"); len(lines) < 8 || lines[0] != strconv.Itoa(pid) || strings.TrimSpace(lines[7]) != "ready" {
@@ -136,8 +136,8 @@ func (c *cluster) ready(pid int) error {
 	return nil
 }
 
-// Close ends the server for good: an immediate stop, because its data goes too,
-// but by its own hand, because a killed one leaves its segment of shared memory.
+// Close stops the server for good. It asks for an immediate shutdown, because the data is not needed any more. It
+// does not begin with SIGKILL, which would leave the shared memory segment behind.
 func (c *cluster) Close() error {
 	p := c.Process()
 	var errs []error

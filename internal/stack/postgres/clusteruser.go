@@ -11,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// serverUser is the unprivileged user that a server runs as when we are root:
-// Postgres refuses root.
+// serverUser returns the unprivileged user for the server if the harness runs as root, and nil otherwise.
+// PostgreSQL refuses to run as root.
 func serverUser() (*proc.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
@@ -35,7 +35,7 @@ func serverUser() (*proc.Credential, error) {
 	return nil, errors.New("we are root, which Postgres refuses, and there is neither a user postgres nor nobody to run it as")
 }
 
-// passable says whether another user may pass to a folder.
+// checkTraversable returns an error unless other users may enter dir and all folders above it.
 func passable(dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)

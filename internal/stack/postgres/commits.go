@@ -13,32 +13,32 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// watcherSlot begins the names of the slots by which we learn what committed. They are in no
-// list of [Database.Slots].
+// commitSlotPrefix begins the names of the replication slots through which the harness reads commits.
+// [Database.Slots] does not list them.
 const watcherSlot = "outboxtest_commits_"
 
-// Commit is a transaction as the server's own log has it.
+// Commit is a transaction as the write-ahead log records it.
 type Commit struct {
-	// Position is where its commit stands in the log: transactions become visible in that order.
+	// Position is the location of the commit record in the log. Transactions become visible in that order.
 	Position int64
-	// At is when the server committed it, by the clock of this machine.
+	// At is the time of the commit, converted to this machine's clock.
 	At time.Time
-	// Changes are the rows that it changed, in the order of the log; those of the catalog are left out.
+	// Changes lists the changed rows in log order, without those of the system catalog.
 	Changes []Change
 }
 
 // Change is one row that a transaction changed.
 type Change struct {
-	// Table is its name without the schema, Kind is INSERT, UPDATE, DELETE or TRUNCATE; or
-	// MESSAGE, without a table, for pg_logical_emit_message.
+	// Table is the table's name without the schema. Kind is INSERT, UPDATE, DELETE or TRUNCATE. For
+	// pg_logical_emit_message, Kind is MESSAGE and Table is empty.
 	Table, Kind string
-	// Row has the columns and their values, as the server prints them, and a bytea as the text that it holds.
+	// Row has the columns and values as the server prints them. A bytea value that holds text is decoded.
 	Row string
 }
 
-// WatchCommits has the server keep every transaction that commits from now on, for
-// [Database.Commits]. It waits for the transactions that are open on the whole server. An error
-// says that this server cannot tell: it has another wal_level, no slot to spare, or no test_decoding.
+// WatchCommits makes the server keep every transaction that commits from now on, for [Database.Commits]. It waits
+// for all open transactions on the server. It fails if the server has the wrong wal_level, no free slot, or no
+// test_decoding plugin.
 func (d *Database) WatchCommits(ctx context.Context) error {
 	var made bool
 	if err := d.Conn().QueryRow(ctx, "SELECT pg_create_logical_replication_slot($1, 'test_decoding') IS NOT NULL", watcherSlot+d.Name).Scan(&made); err != nil {
@@ -47,8 +47,8 @@ func (d *Database) WatchCommits(ctx context.Context) error {
 	return nil
 }
 
-// Commits returns the transactions since [Database.WatchCommits], in the order of their commits.
-// It may be asked again, and then tells them all again.
+// Commits returns the transactions since [Database.WatchCommits], in commit order. Each call returns all of them
+// again.
 func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 	ahead, err := d.clockAhead(ctx)
 	if err != nil {
@@ -82,8 +82,9 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 	return list, rows.Err()
 }
 
-// FlushCommits has the server write its log out: [Database.Commits] sees only that much, and with
-// synchronous_commit off a commit is written later. Other slots of the database see a message of ours.
+// FlushCommits makes the server flush its write-ahead log. [Database.Commits] sees only flushed records, and with
+// synchronous_commit off the server flushes a commit late. Other slots of the database will see one logical
+// message from the harness.
 func (d *Database) FlushCommits(ctx context.Context) error {
 	var flushed bool
 	if err := d.Conn().QueryRow(ctx, `SELECT set_config('synchronous_commit', 'local', true) || pg_logical_emit_message(true, $1, ''::text) IS NOT NULL`,
@@ -93,8 +94,9 @@ func (d *Database) FlushCommits(ctx context.Context) error {
 	return nil
 }
 
-// clockAhead is how far the server's clock is ahead of ours: one on another host, or in the virtual
-// machine of a container engine, has its own. Each round trip bounds that from both sides.
+// clockOffset returns how far the server's clock is ahead of this machine's. A server on another host, or in a
+// container engine's virtual machine, has its own clock. Each round trip gives a lower and an upper bound for the
+// offset.
 func (d *Database) clockAhead(ctx context.Context) (ahead time.Duration, err error) {
 	const trips = 8
 	if d.p.Own() && d.p.Image() == "" {
@@ -117,7 +119,7 @@ func (d *Database) clockAhead(ctx context.Context) (ahead time.Duration, err err
 	return between(slices.Max(least), slices.Min(most)), nil
 }
 
-// between is the middle of two bounds, and 0 where they allow that the clocks are one.
+// estimateOffset returns the middle of the two bounds, or 0 if the bounds allow that the clocks agree.
 func between(least, most time.Duration) time.Duration {
 	if least <= 0 && most >= 0 {
 		return 0
@@ -125,7 +127,7 @@ func between(least, most time.Duration) time.Duration {
 	return (least + most) / 2
 }
 
-// readTime reads a time as the server prints it: its zone has minutes only where it needs them.
+// parseTimestamp parses a time as the server prints it. The zone offset has minutes only if they are not zero.
 func readTime(text string) (time.Time, error) {
 	const layout = "2006-01-02 15:04:05.999999-07"
 	if at, err := time.Parse(layout+":00", text); err == nil {
@@ -134,13 +136,14 @@ func readTime(text string) (time.Time, error) {
 	return time.Parse(layout, text)
 }
 
-// family names, in SQL, the tables called $1 and those that keep rows for them: partitions and heirs.
+// tableFamilySQL selects the tables named $1, with their partitions and inheriting tables.
 const family = `WITH RECURSIVE family (oid) AS (
 		SELECT oid FROM pg_class WHERE $1::text IN (relname::text, lower(relname))
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
 
-// Family are the names under which the log has the rows of a table.
+// TableFamily returns the names under which the log records a table's rows: the table itself, its partitions and
+// its inheriting tables.
 func (d *Database) Family(ctx context.Context, table string) (names []string, err error) {
 	if err := d.Conn().QueryRow(ctx, family+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
@@ -149,7 +152,7 @@ func (d *Database) Family(ctx context.Context, table string) (names []string, er
 }
 
 var (
-	// decoded is a row as test_decoding prints it; a value may hold lines of its own.
+	// decodedRowPattern matches a row as test_decoding prints it. A value may contain line breaks.
 	decoded = regexp.MustCompile(`(?s)^table (.+?): (INSERT|UPDATE|DELETE|TRUNCATE): (.*)$`)
 	bytea   = regexp.MustCompile(`\\x(?:[0-9a-f]{2})+`)
 )
@@ -163,7 +166,8 @@ func readChange(text string) (c Change, ok bool) {
 		return c, false
 	}
 	row := bytea.ReplaceAllStringFunc(parts[3], func(digits string) string {
-		// A hash or a cipher may spell an order's short token by chance.
+		// Only valid text is decoded: the bytes of a hash or a ciphertext could spell an order's short token by
+		// chance.
 		if plain, err := hex.DecodeString(digits[2:]); err == nil && utf8.Valid(plain) {
 			return string(plain)
 		}
@@ -172,8 +176,7 @@ func readChange(text string) (c Change, ok bool) {
 	return Change{Table: withoutSchema(parts[1]), Kind: parts[2], Row: row}, true
 }
 
-// withoutSchema is the name of a table that is printed with its schema, either of them quoted
-// where it needs it.
+// withoutSchema returns the table part of schema.table. Either part may be quoted.
 func withoutSchema(name string) string {
 	quoted := false
 	for i, r := range name {

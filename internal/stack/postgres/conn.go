@@ -8,9 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Conn is a direct connection to a trial's database that reads, and mends itself: when the
-// server was away it is made anew at the next use. It may be used by several
-// goroutines; a second query while the rows of a first are read gets a second
+// Conn is a direct, read-only connection to a trial's database. It reconnects on the next use after the server was
+// down. It is safe for concurrent use: a query that starts while the rows of another are still open gets a second
 // connection.
 type Conn struct {
 	database *Database
@@ -20,7 +19,7 @@ type Conn struct {
 	closed bool
 }
 
-// take returns a connection that was used before, or else a new one.
+// acquire returns an idle connection, or else a new one.
 func (c *Conn) take(ctx context.Context) (conn *pgx.Conn, used bool, err error) {
 	c.mu.Lock()
 	if c.closed {
@@ -37,15 +36,15 @@ func (c *Conn) take(ctx context.Context) (conn *pgx.Conn, used bool, err error) 
 
 func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
 	config := c.database.p.configFor(c.database.Name)
-	// A prepared statement breaks when a target changes its tables on the way.
+	// Prepared statements would break when a target alters its tables during the trial.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
-	// A query of a manifest that writes would change what it is to show.
+	// A manifest's query must not change the data that it reports on.
 	config.RuntimeParams["default_transaction_read_only"] = "on"
 	return connect(ctx, config)
 }
 
 func (c *Conn) give(conn *pgx.Conn) {
-	// A transaction left open would be our own snapshot, and hold back others.
+	// An open transaction would keep a snapshot and could block the target.
 	if conn.IsClosed() || conn.PgConn().TxStatus() != 'I' {
 		bye(conn)
 		return
@@ -69,15 +68,14 @@ func (c *Conn) close() {
 	c.idle = nil
 }
 
-// Query is that of [pgx.Conn]: the caller closes the rows or reads them to
-// their end.
+// Query works like [pgx.Conn.Query]. The caller closes the rows or reads them to the end.
 func (c *Conn) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
 	conn, used, err := c.take(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rows, err := conn.Query(ctx, sql, args...)
-	if used && conn.IsClosed() && ctx.Err() == nil { // the server has ended it since its last use
+	if used && conn.IsClosed() && ctx.Err() == nil { // the server closed the connection while it was idle
 		rows.Close()
 		return c.Query(ctx, sql, args...)
 	}
@@ -89,13 +87,13 @@ func (c *Conn) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, er
 	return &heldRows{Rows: rows, give: sync.OnceFunc(func() { c.give(conn) })}, nil
 }
 
-// QueryRow is that of [pgx.Conn].
+// QueryRow works like [pgx.Conn.QueryRow].
 func (c *Conn) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
 	rows, err := c.Query(ctx, sql, args...)
 	return heldRow{rows, err}
 }
 
-// heldRows give their connection back when they are through.
+// pooledRows releases its connection when the rows are closed or fully read.
 type heldRows struct {
 	pgx.Rows
 	give func()

@@ -12,21 +12,20 @@ import (
 )
 
 const (
-	// postgresImage is what runs where nothing else is named.
+	// postgresImage is the default image.
 	postgresImage = "postgres:16"
 	postgresPort  = 5432
 )
 
-// containPostgres starts a server in a container, with the settings of any other own
-// cluster.
+// startContainer starts a server in a container, with the same settings as a local cluster.
 func (p *Server) containPostgres(ctx context.Context, o Options, password string) (*server.Contained, error) {
 	e, err := o.FindEngine(ctx)
 	if err != nil {
 		return nil, err
 	}
 	settings := serverSettings()
-	// Inside, all that comes is from the one port that the engine opens to us. The image's
-	// own script makes the cluster through a socket, and small images know no time zones.
+	// The server can listen on all addresses, because the engine publishes only one port. The image's start script
+	// needs the Unix socket to create the cluster. Small images have no time zone data.
 	settings["listen_addresses"] = "*"
 	delete(settings, "unix_socket_directories")
 	delete(settings, "log_timezone")
@@ -36,7 +35,7 @@ func (p *Server) containPostgres(ctx context.Context, o Options, password string
 		Name: "postgres", Image: image, Command: command, Ports: map[int]int{postgresPort: 0},
 		Env: []string{
 			"POSTGRES_USER=" + server.User, "POSTGRES_PASSWORD=" + password, "POSTGRES_DB=postgres",
-			// As initdb is told by cluster.go.
+			// These match the arguments in cluster.initdb.
 			"POSTGRES_HOST_AUTH_METHOD=md5", "POSTGRES_INITDB_ARGS=--auth=md5 --encoding=UTF8 --locale=C --no-sync",
 		},
 		Log: filepath.Join(o.Dir, postgresLog), MaxLog: o.MaxLog, Secrets: []string{password},

@@ -10,13 +10,13 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// makerPatience bounds the wait for the sessions of a dead run, in the words of
-// lock_timeout. Where connections are pooled, theirs may never end.
+// creationLockTimeout is the lock_timeout for waiting on the sessions of a dead run. Behind a connection pooler
+// those sessions may never end.
 const makerPatience = "10s"
 
-// maker has each session that makes databases for a run hold a lock until it ends. A
-// server finishes what it was asked for by somebody who was killed since, so that a
-// database can appear after its run was cleaned up.
+// creatorConfig returns the configuration for sessions that create databases. Each such session holds the run's
+// advisory lock until it ends. The server finishes a statement even if its client was killed, so without the lock
+// a database could appear after the guard has cleaned up.
 func (p *Server) maker() *pgx.ConnConfig {
 	config, lock := p.config.Copy(), makersLock(p.NewName())
 	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
@@ -25,8 +25,7 @@ func (p *Server) maker() *pgx.ConnConfig {
 	return config
 }
 
-// awaitMakers waits until nobody makes databases any more for the run that the database
-// is of.
+// awaitCreators waits until no session creates databases for the run that the database belongs to.
 func awaitMakers(ctx context.Context, conn *pgx.Conn, database string) error {
 	lock := makersLock(database)
 	_, err := conn.Exec(ctx, "SET lock_timeout = '"+makerPatience+"'; SELECT pg_advisory_lock("+lock+"); SELECT pg_advisory_unlock("+lock+"); RESET lock_timeout")
@@ -40,8 +39,8 @@ func awaitMakers(ctx context.Context, conn *pgx.Conn, database string) error {
 	return nil
 }
 
-// makersLock is an expression for the key of a run's lock: a database has the run in its
-// name, and a number.
+// creationLockKey returns an SQL expression for the key of a run's lock. A database's name consists of the run's
+// name and a number.
 func makersLock(database string) string {
 	run := database[:max(0, strings.LastIndexByte(database, '_'))]
 	return "hashtext(" + quote(run) + ")"

@@ -16,7 +16,7 @@ import (
 
 // Database is the database of one trial.
 type Database struct {
-	// Name is its name on the server.
+	// Name is the database's name on the server.
 	Name string
 
 	p       *Server
@@ -25,9 +25,8 @@ type Database struct {
 	dropped atomic.Bool
 }
 
-// newDatabase names a database that is about to be made, and tells the guard about it on a
-// server that is not ours. On an own one everything goes with the data. An error comes with the
-// database too, for its name.
+// reserveDatabase names a database that is about to be created. On an external server it also registers the
+// database with the guard. The result has a name even if there is an error.
 func (p *Server) newDatabase() (d *Database, err error) {
 	d = &Database{p: p}
 	d.conn.database = d
@@ -35,29 +34,29 @@ func (p *Server) newDatabase() (d *Database, err error) {
 	return d, err
 }
 
-// createDatabase makes a database with the options of CREATE DATABASE.
+// createDatabase runs CREATE DATABASE with the given options.
 func (p *Server) createDatabase(ctx context.Context, options string) (*Database, error) {
 	d, err := p.newDatabase()
 	if err != nil {
 		return nil, err
 	}
 	if err := p.make.exec(ctx, "CREATE DATABASE "+d.id()+" "+options); err != nil {
-		p.dropper.add(d) // it may be there all the same
+		p.dropper.add(d) // the server may have created it despite the error
 		return nil, fmt.Errorf("make the database %s: %w", d.Name, err)
 	}
 	return d, nil
 }
 
-// id is the database's name in a statement.
+// quotedName returns the database's name for use in a statement.
 func (d *Database) id() string { return pgx.Identifier{d.Name}.Sanitize() }
 
-// URL is how to connect through the given host:port, or through the server's own
-// when that is empty: without TLS, with user and password.
+// URL returns the URL for connecting through the given host:port, with credentials and without TLS. An empty addr
+// means the server's own address.
 func (d *Database) URL(addr string) string {
 	return d.p.URL(d.Name, addr)
 }
 
-// URL is how to connect to a database of the server, as [Database.URL] says.
+// URL is like [Database.URL] for any database of the server.
 func (p *Server) URL(database, addr string) string {
 	return urlOf(p.config.User, p.config.Password, cmp.Or(addr, p.Addr()), database)
 }
@@ -67,7 +66,7 @@ func urlOf(user, password, addr, database string) string {
 	return u.String()
 }
 
-// Connect makes a direct connection; the caller closes it.
+// Connect opens a direct connection. The caller closes it.
 func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
 	return connect(ctx, d.p.configFor(d.Name))
 }
@@ -80,12 +79,11 @@ func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// Conn is the direct connection for reading the ledgers. It is made when first
-// used, and closed by Drop.
+// Conn returns the direct connection for reading the ledgers. It connects on first use, and Drop closes it.
 func (d *Database) Conn() *Conn { return &d.conn }
 
-// listOf reads the rows of a query about a database, whose name is $1, into the fields of T in their
-// order. What names the rows in an error.
+// queryList runs a query whose $1 is the database's name, and scans each row into the fields of T by position. The
+// parameter what names the rows in an error message.
 func listOf[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
 	err = d.p.watch.do(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
@@ -100,23 +98,22 @@ func listOf[T any](ctx context.Context, d *Database, what, sql string, args ...a
 	return list, nil
 }
 
-// Backend is a session of the database that is not the harness's own.
+// Backend is a session in the database that does not belong to the harness.
 type Backend struct {
 	PID uint32
-	// XactStart is when its transaction began; nil when it has none.
+	// XactStart is when the session's transaction began. It is nil outside a transaction.
 	XactStart *time.Time
-	// State is that of pg_stat_activity, as "idle in transaction".
+	// State is the column of pg_stat_activity, for example "idle in transaction".
 	State string
-	// ClientPort is the port of its client; 0 for a Unix socket.
+	// ClientPort is the client's TCP port, or 0 for a Unix socket.
 	ClientPort int
-	// ApplicationName is what the client calls itself.
+	// ApplicationName is the name that the client gave itself.
 	ApplicationName string
 	// Type is "client backend" or "walsender".
 	Type string
 }
 
-// Backends lists the sessions of clients in the database, walsenders included,
-// the harness's own left out.
+// Backends lists the client sessions and walsenders in the database, except the harness's own.
 func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 	return listOf[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
 			coalesce(application_name, ''), backend_type
@@ -125,9 +122,9 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 		ORDER BY pid`, server.Application)
 }
 
-// Waits reports whether one of some sessions waits for a lock that ends with a transaction
-// of others, or that somebody in between waits for. They are named by their process ids.
-// A prepared transaction has none, and counts as one of the others.
+// IsBlockedBy reports whether one of the waiters waits, directly or through other sessions, for a lock that one of
+// the holders has. Sessions are named by their process ids. A prepared transaction has no process, and always
+// counts as a holder.
 func (d *Database) Waits(ctx context.Context, some, others []uint64) (waits bool, err error) {
 	err = d.p.watch.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
@@ -139,20 +136,20 @@ func (d *Database) Waits(ctx context.Context, some, others []uint64) (waits bool
 	return waits, nil
 }
 
-// PreparedTransaction is one that waits for its second phase.
+// PreparedTransaction is a transaction that waits for the second phase of a two-phase commit.
 type PreparedTransaction struct {
 	GID      string
 	Prepared time.Time
 }
 
-// PreparedTransactions lists those of the database. Drop rolls them back.
+// PreparedTransactions lists the database's prepared transactions. Drop rolls them back.
 func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransaction, error) {
 	return listOf[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
 }
 
-// Drop ends the database's sessions, drops its replication slots and rolls back
-// its prepared transactions, and then has the database itself dropped in the
-// background; Stack.Close waits for that. Calling it again does nothing.
+// Drop ends the database's sessions, drops its replication slots and rolls back its prepared transactions. The
+// database itself is then dropped in the background, and [Server.Close] waits for that. A second call does
+// nothing.
 func (d *Database) Drop(ctx context.Context) error {
 	if d.dropped.Swap(true) {
 		return nil
@@ -163,8 +160,7 @@ func (d *Database) Drop(ctx context.Context) error {
 	return err
 }
 
-// quote is text as an SQL literal. Where no parameter can stand there is no
-// other way.
+// quoteLiteral returns text as an SQL literal, for statements that accept no parameters.
 func quote(text string) string {
 	escaped := strings.ReplaceAll(text, "'", "''")
 	if strings.Contains(text, `\`) {

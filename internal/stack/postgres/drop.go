@@ -14,12 +14,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// dropPatience bounds the drop of one database.
+// dropTimeout limits how long dropping one database may take.
 const dropPatience = time.Minute
 
 // The guard's names for what it can undo for this package.
 const (
-	undoDropDatabase = "drop-database"  // takes a server.Thing
+	undoDropDatabase = "drop-database"  // takes a server.Resource
 	undoSegment      = "remove-segment" // takes the data folder of a cluster
 )
 
@@ -40,14 +40,14 @@ func Undoers() map[string]proc.Undoer {
 // dropper drops databases in the background, one after another.
 type dropper struct {
 	work sync.WaitGroup
-	// needless: the server's data goes anyway, so that no further drop begins.
+	// skip is set when the server's data is about to be deleted, so that no further drop starts.
 	needless atomic.Bool
 
 	turn sync.Mutex
 	errs []error
 }
 
-// add returns at once.
+// add schedules a drop and returns at once.
 func (d *dropper) add(db *Database) {
 	d.work.Go(func() {
 		d.turn.Lock()
@@ -63,8 +63,7 @@ func (d *dropper) add(db *Database) {
 	})
 }
 
-// close waits until everything is dropped, or, when the data goes anyway, only
-// for the drop that is under way.
+// close waits until all databases are dropped. If dropAll is false, it waits only for the drop in progress.
 func (d *dropper) close(everything bool) error {
 	d.needless.Store(!everything)
 	d.work.Wait()
@@ -74,7 +73,7 @@ func (d *dropper) close(everything bool) error {
 	return errors.Join(d.errs...)
 }
 
-// remove drops the database, and then takes back the guard's order to do so.
+// remove drops the database and then cancels the guard's task to drop it.
 func (d *Database) remove(ctx context.Context, by *admin) error {
 	err := by.do(ctx, func(conn *pgx.Conn) error { return dropFrom(ctx, conn, d.p.config, d.Name) })
 	if err == nil {
@@ -83,7 +82,7 @@ func (d *Database) remove(ctx context.Context, by *admin) error {
 	return err
 }
 
-// dropDatabase is the guard's way: on a connection of its own.
+// dropDatabase drops a database for the guard, on a new connection.
 func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) error {
 	conn, err := pgx.ConnectConfig(ctx, own(config))
 	if err != nil {
@@ -96,7 +95,7 @@ func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) erro
 	return dropFrom(ctx, conn, config, name)
 }
 
-// dropFrom drops a database with everything that keeps it.
+// forceDrop removes everything that blocks dropping a database, and then drops it.
 func dropFrom(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
 	if err := clearDatabase(ctx, conn, config, name); err != nil {
 		return err
@@ -107,9 +106,8 @@ func dropFrom(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name 
 	return nil
 }
 
-// clearDatabase ends the sessions of a database and removes its replication slots and
-// prepared transactions: names of slots are global, and the next trial may use
-// the same.
+// clearDatabase ends the sessions of a database and removes its replication slots and prepared transactions. Slot
+// names are global to the server, and the next trial may use the same names.
 func clearDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
 	var ended, slots, prepared int
 	err := conn.QueryRow(ctx, `SELECT
@@ -132,8 +130,8 @@ func clearDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, 
 	return nil
 }
 
-// dropSlots waits for walsenders that were told to end: a slot in use cannot be
-// dropped.
+// dropSlots drops the database's replication slots. An active slot cannot be dropped, so it ends the walsenders
+// and waits for them.
 func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 	for {
 		var left, active int
@@ -154,7 +152,8 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 	}
 }
 
-// rollBackPrepared needs a connection to the database itself.
+// rollBackPrepared opens a connection to the database, because a prepared transaction can be rolled back only from
+// there.
 func rollBackPrepared(ctx context.Context, config *pgx.ConnConfig, name string) error {
 	config = config.Copy()
 	config.Database = name

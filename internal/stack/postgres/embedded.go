@@ -16,16 +16,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// embeddedVersion is what is downloaded where no Postgres is installed.
+// embeddedVersion is the version that is downloaded if no PostgreSQL is installed.
 const embeddedVersion = embeddedpostgres.V17
 
-// rootCache is where root keeps the binaries unless XDG_CACHE_HOME says
-// otherwise: its own cache folder is closed to the unprivileged user that a
-// server runs as.
+// rootCache is where root keeps the binaries unless XDG_CACHE_HOME is set. The server's unprivileged user cannot
+// enter root's own cache folder.
 const rootCache = "/var/cache"
 
-// embeddedBinaries downloads and unpacks Postgres binaries, once for all runs of
-// a user, in the user's cache folder.
+// embeddedBinaries downloads and unpacks PostgreSQL into the user's cache folder, unless it is there already.
 func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 	cache, err := rootCache, error(nil)
 	if os.Geteuid() != 0 || os.Getenv("XDG_CACHE_HOME") != "" {
@@ -40,8 +38,8 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 		return binariesIn(ctx, bin)
 	}
 	fetched := make(chan error, 1)
-	// The library's download knows no context. When ours ends we go on without
-	// it: this goroutine owns nothing but the download, and ends with it.
+	// The library's download takes no context. If the context ends, this goroutine is left to finish the download
+	// alone.
 	go func() { fetched <- fetch(cache, unpacked, scratch) }()
 	select {
 	case err = <-fetched:
@@ -54,9 +52,9 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 	return binariesIn(ctx, bin)
 }
 
-// fetch has the library download and unpack. It has no call for that alone, only
-// one that then makes a cluster and starts it, under our user and by its own
-// rules; so it is given a data folder that cannot be one, and stops there.
+// download makes the library download and unpack PostgreSQL. The library's only entry point also creates a cluster
+// and starts it, as the current user and with its own settings. So download passes a data folder that cannot be
+// created, and the library stops there.
 func fetch(cache, unpacked, scratch string) error {
 	ports, err := proc.FreePorts(1)
 	if err != nil {
@@ -71,11 +69,11 @@ func fetch(cache, unpacked, scratch string) error {
 		DataPath(filepath.Join(file, "data")).Logger(io.Discard)
 	library := embeddedpostgres.NewDatabase(config)
 	failed := library.Start()
-	// The library's client keeps its connection open otherwise.
+	// Otherwise the library's HTTP client keeps its connection open.
 	http.DefaultClient.CloseIdleConnections()
 	removeLibraryLogs()
-	// It holds the log's file. If it were collected before, the file would be
-	// closed and no longer found.
+	// The library holds its log file open. If the garbage collector closed that file earlier, removeLibraryLogs
+	// would not find it.
 	runtime.KeepAlive(library)
 	if _, err := os.Stat(filepath.Join(unpacked, "bin", "initdb")); err != nil {
 		return errors.Join(failed, os.RemoveAll(unpacked))
@@ -83,9 +81,8 @@ func fetch(cache, unpacked, scratch string) error {
 	return nil
 }
 
-// removeLibraryLogs removes the files that the library logs to, which it leaves
-// behind, open, in the folder for temporary files: those that this process holds
-// are found where there is a /proc.
+// removeLibraryLogs removes the log files that the library leaves open in the temporary folder. It finds them
+// through /proc, so it does nothing on other systems.
 func removeLibraryLogs() {
 	const open = "/proc/self/fd"
 	held, err := os.ReadDir(open)
@@ -95,7 +92,7 @@ func removeLibraryLogs() {
 	for _, fd := range held {
 		path, err := os.Readlink(filepath.Join(open, fd.Name()))
 		if err == nil && strings.HasPrefix(path, filepath.Join(os.TempDir(), "embedded_postgres_log")) {
-			_ = os.Remove(path) // several jobs may be at it
+			_ = os.Remove(path) // another job may have removed it already
 		}
 	}
 }

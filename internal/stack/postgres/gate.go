@@ -7,14 +7,14 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Gate stops transactions inside the server when they have written everything and are about to
-// commit. A proxy cannot do that to a statement that writes and commits at once.
+// Gate holds transactions inside the server after they have written everything and before they commit. A proxy
+// cannot do that to a single statement that both writes and commits.
 //
-// A trigger on the target's table adds a row to a table of ours, whose trigger is deferred behind all of the
-// target's, whatever SET CONSTRAINTS has said. That trigger talks with the gate's own session by advisory locks whose first
-// key is gateKey. The second key is 0 while the gate is shut, 1 for those that stand at it, and a
-// backend's process id when that one may pass. The trigger sleeps and waits for no lock, so that
-// no lock_timeout of the target's ends it.
+// A trigger on the target's table inserts a row into a table of the harness. That table's trigger is deferred, so
+// it runs after all the target's triggers, whatever SET CONSTRAINTS said. It communicates with the gate's session
+// through advisory locks whose first key is gateKey. The second key is 0 while the gate is shut, 1 for each
+// transaction that waits at the gate, and a backend's process id if that backend may pass. The trigger polls
+// instead of waiting for a lock, so that the target's lock_timeout cannot cancel it.
 type Gate struct{ conn *pgx.Conn }
 
 const (
@@ -46,7 +46,7 @@ const (
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
 )
 
-// ShutGate stops the transactions that make a kind of change, insert or update, in the table. The
+// ShutGate holds back every transaction that makes the given kind of change (insert or update) in the table. The
 // caller opens the gate.
 func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, error) {
 	conn, err := d.Connect(ctx)
@@ -67,7 +67,7 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 	return &Gate{conn}, nil
 }
 
-// DefersTriggers reports whether the target has a trigger that may write while a transaction commits.
+// HasDeferredTriggers reports whether the target has a trigger that may write during a commit.
 func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) {
 	if err := d.Conn().QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_trigger
 		WHERE tgdeferrable AND NOT tgisinternal AND tgname <> 'outboxtest_gate')`).Scan(&defers); err != nil {
@@ -76,7 +76,7 @@ func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) 
 	return defers, nil
 }
 
-// Waiting are the process ids of the backends that have come to the gate.
+// WaitingBackends returns the process ids of the backends that have reached the gate.
 func (g *Gate) Waiting(ctx context.Context) (pids []uint64, err error) {
 	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
 		return nil, fmt.Errorf("look whose commit is kept back: %w", err)
@@ -84,7 +84,7 @@ func (g *Gate) Waiting(ctx context.Context) (pids []uint64, err error) {
 	return pids, nil
 }
 
-// Pass lets one backend through, from now on.
+// Pass lets one backend through the gate, now and in its later transactions.
 func (g *Gate) Pass(ctx context.Context, pid uint64) error {
 	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", $1)", pid); err != nil {
 		return fmt.Errorf("let a commit pass: %w", err)
@@ -92,5 +92,5 @@ func (g *Gate) Pass(ctx context.Context, pid uint64) error {
 	return nil
 }
 
-// Open lets everybody through, and ends the gate.
+// Open lets all transactions through. The gate cannot be used afterwards.
 func (g *Gate) Open() { bye(g.conn) }

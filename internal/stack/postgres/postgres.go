@@ -1,9 +1,9 @@
 // Package postgres gives a job its PostgreSQL server and a fresh database for each trial.
 //
-// [Start] starts a managed server (from local binaries, in a container, or from downloaded
-// binaries) or connects to an external one. [Server.Template] applies the target's schema
-// once, and [Server.Database] returns a copy of it. A [Database] reports its sessions,
-// commits and replication slots on direct connections, which do not pass a trial's proxies.
+// [Start] starts a managed server (from local binaries, in a container, or from downloaded binaries) or connects
+// to an external one. [Server.SetTemplate] applies the target's schema once, and [Server.NewDatabase] returns a
+// copy. A [Database] reports its sessions, commits and replication slots on direct connections, which do not pass
+// a trial's proxies.
 package postgres
 
 import (
@@ -44,16 +44,16 @@ type Options struct {
 // Server is a job's PostgreSQL server.
 type Server struct {
 	server.Life
-	config  *pgx.ConnConfig // to the administrative database
-	url     string          // the same as a URL, for the guard
+	config  *pgx.ConnConfig // connects to the administrative database
+	url     string          // config as a URL, for the guard
 	version string
 	major   int
-	image   string // of the container; empty where there is none
-	logFile string // of an own server
+	image   string // empty unless the server runs in a container
+	logFile string // empty for an external server
 
-	watch   *admin // looks at activity
+	watch   *admin // queries the server's activity
 	make    *admin // creates databases
-	drop    *admin // drops them
+	drop    *admin // drops databases
 	dropper dropper
 
 	elsewhere elsewhere
@@ -81,7 +81,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	return p, nil
 }
 
-// connectTo prepares for a server given by URL.
+// useExternal reads the URL of an external server.
 func (p *Server) connectTo(address string) error {
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
@@ -97,8 +97,7 @@ func (p *Server) connectTo(address string) error {
 	return nil
 }
 
-// startOwn starts a server in the first way that there is here, of those that
-// Options.Postgres allows.
+// startManaged starts a server in the first way that Options.Where allows and that works on this machine.
 func (p *Server) startOwn(ctx context.Context, o Options) error {
 	way := cmp.Or(o.Where, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
@@ -112,7 +111,7 @@ func (p *Server) startOwn(ctx context.Context, o Options) error {
 		}
 		tried = append(tried, server.Attempt{Way: "binaries of this machine", Err: err})
 		if o.BinDir != "" {
-			way = server.Local // who names a folder wants no other
+			way = server.Local // a user who names a folder wants no fallback
 		}
 	}
 	if way == server.Auto || way == server.Container {
@@ -143,7 +142,7 @@ func (p *Server) startOwn(ctx context.Context, o Options) error {
 	return &server.MissingError{What: "Postgres", Tried: tried, Mend: mend}
 }
 
-// startCluster makes a cluster and starts it.
+// startCluster creates a local cluster and starts it.
 func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) error {
 	c := &cluster{Options: o, bin: bin, password: rand.Text()}
 	if o.Seed != nil {
@@ -158,7 +157,7 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 	return p.owns(c, server.Loopback(c.port), c.password)
 }
 
-// owns takes over a server that runs.
+// adopt records a managed server that has just started.
 func (p *Server) owns(o server.Own, addr, password string) error {
 	address := ownURL(addr, password)
 	config, err := pgx.ParseConfig(address)
@@ -169,16 +168,16 @@ func (p *Server) owns(o server.Own, addr, password string) error {
 	return nil
 }
 
-// ownURL is that of an own server.
+// managedURL returns the URL of a managed server's administrative database.
 func ownURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
 
-// own marks a connection as the harness's own.
+// markAsHarness sets the application name by which the harness recognizes its own sessions.
 func own(config *pgx.ConnConfig) *pgx.ConnConfig {
 	config.RuntimeParams["application_name"] = server.Application
 	return config
 }
 
-// localBinaries are those of the folder that was named, or the best of this machine.
+// localBinaries returns the binaries in Options.BinDir if that is set, and otherwise searches this machine.
 func localBinaries(ctx context.Context, o Options) (binaries, error) {
 	if o.BinDir != "" {
 		return binariesIn(ctx, o.BinDir)
@@ -186,7 +185,7 @@ func localBinaries(ctx context.Context, o Options) (binaries, error) {
 	return findBinaries(ctx, os.Getenv("PATH"), usualPlaces())
 }
 
-// greet makes the first connection.
+// checkVersion makes the first connection and checks that the server is new enough.
 func (p *Server) greet(ctx context.Context) error {
 	err := p.watch.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
 	if err != nil {
@@ -198,26 +197,24 @@ func (p *Server) greet(ctx context.Context) error {
 	return nil
 }
 
-// Addr is the server's own host:port.
+// Addr returns the host:port at which clients reach the server without a proxy.
 func (p *Server) Addr() string {
 	return net.JoinHostPort(p.config.Host, strconv.Itoa(int(p.config.Port)))
 }
 
-// Version is the server's version, as 15.4.
+// Version returns the server's version, for example 15.4.
 func (p *Server) Version() string { return p.version }
 
-// Credentials are the user and password of every database.
+// Credentials returns the user and password for all databases.
 func (p *Server) Credentials() (user, password string) { return p.config.User, p.config.Password }
 
-// Image is that of the container which an own server runs in; empty where it runs on
-// this machine itself.
+// Image returns the image of the server's container. It is empty if the harness started no container.
 func (p *Server) Image() string { return p.image }
 
-// Log is the path of an own server's log; empty for one given by URL.
+// LogPath returns the path of a managed server's log. It is empty for an external server.
 func (p *Server) Log() string { return p.logFile }
 
-// Close drops what is not dropped yet, where the data does not go anyway, and
-// ends an own server.
+// Close stops a managed server. On an external server it drops the remaining databases of this run.
 func (p *Server) Close() error {
 	if t := p.template.Swap(nil); t != nil {
 		t.close(!p.Own())

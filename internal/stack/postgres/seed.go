@@ -14,10 +14,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Seed is the data of a Postgres cluster that all stacks of a run begin with, made by
-// the first that needs it: initdb keeps a processor busy for more than a second, a copy
-// of what it made for a tenth of that. The stacks must have the same Options.Postgres
-// and PostgresBin. Their passwords are the same too.
+// Seed is the initial data that all clusters of a run copy. The first cluster that needs the seed creates it.
+// initdb takes more than a second of processor time, and a copy takes a tenth of that. All clusters must use the
+// same binaries. They also get the same password.
 type Seed struct {
 	dir      string
 	password string
@@ -25,11 +24,11 @@ type Seed struct {
 	made     error
 }
 
-// NewSeed returns a seed that will keep its data in a folder that is not there yet.
-// Whoever calls removes the folder when the stacks have started, or later.
+// NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller removes dir, at the
+// earliest when all servers have started.
 func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
-// copyTo gives a new cluster its data.
+// copyTo fills the data folder of a new cluster.
 func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
 	s.once.Do(func() {
 		if s.made = c.makeFolder(s.dir); s.made == nil {
@@ -42,7 +41,7 @@ func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
 	return c.run(ctx, "cp", "-Rp", s.dir+"/.", c.data)
 }
 
-// makeFolder makes a folder for the server's user alone.
+// makeFolder creates a folder that only the server's user can access.
 func (c *cluster) makeFolder(path string) error {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return fmt.Errorf("make the data folder: %w", err)
@@ -50,7 +49,7 @@ func (c *cluster) makeFolder(path string) error {
 	return c.give(path)
 }
 
-// give has a path belong to the server's user.
+// chownToServerUser makes the server's user the owner of a path.
 func (c *cluster) give(path string) error {
 	if c.user == nil {
 		return nil
@@ -61,7 +60,7 @@ func (c *cluster) give(path string) error {
 	return nil
 }
 
-// initdb makes the data of a cluster in an empty folder.
+// initdb creates the data of a cluster in an empty folder.
 func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 	secret := filepath.Join(c.Dir, "postgres-password")
 	if err := os.WriteFile(secret, []byte(c.password+"\n"), 0o600); err != nil {
@@ -75,7 +74,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 	if err := c.give(secret); err != nil {
 		return err
 	}
-	// An initdb that is interrupted leaves the shared memory of its backend.
+	// An interrupted initdb leaves its backend's shared memory behind.
 	release, err := server.Undo(c.Guard, undoSegment, data)
 	if err != nil {
 		return err
@@ -85,17 +84,17 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 			release()
 		}
 	}()
-	// md5 is the cheapest method that wants the password and that every driver
-	// knows; scram costs more than the rest of the connection.
+	// md5 is the cheapest password method that every driver supports. SCRAM costs more than all the rest of
+	// connecting.
 	return c.run(ctx, filepath.Join(c.bin.dir, "initdb"), "--pgdata", data,
 		"--username", server.User, "--pwfile", secret, "--auth", "md5", "--encoding", "UTF8",
 		"--locale", "C", "--no-sync")
 }
 
-// lastSteps is how long a program that is no longer wanted has to end by itself.
+// helperGracePeriod is how long initdb or cp may keep running after the context has ended.
 const lastSteps = 5 * time.Second
 
-// run runs a program as the server's user, to its end or until lastSteps after the context's.
+// run runs a program as the server's user and waits for it.
 func (c *cluster) run(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	// A backend of initdb that dies from a signal, even SIGTERM, leaves its files in /dev/shm.

@@ -2,5 +2,5 @@
 
 package postgres
 
-// removeSegment has nothing to do: the segment is not found here.
+// removeSegment does nothing, because the segment cannot be found on this system.
 func removeSegment(string) error { return nil }

@@ -14,11 +14,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// removeSegment removes the System V shared memory that a killed cluster left
-// as its interlock. Its number is the second of the seventh line of
-// postmaster.pid (src/include/utils/pidfile.h), which a cluster that stopped in
-// order removes. Only a segment that nobody is attached to is removed, and only one that
-// this cluster made: after a restart of the machine its number is another's.
+// removeSegment removes the System V shared memory segment that a killed cluster has left behind. The segment's id
+// is the second field in the seventh line of postmaster.pid (src/include/utils/pidfile.h). A clean shutdown
+// removes that file. The segment is removed only if no process is attached to it and this cluster created it:
+// after a reboot, the id may belong to another program.
 func removeSegment(data string) error {
 	text, err := os.ReadFile(filepath.Join(data, "postmaster.pid"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,7 +28,7 @@ func removeSegment(data string) error {
 	}
 	lines := bytes.Split(text, []byte("\n"))
 	if len(lines) < 7 {
-		return nil // killed before it made one
+		return nil // the cluster was killed before it created a segment
 	}
 	fields := bytes.Fields(lines[6])
 	if len(fields) != 2 {
@@ -41,10 +40,10 @@ func removeSegment(data string) error {
 	}
 	var segment unix.SysvShmDesc
 	if _, err := unix.SysvShmCtl(id, unix.IPC_STAT, &segment); err != nil {
-		return nil // gone already, which is all we want
+		return nil // the segment is already gone
 	}
 	if maker := bytes.TrimPrefix(lines[0], []byte("-")); strconv.Itoa(int(segment.Cpid)) != string(maker) {
-		return nil // a single backend, as initdb's, has a minus before its number
+		return nil // another process created it (a standalone backend, as in initdb, writes a minus before its pid)
 	}
 	if segment.Nattch != 0 {
 		return fmt.Errorf("the cluster's shared memory %d is still in use", id)

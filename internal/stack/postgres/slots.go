@@ -7,43 +7,41 @@ import (
 	"sync"
 )
 
-// Slot is a replication slot of a database. Positions are those of the server's
-// log; 0 where the server tells none.
+// Slot is a replication slot of a database. Positions refer to the write-ahead log, and are 0 if the server
+// reports none.
 type Slot struct {
 	Name string
-	// Active: somebody streams from it.
+	// Active means that a client is streaming from the slot.
 	Active bool
-	// Confirmed is up to where its client has everything, Restart from where on the
-	// server keeps its log for it, and Retained how much that is, in bytes.
+	// Confirmed is the position up to which the client has confirmed everything. Restart is the position from
+	// which the server keeps the log for this slot. Retained is the size of that kept log, in bytes.
 	Confirmed, Restart, Retained int64
 }
 
-// Slots lists the replication slots of the database that are not ours.
+// Slots lists the replication slots of the database, except the harness's own.
 func (d *Database) Slots(ctx context.Context) ([]Slot, error) {
 	return listOf[Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
 			coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
 		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, watcherSlot+d.Name)
 }
 
-// elsewhere is a database of ours beside those of trials, made when it is first
-// needed.
+// scratchDatabase is an extra database that no trial uses. It is created on first use.
 type elsewhere struct {
 	mu       sync.Mutex
-	database *Database // nil until it is made
+	database *Database // nil until the first use
 	conn     *admin
 }
 
-// Elsewhere writes some of the server's log, as a transaction in another database
-// than any trial's does, and returns a position at its end: whoever has read the log
-// on behalf of a slot, as far as it is on disk, has come past that. The database is
-// ours, empty, and dropped when the stack is closed.
+// AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the position after that
+// write. A slot's reader that has read all flushed records is past that position. The extra database stays empty
+// and is dropped on Close.
 func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
 	const most = 64 << 10 // bytes
 	e := &p.elsewhere
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {
-		// Nobody is ever connected to template0, which would keep it from being copied.
+		// A database with connections cannot be copied, and template0 never has any.
 		if e.database, err = p.createDatabase(ctx, "TEMPLATE template0"); err != nil {
 			return 0, fmt.Errorf("make a database to write to: %w", err)
 		}
@@ -56,7 +54,7 @@ func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
 	return position, nil
 }
 
-// closeElsewhere has it dropped where the data does not go anyway.
+// closeScratch closes the connection to the scratch database, and optionally drops the database.
 func (p *Server) closeElsewhere(drop bool) {
 	e := &p.elsewhere
 	e.mu.Lock()

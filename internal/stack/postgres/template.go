@@ -10,11 +10,10 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// makePatience bounds the making of one database in the background.
+// createTimeout limits how long creating one database in the background may take.
 const makePatience = time.Minute
 
-// template is the database that others are copied from, and the goroutine that
-// keeps copies ready.
+// template is the database that trials' databases are copied from. Its goroutine keeps copies ready.
 type template struct {
 	*Database
 	ready  chan copied
@@ -27,8 +26,8 @@ type copied struct {
 	err      error
 }
 
-// Template makes the database that Database copies, by applying a schema to an
-// empty one, in place of an earlier template. The connection is for apply alone.
+// SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
+// function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) Template(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
 	db, err := p.newDatabase()
 	t := &template{Database: db, ready: make(chan copied, 1)}
@@ -38,7 +37,7 @@ func (p *Server) Template(ctx context.Context, apply func(ctx context.Context, c
 	if err != nil {
 		return fmt.Errorf("make the template database %s: %w", t.Name, err)
 	}
-	// Two ahead: one in the channel, one in the maker's hand.
+	// Two copies are kept ready: one in the channel, and one that the goroutine is waiting to send.
 	making, cancel := context.WithCancel(context.Background())
 	t.cancel = cancel
 	t.maker.Go(func() { t.make(making) })
@@ -60,25 +59,24 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 	err = apply(ctx, conn)
 	bye(conn)
 	if err != nil {
-		// Not under our context: it may be the reason.
+		// The cleanup needs a fresh context, because the end of ctx may have caused the error.
 		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), makePatience)
 		defer cancel()
-		_ = t.remove(undo, p.make) // what stays is left to the guard
+		_ = t.remove(undo, p.make) // the guard drops the database if this fails
 		return err
 	}
-	// Slots are not copied, and their names, which are global, are for the copies.
-	// Nobody may be connected to what is copied.
+	// Slots are not copied, and the copies need the slots' names, which are global. Also, a database with
+	// connections cannot be copied.
 	if err := p.make.do(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, p.config, t.Name) }); err != nil {
 		return err
 	}
 	return p.make.exec(ctx, "ALTER DATABASE "+t.id()+" ALLOW_CONNECTIONS false")
 }
 
-// make keeps copies ready until the context ends.
+// keepCopiesReady creates copies until the context ends.
 func (t *template) make(ctx context.Context) {
 	for ctx.Err() == nil {
-		// A copy once begun is finished: where it is cut off nobody knows whether
-		// the database is there.
+		// A started copy is always finished. After a cancellation it would be unknown whether the database exists.
 		db, err := t.copy(context.WithoutCancel(ctx))
 		select {
 		case t.ready <- copied{db, err}:
@@ -90,21 +88,20 @@ func (t *template) make(ctx context.Context) {
 	}
 }
 
-// copy makes one database.
+// copy creates one database from the template.
 func (t *template) copy(ctx context.Context) (*Database, error) {
 	ctx, cancel := context.WithTimeout(ctx, makePatience)
 	defer cancel()
 	options := "TEMPLATE " + t.id()
 	if t.p.major >= 15 {
-		// Many times cheaper than the log where files are cheap to copy, and it
-		// takes the caches of the catalog along.
+		// Where copying files is cheap, FILE_COPY is many times faster than the default strategy. It also copies
+		// the catalog's cache files.
 		options += " STRATEGY FILE_COPY"
 	}
 	return t.p.createDatabase(ctx, options)
 }
 
-// Database is a fresh copy of the template, usually made already. The caller
-// drops it.
+// NewDatabase returns a fresh copy of the template, which is usually ready in advance. The caller drops it.
 func (p *Server) Database(ctx context.Context) (*Database, error) {
 	t := p.template.Load()
 	if t == nil {
@@ -121,11 +118,11 @@ func (p *Server) Database(ctx context.Context) (*Database, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("wait for a database: %w", ctx.Err())
 	}
-	// What failed in the background may have failed while the server was away.
+	// The background copy may have failed only because the server was down, so try again.
 	return t.copy(ctx)
 }
 
-// close ends the making. With drop, the copies made and the template go too.
+// close stops creating copies. If drop is set, it also drops the unused copies and the template.
 func (t *template) close(drop bool) {
 	t.cancel()
 	t.maker.Wait()

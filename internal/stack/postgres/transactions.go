@@ -7,19 +7,20 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Holder is an open transaction that has an id, as one has that wrote or locked a row. Once it is in
-// the server's log, every logical slot of the server keeps the log from there on until it ends.
+// OpenTransaction is an open transaction that has an id, because it wrote or locked a row. Once it appears in the
+// write-ahead log, every logical slot on the server retains the log from that point until the transaction ends.
 type Holder struct {
 	ID string
-	// Foreign: it is of another database, or the server's own.
+	// Foreign means that the transaction belongs to another database or to the server itself.
 	Foreign bool
-	// Prepared: it waits for the second phase of its commit.
+	// Prepared means that the transaction waits for the second phase of its commit.
 	Prepared bool
-	// Tables are those that it has locked for more than reading, where a session of the database has it.
+	// Tables lists the tables that the transaction has locked for more than reading. It is filled only for
+	// sessions of this database.
 	Tables string
 }
 
-// Holders lists those of the whole server.
+// OpenTransactions lists the open transactions of the whole server.
 func (d *Database) Holders(ctx context.Context) ([]Holder, error) {
 	rows, err := d.Conn().Query(ctx, `SELECT backend_xid::text, datname IS DISTINCT FROM current_database() OR usesysid IS NULL, false,
 			(SELECT coalesce(string_agg(DISTINCT relname, ', '), '') FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
@@ -36,9 +37,9 @@ func (d *Database) Holders(ctx context.Context) ([]Holder, error) {
 	return list, nil
 }
 
-// Checkpoint has the server write into its log which transactions are open, and returns a position
-// behind that. A slot's restart_lsn moves only when its client confirms such a record, which the server
-// by itself writes every 15 seconds at most.
+// Checkpoint makes the server log which transactions are open, and returns a position after that record. A slot's
+// restart_lsn advances only when its client confirms such a record. Left alone, the server writes one at most
+// every 15 seconds.
 func (d *Database) Checkpoint(ctx context.Context) (position int64, err error) {
 	rows, err := d.Conn().Query(ctx, "CHECKPOINT")
 	if err == nil {

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// apiPatience bounds one question to the management API.
+	// apiTimeout limits one request to the management API.
 	apiPatience = 30 * time.Second
-	// maxAnswer is the longest answer that is read, in bytes.
+	// maxResponseBytes limits how much of a response is read.
 	maxAnswer = 64 << 20
 )
 
-// errNotThere says that the API knows nothing of that name.
+// errNotFound means that the API answered 404.
 var errNotThere = errors.New("it is not there")
 
-// api is the management plugin's HTTP API; the server describes it at /api/.
+// managementAPI is a client for the HTTP API of the management plugin. The server documents that API at /api/.
 type api struct {
 	base   *url.URL
 	user   *url.Userinfo
@@ -36,8 +36,8 @@ func newAPI(base *url.URL, user *url.Userinfo) *api {
 
 func (a *api) close() { a.client.CloseIdleConnections() }
 
-// do asks the API. The path stands behind /api/ and is escaped already; in is sent
-// and out is filled as JSON, unless they are nil.
+// do sends a request. The path follows /api/ and is already escaped. Unless they are nil, in is sent as JSON and
+// out is filled from JSON.
 func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 	var body io.Reader = http.NoBody
 	if in != nil {
@@ -77,7 +77,7 @@ func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 	return nil
 }
 
-// version is the server's.
+// version returns the server's version.
 func (a *api) version(ctx context.Context) (string, error) {
 	var overview struct {
 		Version string `json:"rabbitmq_version"`
@@ -86,8 +86,7 @@ func (a *api) version(ctx context.Context) (string, error) {
 	return overview.Version, err
 }
 
-// makeVhost makes a virtual host that is traced from its first moment, and lets
-// our user in.
+// makeVhost creates a virtual host that is traced from the start, and gives the harness's user access to it.
 func (a *api) makeVhost(ctx context.Context, name string) error {
 	if err := a.trace(ctx, name); err != nil {
 		return err
@@ -96,12 +95,12 @@ func (a *api) makeVhost(ctx context.Context, name string) error {
 	return a.do(ctx, http.MethodPut, "permissions/"+url.PathEscape(name)+"/"+url.PathEscape(a.user.Username()), all, nil)
 }
 
-// trace switches the firehose on, and makes the virtual host when it is not there.
+// enableTracing switches the firehose on. It creates the virtual host if that does not exist.
 func (a *api) trace(ctx context.Context, name string) error {
 	return a.do(ctx, http.MethodPut, "vhosts/"+url.PathEscape(name), map[string]bool{"tracing": true}, nil)
 }
 
-// dropVhost removes a virtual host with all that is in it, if it is there.
+// dropVhost removes a virtual host with all its contents, if it exists.
 func (a *api) dropVhost(ctx context.Context, name string) error {
 	if err := a.do(ctx, http.MethodDelete, "vhosts/"+url.PathEscape(name), nil, nil); !errors.Is(err, errNotThere) {
 		return err
@@ -109,29 +108,29 @@ func (a *api) dropVhost(ctx context.Context, name string) error {
 	return nil
 }
 
-// queue is what the API says of a queue.
+// queue is the API's description of a queue.
 type queue struct {
 	Name      string `json:"name"`
 	Type      string `json:"type"`
 	Durable   bool   `json:"durable"`
 	Exclusive bool   `json:"exclusive"`
-	Ready     *int   `json:"messages_ready"` // nil when the queue is down, and of a stream
+	Ready     *int   `json:"messages_ready"` // nil for a stream, and for a queue that is down
 	Unacked   *int   `json:"messages_unacknowledged"`
-	// Arguments are those that it was declared with, Policy the name of the one that it follows.
+	// Arguments are the arguments that the queue was declared with. Policy names the policy that applies to the
+	// queue.
 	Arguments map[string]any `json:"arguments"`
 	Policy    string         `json:"policy"`
 }
 
-// queues lists the queues of a virtual host. Without the statistics, which are
-// seconds old, the server asks each classic queue itself while we wait:
-// rabbit_mgmt_wm_queues.erl, queues_with_totals.
+// queues lists the queues of a virtual host. The statistics are disabled because they are seconds old. The server
+// then asks each classic queue directly (rabbit_mgmt_wm_queues.erl, queues_with_totals).
 func (a *api) queues(ctx context.Context, vhost string) ([]queue, error) {
 	var list []queue
 	err := a.do(ctx, http.MethodGet, "queues/"+url.PathEscape(vhost)+"?disable_stats=true&enable_queue_totals=true", nil, &list)
 	return list, err
 }
 
-// policy gives the queues of a virtual host whose names fit a pattern what they were not declared with.
+// policy adds settings to those queues of a virtual host whose names match a pattern.
 type policy struct {
 	Name       string         `json:"name,omitempty"`
 	Pattern    string         `json:"pattern"`
@@ -149,7 +148,7 @@ func (a *api) setPolicy(ctx context.Context, vhost, name string, p policy) error
 	return a.do(ctx, http.MethodPut, "policies/"+url.PathEscape(vhost)+"/"+url.PathEscape(name), p, nil)
 }
 
-// binding is a way from an exchange to a queue or to another exchange.
+// binding is a route from an exchange to a queue or to another exchange.
 type binding struct {
 	Source string `json:"source"`
 	To     string `json:"destination"`
@@ -157,13 +156,13 @@ type binding struct {
 	Key    string `json:"routing_key"`
 }
 
-// exchange is what the API says of one.
+// exchange is the API's description of an exchange.
 type exchange struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 }
 
-// topology is how messages find their queues in a virtual host.
+// topology returns the exchanges and bindings of a virtual host.
 func (a *api) topology(ctx context.Context, vhost string) (exchanges []exchange, bindings []binding, err error) {
 	if err := a.do(ctx, http.MethodGet, "exchanges/"+url.PathEscape(vhost)+"?disable_stats=true", nil, &exchanges); err != nil {
 		return nil, nil, err

@@ -16,9 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// child are the processes of an own broker: the server, and the mapper that tells
-// Erlang's nodes each other's ports. The server would start a mapper of its own
-// as a daemon, which outlives it.
+// child holds the two processes of a managed broker: the server and Erlang's port mapper, epmd. Left alone, the
+// server would start the mapper as a daemon that outlives it.
 type child struct {
 	server.Child
 	programs programs
@@ -26,14 +25,14 @@ type child struct {
 	dir      string
 	ports    ports
 	password string
-	cookie   string // whoever has it may do anything to an Erlang node
+	cookie   string // the secret that gives full control of the Erlang node
 	log      string
 	options  server.Options
 	mapper   server.Child
-	trimmed  bool // see trim
+	trimmed  bool // the server runs with only the needed plugins; see linkNeededPlugins
 }
 
-// ports are what an own broker listens on, all of them on the loopback.
+// ports are the loopback ports of a managed broker.
 type ports struct{ amqp, management, distribution, mapper int }
 
 func portsOf(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
@@ -57,21 +56,21 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 	return nil
 }
 
-// startAll starts the mapper and the server. After an error neither runs.
+// startAll starts the port mapper and the server. After an error neither is running.
 func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	r.setManagedAddresses(server.Loopback(c.ports.amqp), server.Loopback(c.ports.management), c.password)
 	c.api = r.api
 	if err := errors.Join(os.RemoveAll(c.dir), c.furnish(), c.trace(ctx, nil)); err != nil {
 		return err
 	}
-	// A server that finds no mapper listening starts one.
+	// The mapper must listen first, or the server starts one of its own.
 	if err := c.mapper.Start(ctx, proc.Spec{
 		Name: mapperProgram, Argv: []string{c.programs.mapper, "-port", strconv.Itoa(c.ports.mapper), "-address", "127.0.0.1"},
 		Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
 	}, server.Listens(server.Loopback(c.ports.mapper))); err != nil {
 		return err
 	}
-	c.trimmed = c.trim() == nil // or all of it is started
+	c.trimmed = c.trim() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
 	if err != nil && c.trimmed && ctx.Err() == nil && !server.Taken(c.ports.amqp, c.ports.management, c.ports.distribution) {
 		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
@@ -81,7 +80,7 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	if err != nil {
 		return errors.Join(err, c.mapper.Kill())
 	}
-	// Where somebody else listens in its place it has left by now.
+	// If another program took the mapper's port, the mapper has exited by now.
 	if err := c.Check(); err != nil {
 		return errors.Join(err, c.Close())
 	}
@@ -92,7 +91,7 @@ func (c *child) trace(_ context.Context, vhosts []string) error {
 	return os.WriteFile(c.path(configFile), []byte(configuration(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
 }
 
-// Restart is that of [server.Own]. The mapper has outlived the kill, as it does a crash.
+// Restart implements [server.Managed]. The port mapper survives a kill, as it survives a real crash.
 func (c *child) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
 		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog,
@@ -101,22 +100,23 @@ func (c *child) Restart(ctx context.Context) error {
 		if err := server.Listens(server.Loopback(c.ports.amqp))(ctx, p); err != nil {
 			return err
 		}
-		// Only the server can tell that the listener is its own and no stranger's.
+		// Another program could be listening on that port, so the server must confirm that the listener is its
+		// own.
 		return server.Await(ctx, p, func() error {
 			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(c.ports.amqp), nil, nil)
 		})
 	})
 }
 
-// Check is that of [server.Own].
+// Check implements [server.Managed].
 func (c *child) Check() error { return cmp.Or(c.Child.Check(), c.mapper.Check()) }
 
-// Close ends both. The data goes too: there is nothing to be gained by asking.
+// Close kills both processes. A clean shutdown would gain nothing, because the data is deleted too.
 func (c *child) Close() error { return errors.Join(c.Kill(), c.mapper.Kill()) }
 
 func (c *child) path(name string) string { return filepath.Join(c.dir, name) }
 
-// without drops the variables that would change how the server starts.
+// withoutVariables removes the environment variables that begin with one of the prefixes.
 func without(env []string, prefixes ...string) []string {
 	return slices.DeleteFunc(env, func(entry string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })

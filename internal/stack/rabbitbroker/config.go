@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// The files and folders of an own server.
+// The files and folders of a managed server.
 const (
 	configFile  = "rabbitmq.config"
 	pluginsFile = "enabled_plugins"
@@ -18,11 +18,11 @@ const (
 	homeFolder  = "home"
 	cookieFile  = homeFolder + "/.erlang.cookie"
 
-	// plugins is what the file of that name holds.
+	// enabledPlugins is the content of pluginsFile.
 	plugins = "[rabbitmq_management].\n"
 )
 
-// furnish makes the folders and the files that stay as they are.
+// createFiles creates the folders, and the files that do not change between restarts.
 func (c *child) furnish() error {
 	for _, dir := range []string{"", dataFolder, logFolder, homeFolder} {
 		if err := os.Mkdir(c.path(dir), 0o700); err != nil {
@@ -30,7 +30,7 @@ func (c *child) furnish() error {
 		}
 	}
 	for name, text := range map[string]string{pluginsFile: plugins, cookieFile: c.cookie} {
-		// Erlang refuses a cookie that others may read.
+		// Erlang refuses a cookie file that other users can read.
 		if err := os.WriteFile(c.path(name), []byte(text), 0o600); err != nil {
 			return fmt.Errorf("furnish the broker's folder: %w", err)
 		}
@@ -38,10 +38,10 @@ func (c *child) furnish() error {
 	return nil
 }
 
-// configuration is the server's, in Erlang's terms: the newer format costs the start
-// most of a second. It listens on the ports for clients and for its management at an
-// address. The virtual hosts given are traced from the first moment. There is no default
-// one, "/": whoever publishes there is told so, and not heard of by nobody.
+// configuration returns the server's configuration as Erlang terms, because the newer format adds almost a second
+// to the start. The server listens on the given address for clients and for management. The given virtual hosts
+// are traced from the start. There is no virtual host "/", so a client that publishes there gets an error instead
+// of going unnoticed.
 func configuration(p ports, listen, password string, traced []string) string {
 	names := make([]string, len(traced))
 	for i, name := range traced {
@@ -64,17 +64,17 @@ func configuration(p ports, listen, password string, traced []string) string {
 `, listen, p.amqp, binary(server.User), binary(password), binary(server.User), strings.Join(names, ", "), quorumTick.Milliseconds(), p.management, listen)
 }
 
-// binary writes a text of ours, which has no quotes in it, as Erlang's binary.
+// erlangBinary formats a text without quotes as an Erlang binary.
 func binary(text string) string { return `<<"` + text + `">>` }
 
-// environment is ours without what would configure another server of this
-// machine, and with what an own server needs.
+// environment returns the harness's environment with the settings for a managed server. It removes variables that
+// are meant for another RabbitMQ on this machine.
 func (c *child) environment() []string {
-	// In a shell script's variable that is split at its spaces.
+	// The start script splits these arguments at spaces, so none may contain one.
 	arguments := []string{
 		"-noinput",
-		// Named at once, it does not look for a mapper first, which takes a second
-		// program and most of a second.
+		// A node that is named on the command line does not probe for a port mapper. That probe takes a second
+		// program and almost a second.
 		"-sname", c.node(), "-start_epmd", "false",
 		"-kernel", "inet_dist_use_interface", "{127,0,0,1}",
 		"inet_dist_listen_min", strconv.Itoa(c.ports.distribution), "inet_dist_listen_max", strconv.Itoa(c.ports.distribution),
@@ -93,8 +93,8 @@ func (c *child) environment() []string {
 		"RABBITMQ_PID_FILE="+c.path("pid"),
 		"RABBITMQ_NODENAME="+c.node(),
 		"RABBITMQ_DIST_PORT="+strconv.Itoa(c.ports.distribution),
-		// Without it a shell stands between us and the server; with it the server reads
-		// its standard input, if -noinput did not say otherwise.
+		// Without this variable a shell stays between the harness and the server. With it the server would read
+		// standard input, which -noinput prevents.
 		"RABBITMQ_ALLOW_INPUT=1",
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+strings.Join(arguments, " "),
 	)

@@ -17,9 +17,9 @@ import (
 
 const (
 	consumerDialTimeout = time.Second
-	// consumerHeartbeat is the shortest that AMQP knows.
+	// consumerHeartbeat is the shortest interval that AMQP allows.
 	consumerHeartbeat = time.Second
-	// consumerCloseTimeout is how long the broker gets to answer that a connection may close.
+	// consumerCloseTimeout is how long the broker may take to confirm that a connection closes.
 	consumerCloseTimeout = 50 * time.Millisecond
 )
 
@@ -84,7 +84,7 @@ func consumeQueues(ctx context.Context, sub broker.Subscription) error {
 	}
 }
 
-// asError keeps a nil *amqp.Error, of a channel that we closed, from becoming an error.
+// asError turns a nil *amqp.Error, which a normally closed channel reports, into a nil error.
 func asError(err *amqp.Error) error {
 	if err == nil {
 		return nil
@@ -100,7 +100,7 @@ func handleDelivery(ctx context.Context, d amqp.Delivery, sub broker.Subscriptio
 		}
 		return nil
 	}
-	if err := server.Sleep(ctx, broker.RetryDelay); err != nil { // it comes again at once
+	if err := server.Sleep(ctx, broker.RetryDelay); err != nil { // RabbitMQ redelivers immediately after a nack
 		return err
 	}
 	if err := d.Nack(false, true); err != nil {

@@ -15,28 +15,27 @@ import (
 const (
 	typeClassic = "classic"
 	typeStream  = "stream"
-	// quorumTick is how often a quorum queue of an own server tells its numbers, and
-	// foreignTick how often it does by default.
+	// quorumTick is how often a quorum queue on a managed server updates its counters. defaultQuorumTick is
+	// RabbitMQ's default for that.
 	quorumTick  = 100 * time.Millisecond
 	foreignTick = 5 * time.Second
-	// ticksBehind is how many ticks old the numbers may be in the worst case.
+	// maxTicksBehind is the worst-case age of those counters, in ticks.
 	ticksBehind = 20
 )
 
-// Consumers lists the queues of the virtual host, each as the one consumer that
-// its readers are together: it is acknowledged as a whole. Queues that are not in
-// the layout and that nobody has read are left out, as dead letters and audits
-// are; but what will come from there to a queue that is read is pending for its readers.
+// Consumers lists the queues of the virtual host. Each queue counts as one consumer, because its readers share the
+// messages. A queue is left out if it is not in the layout and has never been read, as is usual for dead letters
+// and audits. Messages that will move from such a queue to a queue with readers still count as pending for those
+// readers.
 //
-// A classic queue is asked while we wait, so its numbers are true at some moment
-// of the call. A quorum queue tells what it has sent only from time to time: where
-// it has delivered something since it may have told, at least one message counts as
-// unacknowledged. So it may seem to hold something for a while that it does not, and
-// never the other way round.
+// A classic queue is asked directly, so its numbers were exact at some moment during the call. A quorum queue
+// updates its counters only periodically. If it has delivered something since its last possible update, at least
+// one message counts as unacknowledged. So a quorum queue can briefly look busy when it is empty, but never the
+// reverse.
 //
-// A stream holds everything for ever, and tells of no reader how far it is: it sends
-// at once whatever is behind the place where a reader begins. So it has nothing pending,
-// and what it has delivered lately counts as unacknowledged, too.
+// A RabbitMQ stream keeps all messages and does not report its readers' positions. It immediately sends everything
+// after the position where a reader starts. So it has nothing pending, and its recent deliveries count as
+// unacknowledged too.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	list, err := s.consumers(ctx)
 	if err != nil {
@@ -46,7 +45,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
-	// So that the ledger knows who has read up to now.
+	// The ledger must know about all deliveries up to now.
 	if err := s.observer.settle(ctx); err != nil {
 		return nil, err
 	}
@@ -92,7 +91,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return list, s.addReturning(ctx, queues, held, list)
 }
 
-// behind is how old the numbers of a quorum queue may be.
+// maxCounterAge returns how old the counters of a quorum queue can be.
 func (r *RabbitMQ) behind() time.Duration {
 	if r.Own() {
 		return ticksBehind * quorumTick
@@ -100,9 +99,8 @@ func (r *RabbitMQ) behind() time.Duration {
 	return 2 * foreignTick
 }
 
-// ask asks a queue itself for what it has to send and for its readers. An
-// exclusive queue answers only its owner, who is there as long as the queue is,
-// and counts as its reader.
+// inspectQueue asks a queue directly for its number of ready messages and of readers. An exclusive queue answers
+// only its owner. That owner exists as long as the queue does, and counts as its reader.
 func (s *Stream) ask(q queue) (ready, readers int, there bool, err error) {
 	if q.Exclusive {
 		return 0, 1, true, nil
@@ -113,7 +111,7 @@ func (s *Stream) ask(q queue) (ready, readers int, there bool, err error) {
 		return err
 	})
 	if refused, ok := errors.AsType[*amqp.Error](err); ok && refused.Code == amqp.NotFound {
-		return 0, 0, false, nil // deleted a moment ago
+		return 0, 0, false, nil // the queue was just deleted
 	}
 	return ready, readers, err == nil, err
 }

@@ -9,20 +9,20 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Where the official image, and any that is made like it, has its configuration. The
-// advanced one is written in Erlang's terms and goes before the other.
+// These are the configuration files of the official image and of images built like it. advanced.config is written
+// as Erlang terms and overrides the other configuration file.
 const (
 	containedConfig  = "/etc/rabbitmq/advanced.config"
 	containedPlugins = "/etc/rabbitmq/enabled_plugins"
 )
 
-// box is an own server in a container.
+// containerServer is a managed server in a container.
 type box struct {
 	*server.Contained
 	password string
 }
 
-// contain starts the server in a container, with the configuration of any own one.
+// startContainer starts the server in a container, with the same configuration as a local server.
 func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
 	b := box{password: rand.Text()}
 	var err error
@@ -49,8 +49,8 @@ func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
 	return nil
 }
 
-// config is the file that a container is told by which virtual hosts to trace. Others
-// than root have to read it; whoever is inside may know the password.
+// config returns the configuration file that traces the given virtual hosts. The file is readable by all users,
+// because the server does not run as root. Anyone inside the container may know the password.
 func (b box) config(traced []string) engine.File {
 	inside := ports{amqp: defaultPort, management: managementPort}
 	return engine.File{Text: []byte(configuration(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}

@@ -13,19 +13,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// returns finds where RabbitMQ brings messages by itself: what expires in a queue is dead-lettered,
-// and may so come to another one that is read. That is how a delayed retry is made. Dead letters
-// that do not expire, or go nowhere, stay where they are.
+// deadLetterGraph finds the queues to which RabbitMQ moves messages by itself. A message that expires is
+// dead-lettered, and can reach another queue that has readers. Services build delayed retries in this way. A dead
+// letter that never expires, or has no route, stays where it is.
 type returns struct {
 	queues   map[string]queue
 	policies map[string]map[string]any
-	types    map[string]string // of the exchanges
+	types    map[string]string // exchange types by exchange name
 	bindings []binding
 	routes
 }
 
-// routes are what messages were published with, by the queues that they went to: their routing keys,
-// and the longest time that one had until it expires.
+// routingHistory records, for each queue, the routing keys of the messages that it received and their longest
+// expiration time.
 type routes struct {
 	keys     map[string][]string
 	expiring map[string]time.Duration
@@ -35,7 +35,7 @@ func newRoutes() routes {
 	return routes{keys: map[string][]string{}, expiring: map[string]time.Duration{}}
 }
 
-// note takes a message that the firehose tells of.
+// record adds a message that the firehose has reported.
 func (r routes) note(m broker.Message, queues []any) {
 	for _, q := range queues {
 		name, _ := q.(string)
@@ -48,7 +48,8 @@ func (r routes) note(m broker.Message, queues []any) {
 	}
 }
 
-// addReturning adds to the consumers what waits elsewhere and will come to their queues.
+// addDelayedMessages adds to each consumer the messages that wait in other queues and will be dead-lettered to its
+// queue.
 func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[string]int, consumers []broker.Consumer) error {
 	r := returns{queues: map[string]queue{}, policies: map[string]map[string]any{}, types: map[string]string{}, routes: s.observer.ledger.routesSoFar()}
 	followed := false
@@ -93,7 +94,7 @@ func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[stri
 	return nil
 }
 
-// setting is what a queue was declared with, or what its policy says.
+// setting returns a queue's declared argument of that name, or else the value in its policy.
 func (r *returns) setting(q queue, name string) (value any, ok bool) {
 	if value, ok = q.Arguments["x-"+name]; !ok {
 		value, ok = r.policies[q.Policy][name]
@@ -107,7 +108,7 @@ func (r *returns) name(q queue, setting string) (name string, ok bool) {
 	return name, ok
 }
 
-// delay is how long a message waits in the queue at most until it expires; 0 where it does not.
+// delay returns the longest time until a message in the queue expires, or 0 if messages do not expire there.
 func (r *returns) delay(q queue) time.Duration {
 	if ms, ok := r.setting(q, "message-ttl"); ok {
 		ms, _ := ms.(float64)
@@ -116,8 +117,8 @@ func (r *returns) delay(q queue) time.Duration {
 	return r.expiring[q.Name]
 }
 
-// follow notes the queues that a message comes to when it expires in q, and when it does in those,
-// with the time until then.
+// follow records every queue that a message can reach by expiring in q and in the queues after q, with the time
+// until it arrives.
 func (r *returns) follow(q queue, before time.Duration, to map[string]time.Duration) {
 	name, ok := r.name(q, "dead-letter-exchange")
 	delay := r.delay(q)
@@ -136,8 +137,9 @@ func (r *returns) follow(q queue, before time.Duration, to map[string]time.Durat
 	}
 }
 
-// route lists the queues to which an exchange gives messages with any of the keys, or with keys that
-// nobody knows, as of messages that were dead-lettered before. Who is in passed has been asked.
+// route lists the queues to which an exchange sends messages with any of the keys. An empty list of keys means
+// that they are unknown, as for messages that were dead-lettered before. The exchanges in visited are not followed
+// again.
 func (r *returns) route(name string, keys, passed []string) (queues []string) {
 	for _, b := range r.bindings {
 		if b.Source != name || len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return fits(r.types[name], b.Key, key) }) {
@@ -153,8 +155,8 @@ func (r *returns) route(name string, keys, passed []string) (queues []string) {
 	return queues
 }
 
-// fits reports whether an exchange of the type gives a message with the key to who is bound by the
-// pattern. Types that go by something else may.
+// bindingMatches reports whether an exchange of the given type sends a message with this key along a binding with
+// this pattern. For types that do not route by key, it assumes so.
 func fits(kind, pattern, key string) bool {
 	switch kind {
 	case amqp.ExchangeDirect:
@@ -165,7 +167,7 @@ func fits(kind, pattern, key string) bool {
 	return true
 }
 
-// matches follows the rules of a topic exchange: * is one word, # any number of them.
+// topicMatches applies the rules of a topic exchange: * matches one word, and # any number of words.
 func matches(pattern, words []string) bool {
 	switch {
 	case len(pattern) == 0:

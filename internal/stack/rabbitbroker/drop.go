@@ -21,7 +21,7 @@ func Drop(ctx context.Context, vhost server.Thing) error {
 	return nil
 }
 
-// undoURL is the server's URL with the address of its management API.
+// undoURL returns the server's URL with the address of its management API, for the guard.
 func (r *RabbitMQ) undoURL() string {
 	u := *r.address
 	u.Path = "/"

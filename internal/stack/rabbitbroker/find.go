@@ -16,12 +16,12 @@ const (
 	mapperProgram = "epmd"
 )
 
-// debianServer is the server's own script of Debian's package. What that puts on
-// the PATH is a wrapper which changes the user, and then cannot read our folder.
+// debianServer is the real start script in Debian's package. The script on the PATH is a wrapper that switches to
+// another user, who cannot read the stack's folder.
 const debianServer = "/usr/lib/rabbitmq/bin/" + serverProgram
 
-// usualPlaces are the folders of packages that may not be on the PATH: Homebrew's,
-// those of the generic archive, and Erlang's own.
+// commonInstallDirs lists folders that may not be on the PATH: those of Homebrew, of the generic archive, and of
+// Erlang.
 func usualPlaces() []string {
 	return []string{
 		"/opt/homebrew/sbin", "/opt/homebrew/opt/rabbitmq/sbin", "/opt/homebrew/bin",
@@ -31,13 +31,13 @@ func usualPlaces() []string {
 	}
 }
 
-// programs are what an own server needs.
+// programs are the executables that a local server needs.
 type programs struct {
-	server string // its script
-	mapper string // epmd, by which Erlang's nodes find each other
+	server string // the start script
+	mapper string // epmd, through which Erlang nodes find each other
 }
 
-// findPrograms looks in the usual places; the error is a [server.MissingError].
+// findPrograms searches the PATH and the given folders. The error is a [server.MissingError].
 func findPrograms(look func(string) (string, error), places []string) (p programs, err error) {
 	var tried []server.Attempt
 	find := func(name string, ways ...string) string {
@@ -66,7 +66,7 @@ func findPrograms(look func(string) (string, error), places []string) (p program
 	return p, nil
 }
 
-// lookPath is exec.LookPath without what the working directory happens to hold.
+// lookPath is exec.LookPath, but refuses a program that it finds relative to the working directory.
 func lookPath(name string) (string, error) {
 	found, err := exec.LookPath(name)
 	if err == nil && !filepath.IsAbs(found) {

@@ -11,35 +11,35 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// What the routing keys of the firehose begin with.
+// The prefixes of the firehose's routing keys.
 const (
 	publishPrefix = "publish."
 	deliverPrefix = "deliver."
 )
 
-// ledger is what the queues of a virtual host took, in the order in which they did, as the
-// firehose and the clients' connections tell.
+// ledger records the messages that the queues of a virtual host accepted, in that order. Its sources are the
+// firehose and the clients' connections.
 type ledger struct {
 	mu      sync.Mutex
 	entries []entry
 	marks   marks
 	routes  routes
-	// read are the queues from which something was delivered, and when last.
+	// lastDelivery has the time of the latest delivery for each queue that was ever read.
 	read    map[string]time.Time
 	markers int
-	traced  string // the marker that the firehose has told of last
+	traced  string // the id of the last marker that the firehose reported
 	waiting map[string]chan bool
 }
 
 // entry is one position of a ledger.
 type entry struct {
 	message    broker.Message
-	gone       bool // something may have been here
+	gone       bool // messages may have been lost at this position
 	unroutable bool
-	sent       *sent // nil of what is gone
+	sent       *sent // nil for a gap
 }
 
-// take takes a message of the observer's queue.
+// handle processes one message from the observer's queue.
 func (l *ledger) take(d amqp.Delivery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -72,22 +72,22 @@ func first(values []string) string {
 	return values[0]
 }
 
-// lost notes that something may have been published that was not told.
+// recordGap notes that the firehose may have missed some messages.
 func (l *ledger) lost() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = append(l.entries, entry{gone: true})
 }
 
-// reset empties the ledger of a virtual host that nobody has published to.
+// reset empties the ledger of a virtual host that no client has published to yet.
 func (l *ledger) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries, l.read, l.marks, l.routes = nil, map[string]time.Time{}, newMarks(), newRoutes()
 }
 
-// expect names a new marker. When it has come, the channel says whether the
-// firehose had told of it before.
+// expectMarker returns the id for a new marker message. When the marker arrives, the channel reports whether the
+// firehose had reported it first.
 func (l *ledger) expect() (id string, come <-chan bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,15 +98,15 @@ func (l *ledger) expect() (id string, come <-chan bool) {
 	return id, c
 }
 
-// forget gives up the wait for a marker.
+// forgetMarker stops waiting for a marker.
 func (l *ledger) forget(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.waiting, id)
 }
 
-// from returns the ledger from a position on, up to the first message whose fate is undecided: what was
-// read is not taken back.
+// logFrom returns the ledger from a position on. It stops at the first message whose outcome is undecided, because
+// a message that was returned once cannot be taken back.
 func (l *ledger) from(position uint64) broker.Log {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -127,7 +127,7 @@ func (l *ledger) from(position uint64) broker.Log {
 	return log
 }
 
-// lastRead is when something was last delivered from a queue.
+// lastDeliveryFrom returns when a queue last delivered a message, and whether the queue ever had a reader.
 func (l *ledger) lastRead(queue string) (at time.Time, ever bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,7 +135,7 @@ func (l *ledger) lastRead(queue string) (at time.Time, ever bool) {
 	return at, ever
 }
 
-// noteReader notes that a queue has somebody who takes from it.
+// noteReader records that a queue has a reader.
 func (l *ledger) noteReader(queue string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

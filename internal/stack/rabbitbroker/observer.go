@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// traceExchange is where the firehose puts its copies: publish.EXCHANGE for what
-	// came in, deliver.QUEUE for what went out, https://www.rabbitmq.com/docs/firehose.
+	// traceExchange receives the firehose's copies: publish.EXCHANGE for incoming messages and deliver.QUEUE for
+	// outgoing ones. See https://www.rabbitmq.com/docs/firehose.
 	traceExchange = "amq.rabbitmq.trace"
-	// observerQueue takes those copies. It is durable, so that after a crash it is
-	// there before any client is.
+	// observerQueue collects those copies. It is durable, so that after a crash it exists before any client
+	// connects.
 	observerQueue = server.Prefix + "observer"
-	// settlePatience bounds the wait for a marker when the context does not.
+	// markerTimeout limits the wait for a marker if the context has no earlier deadline.
 	settlePatience = 30 * time.Second
-	// heartbeat is how often the server and we say that we are there. A broker that is
-	// held up for twice as long loses its observer, and the ledger says so.
+	// heartbeat is the heartbeat interval of the observer's connection. If the broker stalls for twice as long,
+	// the connection ends and the ledger records a gap.
 	heartbeat = 30 * time.Second
 )
 
@@ -45,7 +45,7 @@ func newObserver(v *vhost) *observer {
 	return &observer{v: v, ledger: ledger{marks: newMarks(), routes: newRoutes(), read: map[string]time.Time{}, waiting: map[string]chan bool{}}}
 }
 
-// ensure connects when there is no connection.
+// ensureConnected connects unless the observer has a live connection.
 func (o *observer) ensure(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -87,19 +87,19 @@ func (o *observer) connect(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	const autoAck = true // a copy that is lost on the way is told by the end of the connection
+	const autoAck = true // a copy can be lost only when the connection ends, and that records a gap
 	copies, err := ch.Consume(observerQueue, "", autoAck, false, false, false, nil)
 	if err != nil {
 		return err
 	}
 	over := make(chan struct{})
-	// It ends with the connection, and whoever ends that waits for it.
+	// This goroutine ends with the connection. Whoever closes the connection waits for it.
 	go func() {
 		defer close(over)
 		for d := range copies {
 			o.ledger.take(d)
 		}
-		// More may have been published than has come.
+		// Some copies may not have arrived.
 		o.ledger.lost()
 	}()
 	o.conn, o.ch, o.over = conn, ch, over
@@ -119,7 +119,7 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 			if err != nil {
 				return nil, err
 			}
-			// For the handshake; the library takes it back.
+			// The deadline covers the handshake. The library clears it afterwards.
 			deadline, ok := ctx.Deadline()
 			if limit := time.Now().Add(server.StartPatience); !ok || limit.Before(deadline) {
 				deadline = limit
@@ -129,9 +129,9 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 	})
 }
 
-// settle returns when everything is in the ledger that was published before the
-// call. The marker takes the way of any message: through the firehose, which
-// must have told of it before it comes itself.
+// catchUp waits until the ledger has everything that was published before the call. It publishes a marker to the
+// observer's queue. Like any message the marker passes the firehose, so its copy must arrive before the marker
+// itself.
 func (o *observer) settle(ctx context.Context) error {
 	if err := o.ensure(ctx); err != nil {
 		return err
@@ -151,7 +151,7 @@ func (o *observer) settle(ctx context.Context) error {
 		if traced {
 			return nil
 		}
-		// Somebody has switched it off, or restarted a server given by URL.
+		// Someone has switched tracing off, or has restarted an external server.
 		if err := o.v.r.api.trace(ctx, o.v.name); err != nil {
 			return fmt.Errorf("trace the virtual host %s again: %w", o.v.name, err)
 		}
@@ -165,25 +165,25 @@ func (o *observer) settle(ctx context.Context) error {
 	}
 }
 
-// bereft waits until the ledger has all that came from a server that is dead.
+// drainAfterKill waits until the ledger has everything that the killed server had sent.
 func (o *observer) bereft() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.end()
 }
 
-// close ends the observation.
+// close stops the observer for good.
 func (o *observer) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
 	if o.conn != nil {
-		_ = o.conn.CloseDeadline(time.Now().Add(closePatience)) // it may be gone already
+		_ = o.conn.CloseDeadline(time.Now().Add(closePatience)) // the connection may be closed already
 	}
 	o.end()
 }
 
-// end waits for the end of a connection that ends.
+// awaitDisconnect waits for a closing connection to end. The caller holds the lock.
 func (o *observer) end() {
 	if o.conn == nil {
 		return
@@ -197,7 +197,7 @@ func (o *observer) end() {
 	o.conn, o.ch = nil, nil
 }
 
-// addressOf is the URL of a virtual host through host:port.
+// addressOf returns the URL of a virtual host through host:port.
 func (r *RabbitMQ) addressOf(vhost, addr string) *url.URL {
 	u := *r.address
 	u.Host = cmp.Or(addr, u.Host)
@@ -205,8 +205,7 @@ func (r *RabbitMQ) addressOf(vhost, addr string) *url.URL {
 	return &u
 }
 
-// withChannel does something on a channel of its own: what the server refuses
-// ends the channel.
+// withChannel calls do on a new channel, because the server closes a channel when it refuses a request.
 func (o *observer) withChannel(do func(*amqp.Channel) error) error {
 	o.mu.Lock()
 	conn := o.conn
@@ -219,7 +218,7 @@ func (o *observer) withChannel(do func(*amqp.Channel) error) error {
 		return err
 	}
 	if err := do(ch); err != nil {
-		_ = ch.Close() // it is closed already where the server has refused
+		_ = ch.Close() // after a refusal the server has closed it already
 		return err
 	}
 	return ch.Close()

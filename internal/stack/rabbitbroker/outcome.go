@@ -9,32 +9,33 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// fate is what became of a message.
+// outcome says what became of a published message.
 type fate uint8
 
 const (
-	undecided fate = iota // its client has heard nothing yet
-	refused               // its client was told that no queue has it
-	accepted              // a queue has it, or had
+	undecided fate = iota // the publisher has no answer yet
+	refused               // the publisher was told that no queue has the message
+	accepted              // a queue has the message, or had it
 )
 
-// sent is a message that was published.
+// publication is one published message.
 type sent struct {
 	topic string
-	// inTransaction: no queue gets it before the commit, and nothing behind it waits for it.
+	// inTransaction means that no queue gets the message before the commit. Later messages do not wait for it.
 	inTransaction bool
 	fate          fate
-	traced        *entry // what the firehose told of it; nil until then
+	traced        *entry // the firehose's report; nil until it arrives
 }
 
-// marks are what messages are recognised by: the firehose and a connection tell of the same one
-// without a name for it.
+// fingerprints matches what the firehose reports with what the proxies see. The two share no message id, so
+// messages are matched by a hash of their content.
 type marks struct {
 	seed maphash.Seed
-	// sent are those that the firehose has not told of. Where several are alike, one that never
-	// reached the server may be among them, so the latest counts.
+	// untraced holds publications that the firehose has not reported yet. Among identical messages the latest one
+	// is matched, because an earlier one may never have reached the server.
 	sent map[uint64][]*sent
-	// unsure are those that no queue is known to have taken, and taken the marks of the others.
+	// unconfirmed holds publications that no queue is known to have accepted. accepted holds the fingerprints of
+	// the others.
 	unsure map[uint64][]*sent
 	taken  map[uint64]bool
 }
@@ -43,11 +44,11 @@ func newMarks() marks {
 	return marks{seed: maphash.MakeSeed(), sent: map[uint64][]*sent{}, unsure: map[uint64][]*sent{}, taken: map[uint64]bool{}}
 }
 
-// markedBody is how much of its body a message is recognised by, in bytes. A connection shows
-// no more than the beginning of a long one.
+// fingerprintBodyBytes is how much of a body goes into a fingerprint. The proxies see only the beginning of a long
+// body.
 const markedBody = 64 << 10
 
-// of is the mark of a message, wherever it is met: without what RabbitMQ adds, takes away or cuts.
+// hash returns a message's fingerprint. It ignores everything that RabbitMQ adds, removes or truncates.
 func (k *marks) of(m broker.Message) uint64 {
 	var h maphash.Hash
 	h.SetSeed(k.seed)
@@ -68,8 +69,8 @@ func (k *marks) of(m broker.Message) uint64 {
 	return h.Sum64()
 }
 
-// brokersOwn reports whether a header says where a message has been rather than what it is.
-// Dead-lettering adds most of them and takes the expiration away; the firehose cuts a timestamp.
+// changedByBroker reports whether RabbitMQ adds or changes a header on the message's way. Dead-lettering adds most
+// of these headers and removes the expiration. The firehose truncates the timestamp.
 func brokersOwn(name string) bool {
 	switch strings.ToLower(name) {
 	case "expiration", "timestamp", "bcc", "x-delivery-count", "x-acquired-count", "x-stream-offset":
@@ -78,7 +79,7 @@ func brokersOwn(name string) bool {
 	return slices.ContainsFunc([]string{"x-death", "x-first-death-", "x-last-death-"}, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// Sent is that of [broker.Watched].
+// ObservePublish implements [broker.PublishObserver].
 func (s *Stream) Sent(m broker.Message, inTransaction bool) (became func(taken bool)) {
 	return s.observer.ledger.sent(m, inTransaction)
 }
@@ -99,8 +100,8 @@ func (l *ledger) sent(m broker.Message, inTransaction bool) (became func(taken b
 	}
 }
 
-// expected finds the message that the firehose tells of. One that came past the proxies is as
-// good as taken: nobody can say more of it.
+// matchTrace finds the publication that the firehose reports. A message that bypassed the proxies counts as
+// accepted, because nothing more is known about it.
 func (k *marks) expected(mark uint64, topic string) *sent {
 	list := k.sent[mark]
 	for i, s := range slices.Backward(list) {
@@ -112,7 +113,7 @@ func (k *marks) expected(mark uint64, topic string) *sent {
 	return &sent{topic: topic, fate: accepted}
 }
 
-// published takes what the firehose tells of a publish.
+// recordPublish handles the firehose's report of a publish.
 func (l *ledger) published(e entry) {
 	mark := l.marks.of(e.message)
 	s := l.marks.expected(mark, e.message.Topic)
@@ -127,8 +128,8 @@ func (l *ledger) published(e entry) {
 	}
 }
 
-// delivered takes what the firehose tells of a delivery. A queue had the message, whatever its
-// publisher heard: of several queues one may refuse it, and the publisher is told so.
+// recordDelivery handles the firehose's report of a delivery. A delivery proves that a queue had the message,
+// whatever the publisher was told. If one of several queues refuses a message, the publisher gets a refusal.
 func (l *ledger) delivered(m broker.Message) {
 	mark := l.marks.of(m)
 	if list := l.marks.unsure[mark]; len(list) > 0 && !l.marks.taken[mark] {
@@ -136,12 +137,12 @@ func (l *ledger) delivered(m broker.Message) {
 	}
 }
 
-// took notes that a queue took a message. One of a transaction gets its position now, and so does
-// one whose position was passed over, since it was refused.
+// markAccepted records that a queue accepted a message. A message in a transaction gets its position now. So does
+// a message that was refused before, because readers have skipped its old position.
 func (l *ledger) took(mark uint64, s *sent) {
 	before := s.fate
 	if s.fate = accepted; before == accepted || s.traced == nil {
-		return // in the second case published comes back to it
+		return // if the trace is still to come, recordPublish continues from here
 	}
 	l.marks.taken[mark] = true
 	l.marks.unsure[mark] = slices.DeleteFunc(l.marks.unsure[mark], func(other *sent) bool { return other == s })
@@ -153,7 +154,7 @@ func (l *ledger) took(mark uint64, s *sent) {
 	}
 }
 
-// place gives a message the next position.
+// appendEntry gives a message the next position.
 func (l *ledger) place(s *sent) {
 	e := *s.traced
 	e.sent, e.message.Sequence = s, uint64(len(l.entries))+1

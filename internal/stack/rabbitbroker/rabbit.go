@@ -1,11 +1,9 @@
-// Package rabbitbroker gives a job RabbitMQ: its server, a child process, or one
-// given by URL; a virtual host for each trial; and the ledger of what was
-// published to that, which RabbitMQ itself does not keep.
+// Package rabbitbroker gives a job a RabbitMQ server, a virtual host for each trial, and a ledger of what was
+// published to that virtual host.
 //
-// A queue forgets a message when it is acknowledged, so the ledger is written
-// along: RabbitMQ's firehose hands a copy of every publish to a queue of ours,
-// from where it comes into our memory at once. See [Stream.Log] for what that
-// proves.
+// RabbitMQ keeps no such log: a queue forgets a message once it is acknowledged. So the harness records the ledger
+// during the trial. RabbitMQ's firehose copies every publish to a queue of the harness, which reads the copies
+// into memory at once. [Stream.Log] explains what the ledger proves.
 package rabbitbroker
 
 import (
@@ -31,10 +29,10 @@ import (
 )
 
 const (
-	// defaultPort and managementPort are those of a server by default.
+	// defaultPort and managementPort are RabbitMQ's default ports.
 	defaultPort    = 5672
 	managementPort = 15672
-	// managementKey is the parameter of a URL that says where the management API is.
+	// managementKey is the URL parameter that gives the address of the management API.
 	managementKey = "management"
 )
 
@@ -43,29 +41,26 @@ type RabbitMQ struct {
 	broker.Base
 	address *url.URL // with credentials, without a virtual host
 	api     *api
-	// trace has an own server trace these virtual hosts from the first moment of its next start.
+	// traceOnRestart makes a managed server trace these virtual hosts from the beginning of its next start.
 	trace func(ctx context.Context, vhosts []string) error
 
-	// The work in the background: it ends with the context, and Close waits for it.
+	// Background work ends with ctx, and Close waits for it.
 	work    sync.WaitGroup
 	ctx     context.Context
 	endWork context.CancelFunc
 
 	mu     sync.Mutex
-	vhosts map[string]*vhost // that are there, the spare one too
-	spare  *making           // the one made ahead; nil when there is none
+	vhosts map[string]*vhost // all existing virtual hosts, including the spare one
+	spare  *making           // the virtual host prepared for the next trial, or nil
 	closed bool
 }
 
-// Start starts a server, or connects to the one given. The context bounds the
-// start only; the caller closes what is returned. The error is a
-// [server.MissingError] where this machine has no RabbitMQ.
+// Start starts a server or connects to an external one. The context limits only the start. The caller closes the
+// broker. The error is a [server.MissingError] if this machine has no RabbitMQ.
 //
-// A URL is amqp://user:password@host:port. The user needs the tag administrator,
-// and the server its management plugin, at http://host:15672 or where the
-// parameter management of the URL says:
-//
-//	amqp://user:password@host:5672/?management=http://other:15672
+// The URL of an external server is amqp://user:password@host:port. The user needs the tag administrator. The
+// server needs the management plugin, at http://host:15672 or at the address in the parameter management:
+// amqp://user:password@host:5672/?management=http://other:15672
 func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	r := &RabbitMQ{Base: broker.NewBase(brokers.RabbitMQ, o), vhosts: map[string]*vhost{}}
@@ -101,16 +96,16 @@ func (r *RabbitMQ) setManagedAddresses(addr, management, password string) {
 	r.setAddresses(addr, &url.URL{Scheme: "http", Host: management}, url.UserPassword(server.User, password))
 }
 
-// find reads the URL of a server given.
+// useExternal reads the URL of an external server.
 func (r *RabbitMQ) find(text string) error {
 	wrong := func(what string) error {
-		shown, _, _ := strings.Cut(text, "?") // there may be a password behind it
+		shown, _, _ := strings.Cut(text, "?") // the query may contain a password
 		return fmt.Errorf("read the broker's URL %s: %s: write it as amqp://user:password@host:port/?%s=http://host:%d",
 			server.RedactURL(shown), what, managementKey, managementPort)
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" {
-		return wrong("it is none") // not the error, which quotes it
+		return wrong("it is none") // the parse error would quote the URL
 	}
 	if u.User == nil {
 		u.User = url.UserPassword("guest", "guest") // the defaults of the AMQP URI
@@ -133,12 +128,11 @@ func (r *RabbitMQ) Codec() func() frame.Conversation {
 	return func() frame.Conversation { return amqpwire.New() }
 }
 
-// URL is how to connect to the server itself, to its default virtual host.
+// URL returns the URL for a direct connection to the server's default virtual host.
 func (r *RabbitMQ) URL() string { return r.address.String() }
 
-// Kill sends SIGKILL to an own server and returns when it is dead and everything
-// that it had sent of the ledgers is read. The error wraps server.ErrNotOurs for
-// a server given by URL.
+// Kill sends SIGKILL to a managed server. It waits until the server is dead and the ledgers have everything that
+// it had sent. For an external server the error wraps server.ErrNotManaged.
 func (r *RabbitMQ) Kill() error {
 	if err := r.Life.Kill(); err != nil {
 		return err
@@ -149,9 +143,9 @@ func (r *RabbitMQ) Kill() error {
 	return nil
 }
 
-// Restart starts an own server again on its ports and data, killing it first if
-// it runs, and returns when it takes connections and the ledgers go on. From its
-// first moment it traces what is published.
+// Restart kills a managed server if it is running, and starts it on the same ports and data. The server traces
+// publishes from the start. Restart returns when the server accepts connections and the ledgers are recording
+// again.
 func (r *RabbitMQ) Restart(ctx context.Context) error {
 	if err := r.Kill(); err != nil {
 		return fmt.Errorf("restart: %w", err)
@@ -166,7 +160,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	}
 	for _, v := range living {
 		if !v.used.Load() {
-			continue // it may not be there yet; who takes it connects again
+			continue // the spare virtual host may not exist yet, and takeVhost reconnects its observer
 		}
 		if err := v.observer.ensure(ctx); err != nil {
 			return fmt.Errorf("restart: %w", err)
@@ -181,11 +175,10 @@ func (r *RabbitMQ) living() []*vhost {
 	return slices.Collect(maps.Values(r.vhosts))
 }
 
-// closePatience bounds what is done on a server given by URL at the end.
+// closeTimeout limits closing a connection, and the cleanup on an external server.
 const closePatience = 10 * time.Second
 
-// Close ends an own server, whose data goes with the stack. On a server given by
-// URL it removes the virtual host that was made ahead.
+// Close stops a managed server. On an external server it removes the spare virtual host.
 func (r *RabbitMQ) Close() error {
 	r.mu.Lock()
 	r.closed = true

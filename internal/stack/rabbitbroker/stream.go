@@ -16,23 +16,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// defaultExchange is what a trial publishes to when its target names nothing.
+// defaultExchange is the exchange of a trial whose manifest names none.
 const defaultExchange = "events"
 
 // Stream is the virtual host of one trial, with its exchanges and queues.
 type Stream struct {
 	*vhost
 	topics []string
-	kind   string // of the exchanges
+	kind   string // the type of the exchanges
 	queues []string
 	quorum map[string]int
 }
 
-// Stream gives a virtual host with nothing in it but the layout: each topic is a
-// durable exchange of the type topic, the first of them [defaultExchange] when
-// there is none, and each queue is durable, classic or quorum, and bound to all of them with
-// the key #. An exchange whose name begins with amq. is there already. The caller
-// drops it.
+// NewStream returns a virtual host that contains only the layout. Each topic becomes a durable exchange, and a
+// layout without topics gets [defaultExchange]. Exchanges whose names begin with amq. exist already. Each queue is
+// durable and is bound to all the exchanges with the key #. The caller drops the stream.
 func (r *RabbitMQ) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	v, err := r.vhost(ctx)
 	if err != nil {
@@ -50,7 +48,7 @@ func (r *RabbitMQ) Stream(ctx context.Context, l broker.Layout) (broker.Stream, 
 	return s, nil
 }
 
-// lay makes the exchanges and the queues.
+// declareLayout declares the exchanges, queues and bindings.
 func (s *Stream) lay() error {
 	return s.observer.withChannel(func(ch *amqp.Channel) error {
 		for _, name := range s.topics {
@@ -75,7 +73,8 @@ func (s *Stream) lay() error {
 	})
 }
 
-// arguments are those with which a queue is declared, and that whoever declares it again has to give.
+// queueArguments returns the arguments with which a queue is declared. A client that declares the queue again must
+// give the same arguments.
 func (s *Stream) arguments(queue string) amqp.Table {
 	limit, quorum := s.quorum[queue]
 	switch {
@@ -87,11 +86,11 @@ func (s *Stream) arguments(queue string) amqp.Table {
 	return amqp.Table{amqp.QueueTypeArg: amqp.QueueTypeQuorum, "x-delivery-limit": limit}
 }
 
-// usualLimit is the delivery limit of RabbitMQ 4. Before it there was none.
+// defaultDeliveryLimit is the default of RabbitMQ 4. Earlier versions had no limit.
 const usualLimit = 20
 
-// limit gives that limit to the quorum queues of the layout that have no other, by a policy: it is
-// none of the arguments that others have to know.
+// applyDeliveryLimit gives the default limit to the layout's quorum queues that have no other. It uses a policy,
+// because clients would have to repeat an argument when they declare the queue.
 func (s *Stream) limit(ctx context.Context) error {
 	var names []string
 	for name, limit := range s.quorum {
@@ -106,48 +105,42 @@ func (s *Stream) limit(ctx context.Context) error {
 	return s.r.api.setPolicy(ctx, s.name, server.Application, usual)
 }
 
-// Name is the virtual host's.
+// Name returns the name of the virtual host.
 func (s *Stream) Name() string { return s.name }
 
-// Topics are its exchanges.
+// Topics returns the stream's exchanges.
 func (s *Stream) Topics() []string { return s.topics }
 
-// Topic is the exchange to publish to.
+// Topic returns the exchange to publish to.
 func (s *Stream) Topic() string { return s.topics[0] }
 
-// Address is the virtual host's URL through the given host:port; empty is the
-// server's own.
+// Address implements [broker.Stream]. The URL includes the virtual host.
 func (s *Stream) Address(addr string) broker.Address {
 	return broker.AddressOf(s.r.addressOf(s.name, addr))
 }
 
-// Hasten does nothing: RabbitMQ delivers again when the connection ends that did
-// not acknowledge, and no sooner.
+// ForceRedelivery does nothing. RabbitMQ redelivers a message only when the consumer's connection ends.
 func (s *Stream) Hasten(context.Context, time.Duration) error { return nil }
 
-// Drop deletes the virtual host. Calling it again does nothing.
+// Drop deletes the virtual host. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
 
-// Log returns what was published to the virtual host from a position on; 0 and 1
-// are its beginning. Positions are the order in which the firehose told of the
-// messages, from 1, whatever exchange they went to.
+// Log returns what was published to the virtual host, starting at a position. Both 0 and 1 mean the beginning.
+// Positions count from 1, in the order in which the firehose reported the messages, across all exchanges.
 //
-// It is complete: a channel of the server hands the copy to the observer's queue
-// before it hands the message to any other queue, and so before it can confirm it
-// (rabbit_channel.erl, handle_method of basic.publish). What was confirmed before
-// the call is thus ahead of the marker that Log sends to the same queue and waits
-// for. That needs both channels on one node: on a cluster given by URL the marker
-// may overtake a copy that another node is sending.
+// The log is complete. The server hands the copy to the observer's queue before it hands the message to any other
+// queue, and so before it can confirm the message (rabbit_channel.erl, handle_method of basic.publish). Log sends
+// a marker to the same queue and waits for it, so everything confirmed before the call has arrived. This needs
+// both channels on one node. On an external cluster the marker may overtake a copy from another node.
 //
-// The firehose tells what was published, and not what became of it: the log has what was
-// committed and not refused, as far as [Stream.Sent] is told of its clients, or a queue
-// delivered it. What clients sent of whom it knows nothing is in the log when it is published.
-// A message without a queue to go to is acknowledged: those are in Unroutable.
+// The firehose reports what was published, but not the outcome. So the log contains a message if
+// [Stream.ObservePublish] learned that it was committed and not refused, or if a queue delivered it. A message
+// from a client that bypasses the proxies is in the log as soon as it is published. RabbitMQ acknowledges a
+// message that has no queue to go to. Such messages are in Unroutable.
 //
-// The firehose writes nothing down. Whenever our connection to it ends, as when
-// the server is killed, there is one position in Gone for all that may have been
-// published until we were there again. The headers lose what the firehose does:
-// a timestamp is cut to 32 bits.
+// The firehose stores nothing. Whenever the observer's connection ends, for example when the server is killed,
+// Missing gets one position for everything that may have been published until the observer reconnects. The
+// firehose also cuts a timestamp header to 32 bits.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	if err := s.observer.settle(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of the virtual host %s: %w", s.name, err)
@@ -155,5 +148,5 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	return s.observer.ledger.from(from), nil
 }
 
-// Expel does nothing: a consumer has no place that somebody else could want.
+// RemoveMembers does nothing, because RabbitMQ has no consumer groups.
 func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }

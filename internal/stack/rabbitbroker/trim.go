@@ -8,13 +8,12 @@ import (
 	"strings"
 )
 
-// trimmedFolder holds the server's installation as links, with the plugins that
-// are needed and no others.
+// trimmedFolder holds links to the server's installation, with only the needed plugins.
 const trimmedFolder = "server"
 
-// trim makes that folder. At its start RabbitMQ loads some 1500 modules, and
-// Erlang looks for each in the folders of all plugins, of which a package has
-// seventy: without most of them the start takes a quarter less of a processor.
+// linkNeededPlugins creates trimmedFolder. RabbitMQ loads about 1500 modules at its start, and Erlang searches the
+// folders of all plugins for each of them. A package has about seventy plugins. Without most of them, the start
+// takes a quarter less processor time.
 func (c *child) trim() error {
 	script, err := filepath.EvalSymlinks(c.programs.server)
 	if err != nil {
@@ -41,9 +40,8 @@ func (c *child) trim() error {
 	return nil
 }
 
-// neededPlugins are the folders of what the server and its management need of a
-// folder of plugins, by what their .app files name: each plugin is in a folder
-// NAME-VERSION, see https://www.erlang.org/doc/system/applications.html.
+// neededPlugins returns the folders in dir that the server and the management plugin depend on, according to their
+// .app files. Each plugin is in a folder NAME-VERSION. See https://www.erlang.org/doc/system/applications.html.
 func neededPlugins(dir string) ([]string, error) {
 	folders := map[string]string{}
 	entries, err := os.ReadDir(dir)
@@ -60,7 +58,7 @@ func neededPlugins(dir string) ([]string, error) {
 	for queue := []string{"rabbit", "rabbitmq_prelaunch", "rabbitmq_management"}; len(queue) > 0; queue = queue[1:] {
 		name := queue[0]
 		folder, here := folders[name]
-		if known[name] || !here { // or it is a part of Erlang
+		if known[name] || !here { // an application without a folder is part of Erlang
 			continue
 		}
 		known[name] = true
@@ -78,11 +76,11 @@ func neededPlugins(dir string) ([]string, error) {
 }
 
 var (
-	applicationLists = regexp.MustCompile(`applications\s*,\s*\[([^\]]*)\]`) // included and optional ones too
+	applicationLists = regexp.MustCompile(`applications\s*,\s*\[([^\]]*)\]`) // also matches included_applications and optional_applications
 	atoms            = regexp.MustCompile(`[a-z][a-z0-9_]*`)
 )
 
-// applicationsOf reads which others an application names in its .app file.
+// applicationsOf returns the applications that an .app file depends on.
 func applicationsOf(text string) []string {
 	var names []string
 	for _, list := range applicationLists.FindAllStringSubmatch(text, -1) {

@@ -7,24 +7,24 @@ import (
 	"sync/atomic"
 )
 
-// vhost is a virtual host of ours, with its ledger.
+// vhost is a virtual host that the harness created, with its ledger.
 type vhost struct {
 	name     string
 	r        *RabbitMQ
 	observer *observer
-	release  func()      // takes back the guard's order to drop it
-	used     atomic.Bool // by a stream
+	release  func()      // cancels the guard's task to drop it
+	used     atomic.Bool // a stream uses it
 }
 
-// making is a virtual host that is being made.
+// pendingVhost is a virtual host that is being created.
 type making struct {
-	done  chan struct{} // closed when the rest is true
+	done  chan struct{} // closed when the other fields are set
 	vhost *vhost
 	err   error
 }
 
-// prepare makes a virtual host ahead, in the background: it takes a fifth of a
-// second where a trial takes a tenth.
+// prepareSpare creates the next virtual host in the background. Creating one takes a fifth of a second, and a
+// trial takes only a tenth.
 func (r *RabbitMQ) prepare() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -39,8 +39,7 @@ func (r *RabbitMQ) prepare() {
 	})
 }
 
-// background does something that Close waits for. It returns false when that has
-// been called.
+// goBackground starts work that Close waits for. It returns false if Close has already been called.
 func (r *RabbitMQ) background(do func(context.Context)) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,8 +49,8 @@ func (r *RabbitMQ) background(do func(context.Context)) bool {
 	return !r.closed
 }
 
-// vhost returns the virtual host that was made ahead, or makes one when that has
-// failed, as it does while the server is down.
+// takeVhost returns the spare virtual host. If preparing that one failed, as it does while the server is down,
+// takeVhost creates a new one.
 func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
 	m, closed := r.spare, r.closed
@@ -72,7 +71,7 @@ func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
 		}
 		r.mu.Unlock()
 		if mine && m.err == nil {
-			// The server may have been restarted since.
+			// The server may have been restarted since the spare was created.
 			if err := m.vhost.observer.ensure(ctx); err != nil {
 				return nil, errors.Join(err, m.vhost.drop(ctx))
 			}
@@ -90,14 +89,14 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 	}
 	v := &vhost{name: name, r: r, release: release}
 	v.observer = newObserver(v)
-	// Before it is there: a server that is restarted meanwhile traces it too.
+	// Register the virtual host before creating it, so that a server that restarts meanwhile traces it too.
 	v.remember()
 	err = r.api.makeVhost(ctx, v.name)
 	if err == nil {
 		err = v.observer.ensure(ctx)
 	}
 	if err != nil {
-		// What is left of it goes with the own server, or by the guard.
+		// If this drop fails, the remains go with the managed server or the guard removes them.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closePatience)
 		defer cancel()
 		_ = v.drop(ctx)
@@ -107,9 +106,8 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 	return v, nil
 }
 
-// drop removes the virtual host. Calling it again does nothing. On an own server
-// that goes on in the background: it takes as long as a trial, and whatever is left
-// goes with the server.
+// drop removes the virtual host. A second call does nothing. On a managed server the removal runs in the
+// background, because it takes as long as a trial and any remains go with the server.
 func (v *vhost) drop(ctx context.Context) error {
 	if !v.forget() {
 		return nil
@@ -128,7 +126,7 @@ func (v *vhost) drop(ctx context.Context) error {
 	}
 	v.observer.close()
 	if err := v.r.api.dropVhost(ctx, v.name); err != nil {
-		v.remember() // for another try; else the guard does it
+		v.remember() // allows another attempt; otherwise the guard drops it
 		return fmt.Errorf("drop the virtual host %s: %w", v.name, err)
 	}
 	v.release()
@@ -141,7 +139,7 @@ func (v *vhost) remember() {
 	v.r.vhosts[v.name] = v
 }
 
-// forget says whether it was known.
+// unregister reports whether the virtual host was registered.
 func (v *vhost) forget() bool {
 	v.r.mu.Lock()
 	defer v.r.mu.Unlock()

@@ -11,15 +11,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Child is the process of an own server on this machine. A server that adds Restart to it is an [Own].
+// Child is the process of a managed server on this machine. A type that embeds it and adds Restart implements
+// [Managed].
 type Child struct {
 	process atomic.Pointer[proc.Process]
 }
 
-// Ready waits until a process that was just started serves, or says why it does not.
+// ReadyFunc waits until a newly started process is ready to serve, or returns why it is not.
 type Ready func(ctx context.Context, p *proc.Process) error
 
-// Start starts the process and waits until it is ready. After an error it does not run.
+// Start starts the process and waits until it is ready. After an error the process is not running.
 func (c *Child) Start(ctx context.Context, spec proc.Spec, ready Ready) error {
 	ctx, cancel := context.WithTimeout(ctx, StartPatience)
 	defer cancel()
@@ -35,7 +36,7 @@ func (c *Child) Start(ctx context.Context, spec proc.Spec, ready Ready) error {
 	return nil
 }
 
-// Await asks again and again, until probe returns no error or the process has ended.
+// PollUntilReady calls probe until it succeeds, the process exits or the context ends.
 func Await(ctx context.Context, p *proc.Process, probe func() error) error {
 	for {
 		err := probe()
@@ -52,7 +53,7 @@ func Await(ctx context.Context, p *proc.Process, probe func() error) error {
 	}
 }
 
-// Listens is ready when an address takes connections.
+// WhenListening returns a ReadyFunc that waits until addr accepts connections.
 func Listens(addr string) Ready {
 	return func(ctx context.Context, p *proc.Process) error {
 		return Await(ctx, p, func() error {
@@ -65,16 +66,16 @@ func Listens(addr string) Ready {
 	}
 }
 
-// Process is the one that got ready last; nil before.
+// Process returns the last process that became ready, or nil before the first start.
 func (c *Child) Process() *proc.Process { return c.process.Load() }
 
-// Kill is that of [Own].
+// Kill implements [Managed].
 func (c *Child) Kill() error { return c.Process().Kill() }
 
-// Done is that of [Own].
+// Done implements [Managed].
 func (c *Child) Done() <-chan struct{} { return c.Process().Done() }
 
-// Check is that of [Own].
+// Check implements [Managed].
 func (c *Child) Check() error {
 	if p := c.Process(); p.State().Exited {
 		return fmt.Errorf("%s %s: %s", p.Name(), p.State(), LastLines(p.Tail()))
@@ -82,7 +83,7 @@ func (c *Child) Check() error {
 	return nil
 }
 
-// Close is that of [Own]. The server's data goes too, so an orderly stop gains nothing.
+// Close implements [Managed]. It kills the server, because its data is not needed any more.
 func (c *Child) Close() error { return c.Kill() }
 
 // Run runs a helper program to its end, and returns an error unless the program succeeds.

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// probePatience bounds one look whether it is ready, probePause is between two.
+	// probeTimeout limits one readiness probe. probeInterval is the pause between two probes.
 	probePatience = 5 * time.Second
 	probePause    = 20 * time.Millisecond
-	// slowStart is after what time a user is told what is waited for.
+	// slowStartNotice is how long a start may take before the log says what the harness is waiting for.
 	slowStart = 10 * time.Second
 )
 
-// Contained is an own server in a container.
+// Containerized is a managed server in a container.
 type Contained struct {
 	container *engine.Container
 	image     string
@@ -30,9 +30,8 @@ type Contained struct {
 	ready     func(ctx context.Context, c *engine.Container) error
 }
 
-// Contain starts a server in a container and returns when ready, which is asked again
-// and again, returns no error. That it takes connections says nothing: the engine does
-// so in its place.
+// StartContainer starts a server in a container and calls ready until it succeeds. An accepted connection does not
+// prove readiness, because the engine accepts connections on the server's behalf.
 func Contain(ctx context.Context, e *engine.Engine, s engine.Spec, ready func(ctx context.Context, c *engine.Container) error) (*Contained, error) {
 	container, err := e.Start(ctx, s)
 	if err != nil {
@@ -68,16 +67,16 @@ func (c *Contained) await(ctx context.Context) error {
 	}
 }
 
-// Container is the one that it runs in.
+// Container returns the container that the server runs in.
 func (c *Contained) Container() *engine.Container { return c.container }
 
-// Done is closed when the container has ended.
+// Done implements [Managed].
 func (c *Contained) Done() <-chan struct{} { return c.container.Done() }
 
-// Kill is that of [Own].
+// Kill implements [Managed].
 func (c *Contained) Kill() error { return c.container.Kill() }
 
-// Restart is that of [Own].
+// Restart implements [Managed].
 func (c *Contained) Restart(ctx context.Context) error {
 	if err := c.container.Restart(ctx); err != nil {
 		return err
@@ -85,7 +84,7 @@ func (c *Contained) Restart(ctx context.Context) error {
 	return c.await(ctx)
 }
 
-// Check is that of [Own].
+// Check implements [Managed].
 func (c *Contained) Check() error {
 	if state := c.container.State(); state.Exited {
 		return fmt.Errorf("the container of %s %s: %s", c.container.Name(), state, LastLines(c.container.Tail()))

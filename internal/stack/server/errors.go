@@ -7,32 +7,31 @@ import (
 )
 
 var (
-	// ErrMissing is wrapped by the error that says what this machine lacks to
-	// run a server.
+	// ErrMissing is wrapped by errors that say what this machine lacks to run a server.
 	ErrMissing = errors.New("the environment lacks something")
-	// ErrUnknown says that a server given by URL does not let us know.
+	// ErrUnknown means that the harness cannot get some information, usually from an external server.
 	ErrUnknown = errors.New("a server given by URL does not tell")
-	// ErrNotOurs says that a fault was asked of a server given by URL.
+	// ErrNotManaged means that a fault tried to kill or restart an external server.
 	ErrNotOurs = errors.New("the server was given by URL: the harness does not kill what it did not start")
 )
 
-// MissingError says that a server cannot be had here. It wraps ErrMissing.
+// MissingError means that a server cannot be started on this machine. It wraps ErrMissing.
 type MissingError struct {
-	// What is missing: Postgres.
+	// Server names the missing server, for example Postgres.
 	What string
-	// Tried are the ways that were tried, in their order.
+	// Attempts lists the ways that were tried, in order.
 	Tried []Attempt
-	// Mend is what to install or give.
+	// Fix tells the user what to install or which flag to pass.
 	Mend string
 }
 
-// Attempt is a way to a server, and why it failed.
+// Attempt is one way of getting a server, and the reason why it failed.
 type Attempt struct {
 	Way string
 	Err error
 }
 
-// Error names each way on a line of its own.
+// Error puts each attempt on its own line.
 func (e *MissingError) Error() string {
 	var text strings.Builder
 	text.WriteString("no " + e.What + " to be had:")
@@ -42,7 +41,7 @@ func (e *MissingError) Error() string {
 	return text.String() + "\n  mend: " + e.Mend
 }
 
-// Unwrap leads to ErrMissing and to the error of each way.
+// Unwrap returns ErrMissing and the error of each attempt.
 func (e *MissingError) Unwrap() []error {
 	errs := []error{ErrMissing}
 	for _, a := range e.Tried {
@@ -51,11 +50,11 @@ func (e *MissingError) Unwrap() []error {
 	return errs
 }
 
-// RedactURL is a URL without its password, for errors and logs.
+// RedactURL hides the passwords in a URL, for errors and logs.
 func RedactURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil {
-		// The error of Parse quotes the text; nothing of it is safe to show.
+		// The parse error quotes the text, so no part of it is safe to show.
 		scheme, _, _ := strings.Cut(text, "://")
 		return scheme + "://..."
 	}
@@ -65,7 +64,7 @@ func RedactURL(text string) string {
 			if !strings.Contains(values[0], "://") {
 				continue
 			}
-			shown = RedactURL(values[0]) // as that of RabbitMQ's management
+			shown = RedactURL(values[0]) // a nested URL, such as that of RabbitMQ's management API
 		}
 		q := u.Query()
 		q.Set(key, shown)
@@ -73,7 +72,7 @@ func RedactURL(text string) string {
 	}
 	if u.User != nil {
 		if _, ok := u.User.Password(); !ok && u.Scheme != "postgres" && u.Scheme != "postgresql" {
-			// A user without a password is a token to NATS.
+			// For NATS, a user without a password is a secret token.
 			u.User = url.User("xxxxx")
 		}
 	}

@@ -7,24 +7,23 @@ import (
 	"sync/atomic"
 )
 
-// Own is a server that the stack started: processes of this machine, or a container.
+// Managed is a server that the harness started, as local processes or as a container.
 type Own interface {
-	// Kill sends SIGKILL and returns when it is dead. Killing a dead one does nothing.
+	// Kill sends SIGKILL and waits until the server is dead. It does nothing if the server is already dead.
 	Kill() error
-	// Restart starts it again on its port and data, after a Kill, and returns when it
-	// takes connections.
+	// Restart starts the killed server on the same port and data, and waits until it accepts connections.
 	Restart(ctx context.Context) error
-	// Check returns an error when it is not running.
+	// Check returns an error if the server is not running.
 	Check() error
-	// Done is closed when it has ended.
+	// Done is closed when the server has exited.
 	Done() <-chan struct{}
-	// Close ends it for good.
+	// Close stops the server for good.
 	Close() error
 }
 
-// Life is how a server ends and starts again, whoever runs it. The zero value is that of a server given by URL.
+// Handle controls a server, whether it is managed or external, and names what the run creates on it.
 type Life struct {
-	// Started is the server if the stack has started it.
+	// Managed is nil for an external server.
 	Started Own
 	// Options are what the server was started or found with.
 	Options Options
@@ -52,10 +51,11 @@ func (l *Life) Reserve(undoKind, url string) (name string, release func(), err e
 	return name, release, err
 }
 
-// Own says whether the stack started the server, so that Kill and Restart work.
+// IsManaged reports whether the harness started the server. Kill and Restart work only then.
 func (l *Life) Own() bool { return l.Started != nil }
 
-// Kill sends SIGKILL to an own server and returns when it is dead. The error is [ErrNotOurs] for another.
+// Kill sends SIGKILL to a managed server and waits until it is dead. For an external server it returns
+// [ErrNotManaged].
 func (l *Life) Kill() error {
 	if !l.Own() {
 		return ErrNotOurs
@@ -63,7 +63,7 @@ func (l *Life) Kill() error {
 	return l.Started.Kill()
 }
 
-// Restart kills an own server, starts it again on its ports and data, and returns when it takes connections.
+// Restart kills a managed server, starts it on the same ports and data, and waits until it accepts connections.
 func (l *Life) Restart(ctx context.Context) error {
 	if err := l.Kill(); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (l *Life) Restart(ctx context.Context) error {
 	return l.Started.Restart(ctx)
 }
 
-// Check returns an error when an own server is not running.
+// Check returns an error if a managed server is not running.
 func (l *Life) Check() error {
 	if !l.Own() {
 		return nil
@@ -79,7 +79,7 @@ func (l *Life) Check() error {
 	return l.Started.Check()
 }
 
-// Done is closed when an own server has ended.
+// Done is closed when a managed server has exited. It is nil for an external server.
 func (l *Life) Done() <-chan struct{} {
 	if !l.Own() {
 		return nil
@@ -87,7 +87,7 @@ func (l *Life) Done() <-chan struct{} {
 	return l.Started.Done()
 }
 
-// End ends an own server for good.
+// Stop stops a managed server for good. It does nothing for an external server.
 func (l *Life) End() error {
 	if !l.Own() {
 		return nil

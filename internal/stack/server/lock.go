@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// lockPause is between two tries to get a lock that another process has.
+// lockRetryInterval is the pause between two attempts to get a lock that another process holds.
 const lockPause = 10 * time.Millisecond
 
-// Lock has one process at a time prepare what is kept for all runs of a user. It waits
-// for the file's lock until the context ends; the caller unlocks it.
+// LockFile takes an exclusive lock on a file, so that only one process at a time fills the user's cache. It waits
+// for the lock until the context ends. The caller must call unlock.
 func Lock(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

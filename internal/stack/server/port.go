@@ -12,10 +12,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Loopback is the address of a port of this machine.
+// Loopback returns the loopback address with the given port.
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// OnFreePorts has a server start on n free ports, and on others when somebody took one before the server listened.
+// OnFreePorts calls start with n free ports. If another program takes one of them before the server listens, it
+// tries again with other ports.
 func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) error {
 	const tries = 5
 	for try := 1; ; try++ {
@@ -27,14 +28,14 @@ func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) erro
 		if err == nil || ctx.Err() != nil || try == tries {
 			return err
 		}
-		// The other may have left again: then only the error tells.
+		// The other program may have released the port already. Then only the error shows the conflict.
 		if !Taken(ports...) && !errors.Is(err, engine.ErrPortTaken) && !strings.Contains(err.Error(), "already in use") {
 			return err
 		}
 	}
 }
 
-// Taken reports whether somebody listens on one of the ports.
+// AnyPortTaken reports whether a program is listening on one of the ports.
 func Taken(ports ...int) bool {
 	return slices.ContainsFunc(ports, func(port int) bool {
 		l, err := net.Listen("tcp", Loopback(port))

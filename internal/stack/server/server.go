@@ -1,6 +1,8 @@
-// Package server is what the servers of a stack have in common: how the harness
-// calls itself and what it makes on them, how long a start may take, who undoes
-// what is left when the harness dies, and what is asked of a server given by URL.
+// Package server holds what PostgreSQL and the brokers have in common: starting a server as a process or in a
+// container, killing and restarting it, naming what the harness creates on it, and registering the cleanup with
+// the guard process.
+//
+// A managed server is one that the harness started. An external server is one that the user named by URL.
 package server
 
 import (
@@ -15,15 +17,15 @@ import (
 )
 
 const (
-	// Prefix begins the name of everything we make on a server.
+	// NamePrefix begins the name of everything that the harness creates on a server.
 	Prefix = "outboxtest_"
-	// Application is how the harness's own connections call themselves.
+	// ClientName is the name that the harness's own connections give to a server.
 	Application = "outboxtest"
-	// User is the one role of an own server.
+	// User is the only user of a managed server.
 	User = "outboxtest"
-	// StartPatience bounds a start; recovery after a kill is part of it. RabbitMQ and Kafka
-	// take some seconds of a processor, which are minutes on a machine that is busy with others.
-	// Those that cannot start exit, mostly, and are not waited for.
+	// StartTimeout limits a start, including the recovery after a kill. RabbitMQ and Kafka need several seconds of
+	// processor time, which can take minutes on a busy machine. A server that cannot start usually exits, so the
+	// harness rarely waits this long.
 	StartPatience = 3 * time.Minute
 )
 
@@ -37,29 +39,28 @@ const (
 
 // Options say how a server of a stack is started or found.
 type Options struct {
-	// URL is that of a server given; empty starts one.
+	// URL names an external server. If it is empty, the harness starts a server.
 	URL string
-	// Engine has an own server run in a container of Image; nil has it run on this
-	// machine itself.
+	// Engine, if set, runs a managed server in a container of Image. Otherwise the server runs as a local process.
 	Engine *engine.Engine
 	Image  string
-	// Dir is the stack's folder, which is there; it takes the data and the log.
+	// Dir is an existing folder for the server's data and log.
 	Dir string
-	// MaxLog bounds the log of an own server, see [proc.Spec]; 0 is its default.
+	// MaxLog limits the log of a managed server, as in [proc.Spec]. Zero means the default.
 	MaxLog int64
-	// Guard cleans up when we are killed; nil leaves everything where it is.
+	// Guard cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
-	// Role is how to start our own binary again in the named role: its command
-	// and what to add to our environment.
+	// Role returns the command and the extra environment variables that start the harness's own binary in the
+	// named role.
 	Role func(name string) (argv, env []string)
-	// Log takes what the server's keeper does.
+	// Log receives the harness's messages about the server.
 	Log *slog.Logger
-	// RunID is in the name of everything made on the server.
+	// RunID is part of the name of everything that the run creates on the server.
 	RunID string
 }
 
-// LastLines is the end of an output, for an error. The frames of Java's stack traces are left out:
-// they would hide the cause, by which a port that was taken is known.
+// LastLines returns the end of a program's output, for an error message. It leaves out the frames of Java stack
+// traces. They would push out the cause, which OnFreePorts needs to recognize a taken port.
 func LastLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "\tat ") || strings.HasPrefix(l, "\t... ") })

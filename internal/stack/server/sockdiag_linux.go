@@ -9,13 +9,12 @@ import (
 	"time"
 )
 
-// What the kernel's sock_diag interface needs, see sock_diag(7) and the headers
-// linux/sock_diag.h and linux/inet_diag.h.
+// Constants of the kernel's sock_diag interface. See sock_diag(7), linux/sock_diag.h and linux/inet_diag.h.
 const (
 	netlinkSockDiag  = 4
 	sockDiagByFamily = 20
-	// Lengths of inet_diag_req_v2 and inet_diag_msg, and where in them something
-	// is: the ports of the socket's id are in the network's order.
+	// These are the sizes of inet_diag_req_v2 and inet_diag_msg, and offsets of their fields. Ports are in network
+	// byte order.
 	requestLength, answerLength    = 56, 72
 	requestStates, requestPort     = 4, 10
 	answerFamily, answerPort       = 0, 6
@@ -25,8 +24,7 @@ const (
 	addressLength4, addressLength6 = 4, 16
 )
 
-// diagnose are the inodes of the sockets of this machine that are connected to an
-// address, as the kernel tells them.
+// clientSocketsByNetlink asks the kernel for the inodes of the local sockets that are connected to an address.
 func diagnose(to netip.AddrPort) ([]string, error) {
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_RAW|syscall.SOCK_CLOEXEC, netlinkSockDiag)
 	if err != nil {
@@ -38,7 +36,7 @@ func diagnose(to netip.AddrPort) ([]string, error) {
 		return nil, err
 	}
 	var all []string
-	for _, family := range []byte{syscall.AF_INET, syscall.AF_INET6} { // a client may reach the one by a socket of the other
+	for _, family := range []byte{syscall.AF_INET, syscall.AF_INET6} { // an IPv6 socket can connect to an IPv4 address
 		if err := syscall.Sendto(fd, question(family, to.Port()), 0, &syscall.SockaddrNetlink{Family: syscall.AF_NETLINK}); err != nil {
 			return nil, err
 		}
@@ -51,7 +49,7 @@ func diagnose(to netip.AddrPort) ([]string, error) {
 	return all, nil
 }
 
-// question asks for the established connections to a port.
+// sockDiagRequest builds a request for the established connections to a port.
 func question(family byte, port uint16) []byte {
 	q := make([]byte, syscall.NLMSG_HDRLEN+requestLength)
 	binary.NativeEndian.PutUint32(q, uint32(len(q)))
@@ -64,7 +62,7 @@ func question(family byte, port uint16) []byte {
 	return q
 }
 
-// answers reads up to the end of one dump.
+// readSockDiagDump reads the kernel's replies until the dump ends.
 func answers(fd int, to netip.AddrPort) ([]string, error) {
 	var all []string
 	buffer := make([]byte, 32<<10) // more than the kernel sends at once
@@ -95,8 +93,8 @@ func answers(fd int, to netip.AddrPort) ([]string, error) {
 	}
 }
 
-// answered reads one socket: it counts when it is connected to the address and has
-// an owner.
+// parseSockDiagMessage returns the inode of one socket, if the socket is connected to the address and has an
+// owner.
 func answered(data []byte, to netip.AddrPort) (inode string, ok bool) {
 	if len(data) < answerLength {
 		return "", false

@@ -9,14 +9,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Thing is something of ours on a server given by URL.
+// Resource is a database or stream that the harness created on an external server.
 type Thing struct {
 	URL  string `json:"url"`
 	Name string `json:"name"`
 }
 
-// Undoer adapts a function that drops a resource to the guard. The result refuses to
-// drop anything whose name does not begin with [Prefix].
+// Undoer adapts a function that drops a resource to the guard. The result refuses to drop anything whose name does
+// not begin with [NamePrefix].
 func Undoer(drop func(context.Context, Thing) error) proc.Undoer {
 	return func(ctx context.Context, arg string) error {
 		var t Thing
@@ -30,8 +30,8 @@ func Undoer(drop func(context.Context, Thing) error) proc.Undoer {
 	}
 }
 
-// Undo registers with the guard, if there is one. The caller releases it when
-// there is nothing left to undo.
+// RegisterUndo registers a cleanup task with the guard, if there is a guard. The caller calls release when nothing
+// is left to clean up.
 func Undo(g *proc.Guard, kind, arg string) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil

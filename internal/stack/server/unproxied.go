@@ -5,11 +5,10 @@ import (
 	"net"
 )
 
-// Strangers are the connections to the server at host:port, which runs on this
-// machine, whose clients are not this process, each as "a connection to the broker
-// by ..." and the name of its process. Our proxies and our own connections are
-// sockets of this process, so whoever is told here has gone past them. It wraps
-// ErrUnknown where the system does not let us know: everywhere but on Linux.
+// UnproxiedConnections describes the connections to a local server whose clients are other processes, each as "a
+// connection to the broker by" and the process's name. The proxies and the harness's own clients run in this
+// process, so every connection in the list has bypassed the proxies. On systems other than Linux the error wraps
+// ErrUnknown.
 func Strangers(addr string) ([]string, error) {
 	to, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {

@@ -14,23 +14,22 @@ import (
 )
 
 const (
-	// looks is how often a stranger is looked at before it is believed, lookPause
-	// what is between two looks. A process that is just being forked from ours
-	// holds our sockets for a moment.
+	// A socket counts as foreign only if it is seen in scanCount scans, scanInterval apart. A child that was just
+	// forked from the harness holds the harness's sockets for a moment.
 	looks     = 4
 	lookPause = 5 * time.Millisecond
 )
 
-// strangers are the names of the processes that hold the client's end of a
-// connection to an address, without ours; empty where that cannot be read.
+// foreignClients returns the name of the process behind each connection to an address, except the connections of
+// this process. A name is empty if it cannot be read.
 func strangers(to netip.AddrPort) ([]string, error) {
 	var others []string
 	for look := range looks {
 		if look > 0 {
 			time.Sleep(lookPause)
 		}
-		// First the connections, then what is ours: a socket that we open between the
-		// two is not in question, and one that we close is gone at the next look.
+		// List the connections before this process's sockets. A socket that opens between the two steps is then
+		// not a suspect, and a socket that closes is gone in the next scan.
 		sockets, err := clientsOf(to)
 		if err != nil {
 			return nil, err
@@ -47,7 +46,7 @@ func strangers(to netip.AddrPort) ([]string, error) {
 			return nil, nil
 		}
 	}
-	names := holders(others) // which takes its time
+	names := holders(others) // this is slow, so the connections are checked again afterwards
 	still, err := clientsOf(to)
 	if err != nil {
 		return nil, err
@@ -61,9 +60,8 @@ func strangers(to netip.AddrPort) ([]string, error) {
 	return strangers, nil
 }
 
-// clientsOf are the inodes of the sockets of this machine that are connected to an
-// address. The kernel is asked for those alone where it can be: its tables also list
-// every connection of the last minute.
+// clientSockets returns the inodes of the local sockets that are connected to an address. It prefers netlink,
+// because the tables in /proc also list every connection of the last minute.
 func clientsOf(to netip.AddrPort) ([]string, error) {
 	if all, err := diagnose(to); err == nil {
 		return all, nil
@@ -71,7 +69,7 @@ func clientsOf(to netip.AddrPort) ([]string, error) {
 	return listed(to)
 }
 
-// listed are the same by the kernel's tables.
+// clientSocketsFromProc is clientSockets by way of the tables in /proc/net.
 func listed(to netip.AddrPort) ([]string, error) {
 	var all []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
@@ -91,10 +89,10 @@ func listed(to netip.AddrPort) ([]string, error) {
 	return all, nil
 }
 
-// clientOf reads a line of /proc/net/tcp, see proc_net_tcp.txt of the kernel: its
-// number, the local address, the remote one, the state, ..., the inode (10th).
+// parseTCPLine reads a line of /proc/net/tcp (see the kernel's proc_net_tcp.txt). The fields are the line number,
+// the local address, the remote address and the state. The tenth field is the inode.
 func clientOf(line string, to netip.AddrPort) (inode string, ok bool) {
-	const established, closed = "01", "0" // a socket without an inode has no owner any more
+	const established, closed = "01", "0" // a socket with inode 0 no longer has an owner
 	fields := strings.Fields(line)
 	if len(fields) < 10 || fields[3] != established || fields[9] == closed {
 		return "", false
@@ -103,9 +101,8 @@ func clientOf(line string, to netip.AddrPort) (inode string, ok bool) {
 	return fields[9], ok && remote == netip.AddrPortFrom(to.Addr().Unmap(), to.Port())
 }
 
-// parseAddr reads 0100007F:1F90: the address in words of four bytes, each in the
-// machine's order, which is the little end first on all that Go and this harness
-// are run on; the port as it is written.
+// parseAddr parses an address such as 0100007F:1F90. The IP address consists of four-byte words in the machine's
+// byte order, which is little-endian on all supported machines. The port is plain hexadecimal.
 func parseAddr(text string) (netip.AddrPort, bool) {
 	host, port, _ := strings.Cut(text, ":")
 	bytes, err := hex.DecodeString(host)
@@ -120,7 +117,7 @@ func parseAddr(text string) (netip.AddrPort, bool) {
 	return netip.AddrPortFrom(addr.Unmap(), uint16(number)), ok && err == nil
 }
 
-// socketsOf are the inodes of the sockets that a process has open.
+// socketsOf returns the inodes of the sockets that a process has open.
 func socketsOf(process string) ([]string, error) {
 	dir := filepath.Join("/proc", process, "fd")
 	entries, err := os.ReadDir(dir)
@@ -131,7 +128,7 @@ func socketsOf(process string) ([]string, error) {
 	for _, e := range entries {
 		to, err := os.Readlink(filepath.Join(dir, e.Name()))
 		if err != nil {
-			continue // closed since
+			continue // the descriptor was closed meanwhile
 		}
 		if inode, ok := strings.CutPrefix(to, "socket:["); ok {
 			all = append(all, strings.TrimSuffix(inode, "]"))
@@ -140,14 +137,14 @@ func socketsOf(process string) ([]string, error) {
 	return all, nil
 }
 
-// holders are the names of the processes that have the sockets open.
+// socketOwners returns, for each socket, the name of a process that has it open.
 func holders(sockets []string) []string {
 	names := make([]string, len(sockets))
 	processes, _ := filepath.Glob("/proc/[0-9]*") // only a malformed pattern is an error
 	for _, p := range processes {
 		open, err := socketsOf(filepath.Base(p))
 		if err != nil {
-			continue // another user's, or gone
+			continue // the process belongs to another user or has exited
 		}
 		for i, s := range sockets {
 			if names[i] == "" && slices.Contains(open, s) {

@@ -7,11 +7,10 @@ import (
 	"fmt"
 )
 
-// answer is what the emulator says to a [call] that has succeeded.
+// answer is the emulator's parsed response to a successful [call].
 type answer struct {
-	MessageID string `json:"MessageId"` // of the message that was sent
-	// Successful and Failed are the entries of a batch, each with its id; Messages are
-	// those received.
+	MessageID string `json:"MessageId"` // the id of the sent message
+	// Successful and Failed are the entries of a batch, each with its id. Messages are the received messages.
 	Successful, Failed, Messages []part
 }
 
@@ -21,7 +20,7 @@ type part struct {
 	ReceiptHandle string
 }
 
-// answerOf reads the answer to a call, in the protocol that it is in.
+// parseAnswer parses the response to a call, in either protocol.
 func answerOf(c *call, said []byte) (*answer, error) {
 	a := new(answer)
 	said = bytes.TrimSpace(said)
@@ -41,7 +40,7 @@ func answerOf(c *call, said []byte) (*answer, error) {
 	return a, nil
 }
 
-// element is any element of XML.
+// xmlElement is any XML element.
 type element struct {
 	XMLName xml.Name
 	Text    string    `xml:",chardata"`
@@ -57,7 +56,7 @@ func (e *element) text(name string) string {
 	return ""
 }
 
-// fill takes what an element and those in it say.
+// fillFromXML copies the results in an element and its descendants into the answer.
 func (a *answer) fill(e *element) {
 	p := part{ID: e.text("Id"), MessageID: e.text("MessageId"), ReceiptHandle: e.text("ReceiptHandle")}
 	switch e.XMLName.Local {

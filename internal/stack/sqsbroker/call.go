@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// The actions that the ledger needs to know, batches of them without their last word.
+// The actions that the gateway needs to understand. A batch action has the same name plus "Batch".
 const (
 	send      = "SendMessage"
 	receive   = "ReceiveMessage"
@@ -24,26 +24,26 @@ const (
 	locate    = "GetQueueUrl"
 )
 
-// call is a request, as far as the ledger needs it.
+// call holds the parts of a request that the gateway needs.
 type call struct {
-	action string // without Batch
+	action string // without the suffix Batch
 	batch  bool
 
 	QueueURL string `json:"QueueUrl"`
 	item
 	Entries []item
-	// The entries have these names in the query protocol.
+	// The query protocol has these names for Entries.
 	Sends   []item `json:"SendMessageBatchRequestEntry"`
 	Deletes []item `json:"DeleteMessageBatchRequestEntry"`
 	Changes []item `json:"ChangeMessageVisibilityBatchRequestEntry"`
 
-	// Of a queue that is to be made, changed or found.
+	// These fields describe a queue that is created, changed or looked up.
 	QueueName  string
 	Attributes map[string]string
-	Attribute  []struct{ Name, Value string } // in the query protocol
+	Attribute  []struct{ Name, Value string } // Attributes in the query protocol
 }
 
-// item is what is asked for one message.
+// requestEntry is the part of a request that concerns one message.
 type item struct {
 	ID                string `json:"Id"`
 	MessageBody       string
@@ -51,7 +51,7 @@ type item struct {
 	ReceiptHandle     string
 	VisibilityTimeout json.Number
 	MessageAttributes map[string]value
-	// The same in the query protocol.
+	// MessageAttribute is MessageAttributes in the query protocol.
 	MessageAttribute []struct {
 		Name  string
 		Value value
@@ -70,7 +70,7 @@ func (v value) text() string {
 	return v.StringValue
 }
 
-// header are the message attributes as text, nil when there are none.
+// header returns the message attributes as text, or nil if there are none.
 func (i *item) header() map[string][]string {
 	if len(i.MessageAttributes)+len(i.MessageAttribute) == 0 {
 		return nil
@@ -85,7 +85,7 @@ func (i *item) header() map[string][]string {
 	return h
 }
 
-// attributes are those that the call gives a queue, in a map of their own.
+// attributes returns a new map with the attributes that the call gives to a queue.
 func (c *call) attributes() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, c.Attributes)
@@ -97,15 +97,15 @@ func (c *call) attributes() map[string]string {
 
 func isFIFO(queue string) bool { return strings.HasSuffix(queue, ".fifo") }
 
-// isJSON tells the protocol of a request or an answer.
+// isJSON reports whether a request or response uses the JSON protocol.
 func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) }
 
 func (c *call) sends() bool { return c.action == send }
 
-// alone reports whether one such call passes at a time.
+// isSerialized reports whether the gateway forwards only one such call at a time.
 func (c *call) alone() bool { return c.sends() || c.action == create }
 
-// takes reports whether the call leaves nothing in a queue that was not there.
+// addsNothing reports whether the call can add neither a message nor a queue.
 func (c *call) takes() bool {
 	switch c.action {
 	case receive, remove, change, locate, "GetQueueAttributes", "ListQueues":
@@ -114,10 +114,10 @@ func (c *call) takes() bool {
 	return false
 }
 
-// queue is the name of the queue that is meant.
+// queue returns the name of the queue that the call addresses.
 func (c *call) queue() string { return nameOf(c.QueueURL) }
 
-// nameOf is the last part of a queue's URL.
+// queueNameOf returns the last part of a queue's URL.
 func nameOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || address == "" {
@@ -126,7 +126,7 @@ func nameOf(address string) string {
 	return path.Base(u.Path)
 }
 
-// items are the entries of a batch, or what a plain request asks for.
+// entries returns the entries of a batch, or the single entry of a plain request.
 func (c *call) items() []item {
 	if !c.batch {
 		return []item{c.item}
@@ -134,7 +134,7 @@ func (c *call) items() []item {
 	return slices.Concat(c.Entries, c.Sends, c.Deletes, c.Changes)
 }
 
-// callOf reads a request of either protocol. With an error it still tells the action.
+// parseCall parses a request in either protocol. The result may have its action set even if there is an error.
 func callOf(r *http.Request, body []byte) (*call, error) {
 	c := new(call)
 	_, action, named := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
@@ -147,7 +147,7 @@ func callOf(r *http.Request, body []byte) (*call, error) {
 			form[name] = append(form[name], values...)
 		}
 		if action = form.Get("Action"); form.Get("QueueUrl") == "" {
-			form.Set("QueueUrl", r.URL.Path) // where clients send what is for one queue
+			form.Set("QueueUrl", r.URL.Path) // some clients send the request to the queue's URL instead
 		}
 		if body, err = json.Marshal(treeOf(form)); err != nil {
 			return c, fmt.Errorf("read a form: %w", err)
@@ -163,7 +163,7 @@ func callOf(r *http.Request, body []byte) (*call, error) {
 	return c, nil
 }
 
-// treeOf makes of the names of a form, as MessageAttribute.1.Name, what they stand for.
+// formToTree turns a form with names such as MessageAttribute.1.Name into nested maps and lists.
 func treeOf(form url.Values) any {
 	root := map[string]any{}
 	for name := range form {
@@ -183,7 +183,7 @@ func treeOf(form url.Values) any {
 	return listed(root)
 }
 
-// listed makes lists of what has numbers for names.
+// numberedMapsToLists replaces each map whose keys are all numbers with a list.
 func listed(node map[string]any) any {
 	numbers := make([]int, 0, len(node))
 	for name, inner := range node {

@@ -14,13 +14,13 @@ import (
 
 const loopback = "127.0.0.1"
 
-// child is the process of an own emulator.
+// child is the process of a managed emulator.
 type child struct {
 	server.Child
 	addr string
 }
 
-// startChild starts an emulator in the stack's folder, with more flags for Java.
+// startChild starts an emulator in the stack's folder. The flags are passed to Java.
 func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	c, file := &child{}, filepath.Join(o.Dir, "elasticmq.conf")
 	return c, server.OnFreePorts(ctx, 1, func(ports []int) error {
@@ -35,8 +35,8 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	})
 }
 
-// configuration is the emulator's, in its own format. The URLs of queues are those by
-// which clients reach it; what it holds is in memory.
+// configuration returns the emulator's configuration file. The emulator keeps everything in memory, and builds
+// queue URLs from the host that a client asked for.
 func configuration(port int) string {
 	return fmt.Sprintf(`include classpath("application.conf")
 node-address { protocol = http, host = "*", port = %[1]d, context-path = "" }
@@ -45,7 +45,7 @@ rest-stats { enabled = false }
 `, port, loopback)
 }
 
-// answers returns when the emulator answers as fast as it will.
+// awaitReady waits until the emulator answers, and then warms it up.
 func (c *child) answers(ctx context.Context, p *proc.Process) error {
 	asking := newClient(c.addr)
 	defer asking.close()

@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// accessKey and secretKey are given to clients: an emulator takes any.
+	// Clients get accessKey and secretKey as credentials. An emulator accepts any.
 	accessKey = "outboxtest"
 	secretKey = "outboxtest"
-	// unsigned stands for a signature. Some emulators read the region from it.
+	// fakeSignature replaces a real signature. Some emulators read the region from it.
 	unsigned = "AWS4-HMAC-SHA256 Credential=" + accessKey + "/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
-	// answerPatience bounds a question when the context does not.
+	// requestTimeout limits a request if the context has no earlier deadline.
 	answerPatience = 30 * time.Second
-	// queuesAtOnce is how many SQS tells at once.
+	// maxQueuesPerPage is the most queues that SQS lists in one response.
 	queuesAtOnce = 1000
 )
 
-// client asks the emulator itself, in the JSON protocol.
+// client sends the harness's own requests directly to the emulator, in the JSON protocol.
 type client struct {
 	to   string // host:port
 	http *http.Client
@@ -35,26 +35,26 @@ func newClient(to string) *client {
 
 func (c *client) close() { c.http.CloseIdleConnections() }
 
-// refusal is an error that the emulator answers.
+// apiError is an error response from the emulator.
 type refusal struct{ action, code, text string }
 
 func (r *refusal) Error() string {
 	return fmt.Sprintf("%s is refused: %s: %s", r.action, r.code, r.text)
 }
 
-// refused reports whether an error is what the emulator answered.
+// isAPIError reports whether err is an error response from the emulator.
 func refused(err error) bool {
 	_, ok := errors.AsType[*refusal](err)
 	return ok
 }
 
-// noQueue reports whether an error says that there is no such queue.
+// isNoSuchQueue reports whether err means that the queue does not exist.
 func noQueue(err error) bool {
 	r, ok := errors.AsType[*refusal](err)
 	return ok && (strings.Contains(r.code, "QueueDoesNotExist") || strings.Contains(r.code, "NonExistentQueue"))
 }
 
-// ask sends a request and reads the answer into out, unless that is nil.
+// do sends a request and decodes the response into out, unless out is nil.
 func (c *client) ask(ctx context.Context, action string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -81,7 +81,7 @@ func (c *client) ask(ctx context.Context, action string, in, out any) error {
 			Type    string `json:"__type"`
 			Message string `json:"message"`
 		}{Type: response.Status}
-		_ = json.Unmarshal(said, &told) // the status tells enough
+		_ = json.Unmarshal(said, &told) // if the body is not JSON, the status is enough
 		return &refusal{action, told.Type, told.Message}
 	}
 	if out == nil {
@@ -93,7 +93,7 @@ func (c *client) ask(ctx context.Context, action string, in, out any) error {
 	return nil
 }
 
-// queues are the URLs of all queues by their names.
+// queues returns the URLs of all queues by name.
 func (c *client) queues(ctx context.Context) (map[string]string, error) {
 	all := map[string]string{}
 	for next := ""; ; {
@@ -117,7 +117,7 @@ func (c *client) queues(ctx context.Context) (map[string]string, error) {
 	}
 }
 
-// create makes a queue and returns its URL.
+// create creates a queue and returns its URL.
 func (c *client) create(ctx context.Context, name string) (address string, err error) {
 	in := map[string]any{"QueueName": name, "Attributes": attributesOf(name)}
 	var told struct {
@@ -127,9 +127,8 @@ func (c *client) create(ctx context.Context, name string) (address string, err e
 	return told.QueueURL, err
 }
 
-// attributesOf are those with which we make a queue. One whose name ends in .fifo is a
-// FIFO queue, as with SQS. It takes messages with a deduplication id and, by their
-// content, without.
+// defaultAttributes returns the attributes with which the harness creates a queue. As in SQS, a name that ends in
+// .fifo means a FIFO queue. That queue deduplicates by id, or by content if a message has no id.
 func attributesOf(name string) map[string]string {
 	if !isFIFO(name) {
 		return map[string]string{}
@@ -137,7 +136,7 @@ func attributesOf(name string) map[string]string {
 	return map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"}
 }
 
-// delete deletes the queue at a URL; one that is not there is no error.
+// delete deletes the queue at a URL. A missing queue is not an error.
 func (c *client) delete(ctx context.Context, address string) error {
 	err := c.ask(ctx, "DeleteQueue", map[string]string{"QueueUrl": address}, nil)
 	if noQueue(err) {
@@ -157,8 +156,8 @@ func (c *client) deleteMatching(ctx context.Context, matches func(name string) b
 	return err
 }
 
-// reveal has a message that was received be visible again after whole seconds. One that
-// is deleted, or was received again, is refused.
+// makeVisible makes a received message visible again after a delay, rounded up to whole seconds. The emulator
+// refuses this if the message was deleted or received again.
 func (c *client) reveal(ctx context.Context, address, receipt string, after time.Duration) error {
 	seconds := int((after + time.Second - 1) / time.Second)
 	return c.ask(ctx, change, map[string]any{"QueueUrl": address, "ReceiptHandle": receipt, "VisibilityTimeout": seconds}, nil)

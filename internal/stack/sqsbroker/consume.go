@@ -17,7 +17,7 @@ import (
 
 const (
 	consumerTimeout = 2 * time.Second
-	// consumerVisibilitySeconds is how long, in seconds, a message that was received is hidden.
+	// consumerVisibilitySeconds is the visibility timeout that the built-in consumer asks for.
 	consumerVisibilitySeconds = 2
 )
 
@@ -26,13 +26,13 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consume(ctx, sub) })
 }
 
-// consume gives each message of all queues to apply, and deletes it then, until
-// something fails. There is one trial on the server.
+// consume applies each message of all queues and then deletes it, until something fails. Reading all queues is
+// safe because only one trial runs on the server.
 func consume(ctx context.Context, sub broker.Subscription) error {
 	client := sqs.New(sqs.Options{
 		BaseEndpoint: aws.String(sub.URL), Region: "us-east-1", RetryMaxAttempts: 1,
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-			return aws.Credentials{AccessKeyID: sub.Name, SecretAccessKey: sub.Name}, nil // an emulator takes any
+			return aws.Credentials{AccessKeyID: sub.Name, SecretAccessKey: sub.Name}, nil // an emulator accepts any credentials
 		}),
 	})
 	for {
@@ -77,7 +77,7 @@ func consumeBatch(ctx context.Context, client *sqs.Client, queue string, sub bro
 			read.Header[name] = []string{cmp.Or(aws.ToString(value.StringValue), string(value.BinaryValue))}
 		}
 		if sub.Apply(ctx, read) != nil {
-			continue // it is there again when it is no longer hidden
+			continue // the message comes back after its visibility timeout
 		}
 		if _, err := client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: &queue, ReceiptHandle: m.ReceiptHandle}); err != nil {
 			return fmt.Errorf("delete a message: %w", err)

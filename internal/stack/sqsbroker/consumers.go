@@ -13,41 +13,40 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// state is what the emulator says of a queue. ElasticMQ counts when it is asked, so that
-// what Amazon calls approximate is exact.
+// queueState holds the attributes that the emulator reports for a queue. ElasticMQ counts on each request, so the
+// "approximate" numbers are exact.
 type state struct {
 	Visible    int `json:"ApproximateNumberOfMessages,string"`
 	InFlight   int `json:"ApproximateNumberOfMessagesNotVisible,string"`
 	Delayed    int `json:"ApproximateNumberOfMessagesDelayed,string"`
 	Visibility int `json:"VisibilityTimeout,string"` // in seconds
-	// Redrive names the queue that takes what was received too often.
+	// Redrive is the policy that names the dead-letter queue.
 	Redrive string `json:"RedrivePolicy"`
 }
 
-// deadLetters is the name of the queue that takes what was received too often; empty
-// without one.
+// deadLetterQueue returns the name of the queue's dead-letter queue, or "" if it has none.
 func (s state) deadLetters() string {
 	var told struct {
 		Target string `json:"deadLetterTargetArn"`
 	}
-	_ = json.Unmarshal([]byte(s.Redrive), &told) // without a policy there is none
+	_ = json.Unmarshal([]byte(s.Redrive), &told) // without a policy the target stays empty
 	return told.Target[strings.LastIndexByte(told.Target, ':')+1:]
 }
 
-// empty reports whether the queue holds nothing.
+// isEmpty reports whether the queue holds no messages.
 func (s state) empty() bool { return s.Visible+s.InFlight+s.Delayed == 0 }
 
-// sight is what was last seen of the queues of a stream. The zero value is ready.
+// stateCache holds the last known states of a stream's queues. The zero value is ready to use.
 type sight struct {
 	mu      sync.Mutex
-	changes int64 // at the door, when it was looked
+	changes int64 // the gateway's change counter at the last query
 	there   map[string]string
 	states  map[string]state
 }
 
-// look returns the states of the queues by their names. Who waits looks many times a second,
-// so that the emulator is not asked again for what cannot have changed: with an own one all
-// that puts something into a queue passes the door.
+// queueStates returns the states of the queues by name. A waiting trial calls it many times a second, so it does
+// not ask again about an empty queue that cannot have changed. That is safe with a managed emulator, where
+// everything that fills a queue passes the gateway.
 func (s *Stream) look(ctx context.Context) (map[string]state, error) {
 	last := &s.sight
 	last.mu.Lock()
@@ -81,9 +80,8 @@ func (s *Stream) look(ctx context.Context) (map[string]state, error) {
 	return states, nil
 }
 
-// Consumers are the queues of the stream: whoever receives from a queue shares its
-// messages with all others that do, and has no name. The queues of dead letters are left
-// out, for nobody is to empty them.
+// Consumers lists the stream's queues. Each queue counts as one consumer, because its receivers have no names and
+// share the messages. Dead-letter queues are left out, because no consumer is expected to empty them.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	states, err := s.look(ctx)
 	if err != nil {
@@ -115,8 +113,8 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return list, nil
 }
 
-// Hasten makes what was received and not deleted visible again within the given time,
-// rounded up to seconds: SQS knows no less.
+// ForceRedelivery makes received and undeleted messages visible again within the given time. The time is rounded
+// up to whole seconds, the unit of SQS.
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	there, err := s.find(ctx)
 	if err != nil {
@@ -129,7 +127,8 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	}
 	s.ledger.mu.Unlock()
 	for _, h := range all {
-		// Deleted or received again meanwhile, it is refused, and is no matter any more.
+		// The emulator refuses a message that was deleted or received again meanwhile. That message needs no
+		// redelivery.
 		if err := s.s.client.reveal(ctx, there[h.queue], h.receipt, within); err != nil && !refused(err) {
 			return fmt.Errorf("hasten the queue %s: %w", h.queue, err)
 		}
@@ -137,5 +136,5 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	return nil
 }
 
-// Expel does nothing: a consumer has no place that somebody else could want.
+// RemoveMembers does nothing, because SQS has no consumer groups.
 func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }

@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// editRequest returns a request as the function for its protocol has changed it. A request that
-// cannot be read stays as it is, for the emulator to refuse.
+// editRequest returns a request body after the function for its protocol has changed it. A body that cannot be
+// parsed stays unchanged, so that the emulator refuses it.
 func editRequest(body []byte, inJSON func(told map[string]any), inForm func(form url.Values)) []byte {
 	if isJSON(body) {
 		if changed, err := editJSON(body, inJSON); err == nil {
@@ -20,7 +20,7 @@ func editRequest(body []byte, inJSON func(told map[string]any), inForm func(form
 	return body
 }
 
-// editJSON returns an object as edit has changed it.
+// editJSON returns a JSON object after edit has changed it.
 func editJSON(body []byte, edit func(told map[string]any)) ([]byte, error) {
 	var told map[string]any
 	if err := json.Unmarshal(body, &told); err != nil {

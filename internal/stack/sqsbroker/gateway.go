@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// maxPassing bounds a request and its answer, in bytes: SQS takes messages of 1 MiB
-	// together, of which the query protocol may write each byte as three.
+	// maxBodyBytes limits a request or a response. SQS accepts 1 MiB of messages in one request, and the query
+	// protocol may encode each byte as three.
 	maxPassing = 16 << 20
-	// passPatience is longer than a client may wait for messages (20 s).
+	// forwardTimeout is longer than the longest long poll (20 s).
 	passPatience = time.Minute
 )
 
@@ -29,43 +29,42 @@ var (
 	errTooLong = fmt.Errorf("more than %d bytes", maxPassing)
 )
 
-// door is the HTTP server that all clients go through. Between [door.shut] and
-// [door.open] it takes no connections.
+// gateway is the HTTP server that all clients go through. It accepts no connections between [gateway.shut] and
+// [gateway.open].
 type door struct {
-	client  *client // asks the emulator itself
+	client  *client // for the gateway's own requests to the emulator
 	through *http.Client
-	// observe is called with what has passed, before the client gets its answer. The
-	// error says that it could not be read, or that no answer came.
+	// observe is called for each forwarded call, before the client gets its response. An error means that the call
+	// could not be parsed, or that no response came.
 	observe func(*call, *answer, error)
-	// prepare returns what is passed on in place of a request that makes a queue.
+	// rewriteCreate returns the body to forward in place of a CreateQueue request.
 	prepare func(context.Context, *call, []byte) []byte
 
-	// turn has one token: who sends to a queue, makes one, or ends a life, holds it.
+	// turn is a lock with one token. A send, a CreateQueue and shutting the gateway each hold it.
 	turn chan struct{}
-	// passing are the requests under way, some of which outlive their connections.
-	// They end with the context.
+	// inFlight counts the requests in progress, which can outlive their connections. They end with ctx.
 	passing sync.WaitGroup
 	ctx     context.Context
 	end     context.CancelFunc
 
 	mu     sync.Mutex
 	addr   string
-	life   *life // nil while it is shut
+	life   *life // nil while the gateway is shut
 	closed bool
 
 	troubles troubles
 	receipts receipts
 	scopes   scopes
-	// changes counts the calls that have passed and may have put something into a queue.
+	// changes counts the forwarded calls that may have added something to a queue.
 	changes atomic.Int64
 
-	// waits counts the clients that wait for messages, by queue. It has a lock of its
-	// own: whoever shuts the door holds the other while a send passes.
+	// receivers counts the clients that wait for messages, by queue. It has its own lock, because shut holds mu
+	// while it waits for a send.
 	waitsMu sync.Mutex
 	waits   map[string]int
 }
 
-// life is the time from an opening to the next shutting.
+// openPeriod is the gateway's HTTP server from one call of open to the next call of shut.
 type life struct {
 	door   *door
 	server *http.Server
@@ -79,7 +78,7 @@ func newDoor(c *client, observe func(*call, *answer, error), prepare func(contex
 	return d
 }
 
-// open takes connections, on the port of the time before if there was one.
+// open starts accepting connections, on the previous port if there was one.
 func (d *door) open(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -94,7 +93,7 @@ func (d *door) open(ctx context.Context) error {
 	l := &life{door: d, served: make(chan error, 1), ended: make(chan struct{})}
 	l.server = &http.Server{Handler: l, ErrorLog: log.New(io.Discard, "", 0), ConnContext: d.troubles.connected, ConnState: d.troubles.changed}
 	d.life = l
-	go func() { l.served <- l.server.Serve(listener) }() // shut waits for it
+	go func() { l.served <- l.server.Serve(listener) }() // shut waits for this goroutine
 	return nil
 }
 
@@ -104,8 +103,8 @@ func (d *door) isOpen() bool {
 	return d.life != nil
 }
 
-// shut breaks every connection. A send that has reached the emulator is waited for, so
-// that it is in the ledger; none does afterwards.
+// shut breaks every connection. It waits for a send that has already reached the emulator, so that the ledger has
+// it. No later send reaches the emulator.
 func (d *door) shut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -127,7 +126,7 @@ func (d *door) shut() error {
 	return nil
 }
 
-// close shuts the door for good and waits for everything that still passes.
+// close shuts the gateway for good and waits for all requests in progress.
 func (d *door) close() error {
 	err := d.shut()
 	d.mu.Lock()
@@ -139,7 +138,7 @@ func (d *door) close() error {
 	return err
 }
 
-// enter reports whether a request may pass; then passing has to be told its end.
+// admit reports whether a request may be forwarded. If so, the caller must call inFlight.Done.
 func (d *door) enter() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -149,8 +148,7 @@ func (d *door) enter() bool {
 	return !d.closed
 }
 
-// waiting counts the clients that wait for messages of a queue, and those that come or
-// go with change.
+// countReceivers adds delta to the number of clients that wait for a queue's messages, and returns the new number.
 func (d *door) waiting(queue string, change int) int {
 	d.waitsMu.Lock()
 	defer d.waitsMu.Unlock()
@@ -158,9 +156,9 @@ func (d *door) waiting(queue string, change int) int {
 	return d.waits[queue]
 }
 
-// settle returns when every send that was at the door before is in the ledger.
+// awaitSends waits until every send that reached the gateway before the call is in the ledger.
 func (d *door) settle(ctx context.Context) error {
-	// Who waits longest for the turn has it first.
+	// A channel serves its waiters in order, so all earlier sends come first.
 	select {
 	case d.turn <- struct{}{}:
 		<-d.turn
@@ -170,8 +168,7 @@ func (d *door) settle(ctx context.Context) error {
 	}
 }
 
-// ServeHTTP passes a request on. Where the emulator does not answer, neither does the
-// door: the connection breaks.
+// ServeHTTP forwards a request. If the emulator does not answer, the gateway breaks the client's connection.
 func (l *life) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !l.door.enter() {
 		panic(http.ErrAbortHandler)
@@ -190,18 +187,18 @@ func (l *life) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Del(ofConnection)
 	}
 	w.WriteHeader(said.status)
-	_, _ = w.Write(said.body) // a client that has gone is no matter of ours
+	_, _ = w.Write(said.body) // it does not matter if the client has gone
 }
 
-// reply is the emulator's, whole.
+// reply is a complete HTTP response from the emulator.
 type reply struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// pass asks the emulator and notes what came of it. What has reached the emulator is
-// waited for whether the client does or not, as SQS would do it all the same.
+// handle forwards a request and records the result. Once a request has reached the emulator, handle waits for the
+// response even if the client has gone, because SQS would also carry it out.
 func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 	d := l.door
 	ctx, cancel := context.WithTimeout(d.ctx, passPatience)
@@ -230,7 +227,7 @@ func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 	}
 	if err != nil {
 		if c.sends() {
-			d.observe(c, nil, err) // it may have been accepted
+			d.observe(c, nil, err) // the emulator may have accepted the message
 		}
 		return nil, err
 	}
@@ -246,17 +243,17 @@ func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 	default:
 		return said, nil
 	}
-	// Nobody is there to be given the messages. SQS would keep them back until their
-	// visibility timeout is over, and a trial would wait for it.
+	// The client that asked for these messages has gone. SQS would hide them until their visibility timeout ends,
+	// and the trial would have to wait for that.
 	for _, m := range a.Messages {
 		if err := d.client.reveal(ctx, c.QueueURL, m.ReceiptHandle, 0); err != nil {
-			break // then it is as with SQS
+			break // the messages then stay hidden, as they would in SQS
 		}
 	}
 	return nil, errGone
 }
 
-// ask has the emulator answer a request of a client.
+// forward sends a client's request to the emulator.
 func (d *door) ask(ctx context.Context, r *http.Request, body []byte) (*reply, error) {
 	out, err := http.NewRequestWithContext(ctx, r.Method, endpoint(d.client.to)+r.URL.RequestURI(), bytes.NewReader(body))
 	if err != nil {
@@ -264,8 +261,8 @@ func (d *door) ask(ctx context.Context, r *http.Request, body []byte) (*reply, e
 	}
 	out.Header = r.Header.Clone()
 	out.Header.Del("Connection")
-	out.Header.Del("Accept-Encoding") // we have to read the answer
-	out.Host = r.Host                 // by which the emulator tells the URLs of queues
+	out.Header.Del("Accept-Encoding") // the gateway must be able to read the response
+	out.Host = r.Host                 // the emulator builds queue URLs from the host
 	response, err := d.through.Do(out)
 	if err != nil {
 		return nil, err
@@ -283,8 +280,8 @@ func readAll(r io.Reader) ([]byte, error) {
 	return body, err
 }
 
-// newTransport makes connections that the emulator has not closed yet: it does after a
-// minute without a request.
+// newTransport returns a transport that drops idle connections before the emulator does, which is after one
+// minute.
 func newTransport() *http.Transport {
 	return &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: passPatience / 2, DisableCompression: true}
 }

@@ -17,8 +17,8 @@ func javaServer() java.Server {
 	}
 }
 
-// train runs an emulator that does what emulators do. Measured with Java 17 on two busy
-// cores, in seconds of processor for a start: 3.4 without the archive of classes, 1.9 with it.
+// train runs an emulator through a typical workload, so that Java records the classes that it loads. On two busy
+// cores with Java 17, a start takes 3.4 s of processor time without the class archive and 1.9 s with it.
 func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing the classes of ElasticMQ, once for all runs")
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
@@ -30,8 +30,8 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	return java.End(ctx, c.Process())
 }
 
-// exercise sends and receives, so that Java has read the classes for it: the first clients
-// would wait for that, and try again.
+// exercise sends and receives one message, so that Java loads the classes for both. Otherwise the first clients
+// would wait for that and retry.
 func exercise(ctx context.Context, c *client) error {
 	queue, err := c.create(ctx, "exercise")
 	if err != nil {

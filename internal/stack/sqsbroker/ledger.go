@@ -9,28 +9,27 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// ledger is what was sent to the queues of a stream, and what was received from them and
-// not deleted. The zero value is ready.
+// ledger records what was sent to the queues of a stream, and what was received and not deleted. The zero value is
+// ready to use.
 type ledger struct {
 	mu       sync.Mutex
 	messages []broker.Message
-	ids      map[string]bool // those that the emulator gave the messages
-	broken   error           // it is no ledger any more
+	ids      map[string]bool // the message ids that the emulator has assigned
+	broken   error           // set once the ledger can no longer be trusted
 
-	// held are the messages that somebody has received, by their ids.
+	// inFlight holds the received and undeleted messages by id.
 	held map[string]*held
-	// asked is the longest visibility timeout that a client asked for, by queue.
+	// maxVisibility is the longest visibility timeout that a client has asked for, by queue.
 	asked map[string]time.Duration
 }
 
-// held is a message that was received and not deleted.
+// inFlightMessage is a message that was received and not deleted.
 type held struct {
 	queue, receipt string
 	times          int
 }
 
-// observe takes what has passed the door. The error says that it could not be read, or
-// that no answer came.
+// observe records a forwarded call. An error means that the call could not be parsed, or that no response came.
 func (l *ledger) observe(c *call, a *answer, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -53,7 +52,7 @@ func (l *ledger) observe(c *call, a *answer, err error) {
 	}
 }
 
-// succeeded are the items of a call that did not fail.
+// successfulEntries returns the entries of a call that did not fail.
 func (l *ledger) succeeded(c *call, a *answer) []item {
 	return slices.DeleteFunc(c.items(), func(i item) bool {
 		return c.batch && slices.ContainsFunc(a.Failed, func(p part) bool { return p.ID == i.ID })
@@ -71,7 +70,7 @@ func (l *ledger) sent(c *call, a *answer) {
 				id = p.MessageID
 			}
 		}
-		// A FIFO queue answers a repeat with the id of the first, and keeps one.
+		// A FIFO queue answers a duplicate with the id of the first message, and keeps only that one.
 		if l.ids[id] {
 			continue
 		}
@@ -102,7 +101,7 @@ func (l *ledger) received(c *call, a *answer) {
 	}
 }
 
-// ask notes the visibility timeout that a client asks for, if it does.
+// recordVisibility records the visibility timeout that a client asks for, if any.
 func (l *ledger) ask(queue string, i item) {
 	if seconds, err := i.VisibilityTimeout.Int64(); err == nil {
 		if l.asked == nil {
@@ -112,7 +111,7 @@ func (l *ledger) ask(queue string, i item) {
 	}
 }
 
-// find is the id of the message that was last received with a receipt.
+// idOfReceipt returns the id of the message that was last received with this receipt handle.
 func (l *ledger) find(receipt string) string {
 	for id, h := range l.held {
 		if h.receipt == receipt {

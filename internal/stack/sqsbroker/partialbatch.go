@@ -14,31 +14,30 @@ import (
 	"sync"
 )
 
-// SQS may take some entries of a batch and refuse others, or all of them, with an answer
-// that succeeds. Its clients do not send these again by themselves. An emulator never has
-// the trouble that this comes from, and a target that does not look would pass. So the door
-// has the trouble: when a connection has ended on which somebody asked for a queue, an entry
-// of the next batch for that queue is refused, as SQS may do at any time. Clients keep their
-// connections, so that it follows a fault, and a run without faults has none of it.
+// SQS may refuse some or all entries of a batch in a response that succeeds, and its clients do not resend these
+// entries by themselves. An emulator never does that, so a target that ignores failed entries would pass. The
+// gateway therefore imitates it. After a connection that used a queue has ended, one entry of the next batch for
+// that queue is refused, as SQS may do at any time. Clients keep their connections open, so this happens only
+// after a fault and never in a fault-free run.
 //
-// It is the first entry, because there are those who count the successful ones and take them
-// for the first. In a FIFO queue it is the last: no other would leave the order as it was.
+// The gateway refuses the first entry, because some targets count the successful entries and assume that they are
+// the first ones. In a FIFO queue it refuses the last entry, because any other choice would change the order.
 const (
 	refusedCode = "InternalError"
 	refusedText = "We encountered an internal error. Please try again. (The emulator's door says so once after a broken connection.)"
 )
 
-// troubles are the queues whose next batch is not taken whole. The zero value is ready.
+// batchFailures tracks the queues whose next batch loses one entry. The zero value is ready to use.
 type troubles struct {
 	mu      sync.Mutex
-	callers map[net.Conn]map[string]bool // the queues that each connection has asked for
+	callers map[net.Conn]map[string]bool // the queues that each connection has used
 	queues  map[string]bool
 }
 
-// callerKey is that of a connection's queues in a request's context.
+// connQueuesKey is the context key for the set of queues that a request's connection has used.
 type callerKey struct{}
 
-// connected is what an [http.Server] calls for a new connection.
+// connContext is the ConnContext hook of the [http.Server].
 func (t *troubles) connected(ctx context.Context, conn net.Conn) context.Context {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +48,7 @@ func (t *troubles) connected(ctx context.Context, conn net.Conn) context.Context
 	return context.WithValue(ctx, callerKey{}, t.callers[conn])
 }
 
-// changed is what an [http.Server] calls when a connection has another state.
+// connState is the ConnState hook of the [http.Server].
 func (t *troubles) changed(conn net.Conn, state http.ConnState) {
 	if state != http.StateClosed {
 		return
@@ -60,15 +59,14 @@ func (t *troubles) changed(conn net.Conn, state http.ConnState) {
 	delete(t.callers, conn)
 }
 
-// over forgets the trouble with the queues that match.
+// forget cancels the pending failures of the matching queues.
 func (t *troubles) over(match func(queue string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.queues, func(queue string, _ bool) bool { return match(queue) })
 }
 
-// refuses notes that a client asks for a queue, and reports whether an entry of its batch
-// is to be refused.
+// shouldRefuseEntry records that a client uses a queue, and reports whether an entry of this call must be refused.
 func (t *troubles) refuses(ctx context.Context, c *call) bool {
 	queue := cmp.Or(c.QueueName, c.queue())
 	t.mu.Lock()
@@ -83,7 +81,7 @@ func (t *troubles) refuses(ctx context.Context, c *call) bool {
 	return true
 }
 
-// askForLess has the emulator answer a batch without one entry, which is refused.
+// forwardPartialBatch forwards a batch without one entry, and reports that entry as failed.
 func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
 	rest, id, left := withoutOne(body, isFIFO(c.queue()))
 	if id == "" {
@@ -101,8 +99,8 @@ func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []
 	return said, err
 }
 
-// withoutOne is a batch without its first entry, or its last, the id of that one, and how many
-// are left. The id is empty when there is none.
+// removeEntry removes the first or the last entry from a batch. It returns the new body, the removed entry's id
+// and the number of remaining entries. The id is empty if the batch has no entries.
 func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 	inJSON := func(told map[string]any) {
 		entries, _ := told["Entries"].([]any)
@@ -137,7 +135,7 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 		for name, values := range whole {
 			n, part := 0, ""
 			if got, _ := fmt.Sscanf(name, "SendMessageBatchRequestEntry.%d.%s", &n, &part); got == 2 && n > out {
-				name = at(n-1) + part // they are numbered without a gap
+				name = at(n-1) + part // entries must be numbered without a gap
 			} else if n == out {
 				continue
 			}
@@ -150,7 +148,7 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 	return rest, id, left
 }
 
-// withRefused is the answer to a batch that also tells of an entry that was refused.
+// addFailedEntry adds a refused entry to the response to a batch.
 func withRefused(body []byte, id string) ([]byte, error) {
 	if isJSON(body) {
 		return editJSON(body, func(told map[string]any) {

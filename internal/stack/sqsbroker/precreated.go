@@ -8,20 +8,21 @@ import (
 	"strings"
 )
 
-// ahead is a queue that we have made before the trial, for clients that expect one.
+// precreatedQueue is a queue that the harness created before the trial, for clients that expect it to exist.
 type ahead struct {
 	address string
-	// asked are the attributes with which a client has made it since; nil when none has.
-	// One such call passes the door at a time.
+	// clientAttributes are the attributes of the first CreateQueue call for this queue, or nil before that call.
+	// The gateway forwards one such call at a time.
 	asked map[string]string
 }
 
-// yield lets the first client that makes a queue which we have made ahead have it as it
-// wants it, and then all that want the same. It returns the request to pass on.
+// rewriteCreate lets a client create a queue that the harness has already created. The first such client gets the
+// attributes that it asks for. Later clients succeed if they ask for the same. It returns the request body to
+// forward.
 //
-// SQS refuses to make a queue again with other attributes, and ElasticMQ compares them
-// with those that it was first made with, whatever they have been set to since. So they
-// are set, and the request has those of ours.
+// SQS refuses to create an existing queue with other attributes. ElasticMQ compares with the attributes from the
+// queue's creation, and ignores later changes. So rewriteCreate sets the client's attributes separately, and puts
+// the harness's attributes into the request.
 func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 	s.mu.Lock()
 	queue := s.ahead[c.QueueName]
@@ -33,7 +34,7 @@ func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 	if queue.asked == nil {
 		queue.asked = asked
 		for name, value := range asked {
-			// One by one: some cannot be changed, or are not known to the emulator.
+			// Set them one by one, because some cannot be changed or are unknown to the emulator.
 			_ = s.client.ask(ctx, configure, map[string]any{"QueueUrl": queue.address, "Attributes": map[string]string{name: value}}, nil)
 		}
 	}
@@ -45,7 +46,7 @@ func (s *SQS) yield(ctx context.Context, c *call, body []byte) []byte {
 	return withAttributes(body, attributesOf(c.QueueName))
 }
 
-// withAttributes is a request for a queue, with other attributes.
+// withAttributes replaces the queue attributes in a request body.
 func withAttributes(body []byte, attributes map[string]string) []byte {
 	inJSON := func(told map[string]any) { told["Attributes"] = attributes }
 	inForm := func(form url.Values) {

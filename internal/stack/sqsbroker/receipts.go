@@ -9,24 +9,25 @@ import (
 	"sync"
 )
 
-// invalidReceipt is the emulator's error for a receipt handle that deletes nothing.
+// invalidReceipt is the emulator's error code for a receipt handle that deletes nothing.
 const invalidReceipt = "ReceiptHandleIsInvalid"
 
-// failedEntry is an entry of a batch that failed, in the query protocol, with its id.
+// failedEntryPattern matches a failed batch entry in the query protocol, and captures its id.
 var failedEntry = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</Id>.*?</BatchResultErrorEntry>`)
 
-// receipts are the receipt handles that were given out, by which the door answers a deletion as SQS does.
+// receipts remembers the receipt handles that clients have received, so that the gateway can answer a deletion as
+// SQS does.
 //
-// The emulator refuses every handle that deletes nothing. SQS lets a client delete a message twice, as
-// an SDK does when an answer is lost. A standard queue also takes the handle of an earlier receipt, and
-// may then keep the message; a FIFO queue refuses that one as expired. The zero value is ready.
+// The emulator refuses every handle that deletes nothing. SQS lets a client delete a message twice, which an SDK
+// does when a response is lost. A standard queue also accepts the handle of an earlier receive, and may then keep
+// the message. A FIFO queue refuses such a handle as expired. The zero value is ready to use.
 type receipts struct {
 	mu   sync.Mutex
-	good map[inQueue]bool   // by the handle
-	last map[inQueue]string // the newest handle, by the message's id
+	good map[inQueue]bool   // keyed by receipt handle
+	last map[inQueue]string // the newest handle for each message id
 }
 
-// inQueue is a name that holds within one queue.
+// queueKey is a name that is unique only within one queue.
 type inQueue struct{ queue, name string }
 
 func (r *receipts) note(queue string, received []part) {
@@ -51,7 +52,8 @@ func (r *receipts) forget(match func(queue string) bool) {
 	maps.DeleteFunc(r.last, func(in inQueue, _ string) bool { return match(in.queue) })
 }
 
-// forgive turns the refusals in the reply to a deletion into successes, where SQS has none.
+// acceptRepeatedDeletes turns the errors in a response to a deletion into successes, where SQS would report
+// success.
 func (r *receipts) forgive(c *call, said *reply) (err error) {
 	if !bytes.Contains(said.body, []byte(invalidReceipt)) {
 		return nil
@@ -77,7 +79,7 @@ func (r *receipts) forgive(c *call, said *reply) (err error) {
 	return err
 }
 
-// withSucceeded is the answer to a batch, in JSON, in which the good entries have not failed.
+// markSucceeded moves the valid entries of a JSON batch response from Failed to Successful.
 func withSucceeded(body []byte, good func(id string) bool) ([]byte, error) {
 	return editJSON(body, func(told map[string]any) {
 		failed, _ := told["Failed"].([]any)

@@ -15,23 +15,23 @@ import (
 const (
 	scopeAttribute = "DeduplicationScope"
 	groupScope     = "messageGroup"
-	// mostID is the longest deduplication id that SQS takes.
+	// maxDeduplicationID is the length of the longest deduplication id that SQS accepts.
 	mostID = 128
 )
 
-// scopedID is a deduplication id that the door has made.
+// scopedIDPattern matches a deduplication id that the gateway has generated.
 var scopedID = regexp.MustCompile(`scoped-[0-9a-f]+`)
 
-// scopes are the FIFO queues that look for repeats within each message group. The emulator always looks in
-// the whole queue, and would drop events that SQS keeps. So the door gives it ids made of the group and the
-// client's id, and gives the client's back to who receives. The zero value is ready.
+// deduplicationScopes tracks the FIFO queues that deduplicate within each message group. The emulator always
+// deduplicates across the whole queue, and would drop events that SQS keeps. So the gateway replaces each id with
+// a hash of the group and the id, and restores the original id for receivers. The zero value is ready to use.
 type scopes struct {
 	mu      sync.Mutex
 	byGroup map[string]bool
-	ids     map[inQueue]string // the clients', by ours
+	ids     map[inQueue]string // the client's id for each generated id
 }
 
-// set notes the scope of a queue; an empty one changes nothing.
+// set records the scope of a queue. An empty scope changes nothing.
 func (s *scopes) set(queue, scope string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,8 +50,8 @@ func (s *scopes) forget(match func(queue string) bool) {
 	maps.DeleteFunc(s.ids, func(in inQueue, _ string) bool { return match(in.queue) })
 }
 
-// withoutScope is a change of a FIFO queue's attributes without its scope and the limit that goes with
-// it, both of which the emulator refuses.
+// withoutScope removes the deduplication scope and the related throughput limit from a SetQueueAttributes request
+// for a FIFO queue. The emulator refuses both.
 func withoutScope(c *call, body []byte) []byte {
 	if !isFIFO(c.queue()) {
 		return body
@@ -62,7 +62,7 @@ func withoutScope(c *call, body []byte) []byte {
 	return withAttributes(body, rest)
 }
 
-// narrow returns a send as the emulator is to get it.
+// scopeIDs replaces the deduplication ids in a send, if the queue deduplicates by group.
 func (s *scopes) narrow(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,10 +70,10 @@ func (s *scopes) narrow(queue string, body []byte) []byte {
 		return body
 	}
 	return withIDs(body, func(field func(string) string) string {
-		// Without an id SQS takes the hash of the content for one.
+		// For a message without an id, SQS uses the hash of the content.
 		theirs := cmp.Or(field("MessageDeduplicationId"), fmt.Sprintf("%x", sha256.Sum256([]byte(field("MessageBody")))))
 		if len(theirs) > mostID || strings.ContainsFunc(theirs, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return theirs // to be refused
+			return theirs // the emulator must refuse this invalid id
 		}
 		ours := fmt.Sprintf("scoped-%x", sha256.Sum256([]byte(field("MessageGroupId")+" "+theirs)))
 		s.ids[inQueue{queue, ours}] = theirs
@@ -81,7 +81,7 @@ func (s *scopes) narrow(queue string, body []byte) []byte {
 	})
 }
 
-// restore returns received messages with the ids that their senders gave them.
+// restoreIDs puts the senders' deduplication ids back into received messages.
 func (s *scopes) restore(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,8 @@ func (s *scopes) restore(queue string, body []byte) []byte {
 	})
 }
 
-// withIDs is a send, of either protocol, in which each message has the deduplication id that is made of its fields.
+// withDeduplicationIDs sets the deduplication id of each message in a send, in either protocol. The function idOf
+// computes the id from the message's fields.
 func withIDs(body []byte, idOf func(field func(name string) string) string) []byte {
 	inJSON := func(told map[string]any) {
 		entries, batch := told["Entries"].([]any)

@@ -7,7 +7,7 @@ import (
 	"net/http"
 )
 
-// serve has the emulator answer a call, and makes up for where it differs from SQS.
+// serveLikeSQS forwards a call to the emulator, and corrects the differences between the emulator and SQS.
 func (d *door) serve(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
 	switch c.action {
 	case create:
@@ -37,14 +37,14 @@ func (d *door) serve(ctx context.Context, c *call, r *http.Request, body []byte)
 	return said, err
 }
 
-// forget drops what the door knows of the queues that match: they are gone.
+// forget drops the gateway's state for the matching queues, after they were deleted.
 func (d *door) forget(match func(queue string) bool) {
 	d.troubles.over(match)
 	d.receipts.forget(match)
 	d.scopes.forget(match)
 }
 
-// success is the reply to an action that has succeeded and has nothing to tell.
+// successReply returns an empty successful response to an action.
 func success(action string, inJSON bool) *reply {
 	if inJSON {
 		return &reply{http.StatusOK, http.Header{"Content-Type": {"application/x-amz-json-1.0"}}, []byte(`{}`)}

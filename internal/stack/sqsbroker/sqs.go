@@ -1,37 +1,26 @@
-// Package sqsbroker gives a job Amazon SQS with standard and FIFO queues: an emulator
-// on the Java of this machine, or one given by URL; the queues of each trial; and the
-// ledger of what was sent to them, which SQS itself does not keep.
+// Package sqsbroker gives a job an emulator of Amazon SQS with standard and FIFO queues, the queues of each trial,
+// and a ledger of what was sent to them. SQS itself keeps no such log.
 //
-// The emulator is ElasticMQ, which many use in their tests already: it is maintained,
-// speaks the JSON protocol of today's clients and the older query protocol, fails the
-// entries of a batch one by one, and knows visibility timeouts, message attributes, and
-// the groups and deduplication ids of FIFO queues. The other candidate, goaws, could run
-// in our own binary. It accepts every entry of a batch, looks for messages ten times a
-// second while a client waits, and its releases before 0.5 do not know the JSON protocol.
+// The managed emulator is ElasticMQ, which runs on this machine's Java and which many teams already use in tests.
+// It is maintained, and speaks both the JSON protocol and the older query protocol. It fails batch entries
+// individually, and supports visibility timeouts, message attributes, message groups and deduplication ids. The
+// alternative, goaws, could run inside the harness's binary. But goaws accepts every batch entry, polls for
+// messages ten times a second during a long poll, and lacks the JSON protocol before version 0.5.
 //
-// All clients go through a door: an HTTP server in this process, whose address is the
-// broker's. It has two purposes.
+// All clients go through a gateway: an HTTP server in this process, whose address is the broker's address. The
+// gateway has two purposes.
 //
-// The ledger. Reading a queue takes its messages away, so the door notes each message
-// that the emulator has accepted before the client learns of it. That is complete: the
-// emulator's own port is told to nobody, and who finds it all the same is among the
-// strangers. It is in the emulator's order: one send passes at a time. And it owes
-// nothing to the codec of the wire: the door reads both protocols in its own way.
+// First, it records the ledger. Reading a queue would remove its messages, so the gateway records each accepted
+// message before the client learns the result. The ledger is complete: no client is told the emulator's own port,
+// and a client that finds it is reported as an unproxied connection. The ledger is in the emulator's order,
+// because the gateway forwards one send at a time. It is independent of the wire's codec, because the gateway has
+// its own parsers for both protocols.
 //
-// The crash. SQS is a service. Nobody sees its servers die; in an outage nothing answers,
-// and afterwards it has every message, visibility timeout and deduplication id that it
-// had. An emulator that is killed forgets some or all of them, and would have targets
-// accused of what SQS does not do. So a crash breaks every connection at the door and
-// refuses new ones, and the emulator lives on. A send that was under way has been
-// accepted or was never delivered, and the ledger says which.
-//
-// The files: install.go (the emulator's archives, fetched once a user, and what
-// makes it start sooner), child.go (its process), door.go, call.go, answer.go and edit.go (what
-// passes it), client.go (our own questions), stream.go and ledger.go (the queues of a trial
-// and what was sent to them), service.go (where the door answers as SQS does and the emulator
-// does not) with ahead.go (queues that clients make, too), refuse.go (batches of which a part
-// fails), receipts.go (deleting twice) and scope.go (repeats within a message group),
-// consumers.go (what the queues still hold), drop.go.
+// Second, it imitates a crash. SQS is a hosted service: during an outage nothing answers, and afterwards it still
+// has every message, visibility timeout and deduplication id. A killed emulator would forget some or all of these,
+// and targets would fail for something that SQS does not do. So a crash breaks every connection to the gateway and
+// refuses new ones, while the emulator keeps running. A send in progress was either accepted or never forwarded,
+// and the ledger shows which.
 package sqsbroker
 
 import (
@@ -57,17 +46,16 @@ type SQS struct {
 	door   *door
 
 	mu      sync.Mutex
-	streams []*Stream // that are there
+	streams []*Stream // the streams that exist now
 	ahead   map[string]*ahead
 }
 
-// Start starts the emulator, or connects to a server given, and opens the door to it.
-// The context bounds the start only; the caller closes what is returned. The first start
-// of a user fetches the emulator's archives with mvn. The error is a
-// [*server.MissingError] where this machine lacks what it takes.
+// Start starts the emulator or connects to an external one, and opens the gateway. The context limits only the
+// start. The caller closes the broker. A user's first start downloads the emulator's jars with mvn. The error is a
+// [*server.MissingError] if this machine lacks something.
 //
-// A URL is sqs://host:port or http://host:port, of an emulator that takes any
-// credentials. Clients reach it through the door, too.
+// The URL of an external emulator is sqs://host:port or http://host:port. That emulator must accept any
+// credentials. Clients reach it through the gateway too.
 func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	s := &SQS{Base: broker.NewBase(brokers.SQS, o), ahead: map[string]*ahead{}}
 	var to string
@@ -103,7 +91,7 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	return s, nil
 }
 
-// observe hands what has passed the door to the streams that it belongs to.
+// observe passes a forwarded call to the ledgers of the streams that it concerns.
 func (s *SQS) observe(c *call, a *answer, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,13 +102,13 @@ func (s *SQS) observe(c *call, a *answer, err error) {
 	}
 }
 
-// enlist adds a stream, with the queues that were made for it.
+// register adds a stream, with the queues that the harness created for it.
 func (s *SQS) enlist(stream *Stream, made map[string]*ahead) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.Copy(s.ahead, made)
 	s.streams = append(s.streams, stream)
-	s.door.forget(stream.Fits) // queues of these names that were there before
+	s.door.forget(stream.Fits) // earlier queues may have had the same names
 	for name := range made {
 		s.door.scopes.set(name, stream.scope)
 	}
@@ -145,12 +133,12 @@ func (s *SQS) Codec() func() frame.Conversation {
 	return func() frame.Conversation { return sqswire.New() }
 }
 
-// URL is the endpoint to give to a client: http://host:port.
+// URL returns the endpoint for clients: http://host:port.
 func (s *SQS) URL() string { return endpoint(s.door.addr) }
 
 func endpoint(addr string) string { return "http://" + addr }
 
-// Strangers implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
+// UnproxiedConnections implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
 func (s *SQS) Strangers(ctx context.Context, carried []uint64) ([]string, error) {
 	atGateway, err := s.Base.Strangers(ctx, carried)
 	if err != nil {
@@ -160,7 +148,7 @@ func (s *SQS) Strangers(ctx context.Context, carried []uint64) ([]string, error)
 	return append(atGateway, atEmulator...), err
 }
 
-// Close ends an own emulator, and with it what it holds.
+// Close closes the gateway and stops a managed emulator, whose messages are then lost.
 func (s *SQS) Close() error {
 	err := s.door.close()
 	s.client.close()

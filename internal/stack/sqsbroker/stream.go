@@ -12,28 +12,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Stream are the queues of one trial.
+// Stream is the set of queues of one trial.
 //
-// Without topics in the layout it has one queue with a name of ours, a standard one, and
-// with an own emulator every queue that the target makes while the stream is there is
-// part of it: nothing else makes any. With another those are whose names begin with the
-// queue's own and an underscore. Where the layout names topics these are all that
-// there is to it. A name that ends in .fifo is a FIFO queue's; one with * takes every
-// queue that it fits, as soon as it is there.
+// If the layout names no topics, the stream has one standard queue with a generated name. On a managed emulator it
+// then also includes every queue that is created while the stream exists, because only the target creates queues
+// there. On an external emulator it includes the queues whose names begin with the generated name and an
+// underscore. If the layout names topics, the stream covers only those. A name that ends in .fifo means a FIFO
+// queue. A name with * covers every matching queue as soon as that exists.
 type Stream struct {
 	broker.Names
 	s       *SQS
-	named   bool   // by the layout
-	scope   string // of deduplication, in the FIFO queues that we make
+	named   bool   // the layout names the queues
+	scope   string // the deduplication scope of the FIFO queues that the harness creates
 	before  map[string]bool
 	release func()
 	ledger  ledger
 	sight   sight
 }
 
-// Stream makes the queues of a layout, or one with a name of its own. With an own
-// emulator a queue that is there already is dropped first: a client of the trial before
-// may have made it again.
+// NewStream creates the layout's queues, or one queue with a generated name. On a managed emulator it first
+// deletes existing queues with those names, because a client of the previous trial may have recreated them.
 func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	stream := &Stream{s: s, Names: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
 	if !stream.named {
@@ -78,32 +76,31 @@ func (s *Stream) make(ctx context.Context) error {
 	return nil
 }
 
-// takes reports whether a queue is part of the stream.
+// includes reports whether a queue is part of the stream.
 func (s *Stream) takes(queue string) bool {
 	return s.Fits(queue) || !s.named && (s.s.Own() && !s.before[queue] || belongs(queue, s.Name()))
 }
 
-// belongs reports whether a queue was named after one of ours by who made it.
+// isNamedAfter reports whether a queue's name begins with base and an underscore.
 func belongs(queue, ours string) bool { return strings.HasPrefix(queue, ours+"_") }
 
-// find returns the URLs of the queues that are there now, by their names.
+// currentQueues returns the URLs of the stream's existing queues by name.
 func (s *Stream) find(ctx context.Context) (map[string]string, error) {
 	there, err := s.s.client.queues(ctx)
 	maps.DeleteFunc(there, func(name, _ string) bool { return !s.takes(name) })
 	return there, err
 }
 
-// Address is the endpoint for clients through the given host:port; empty is the door's
-// own. The user and the password are the access key and its secret, of which emulators
-// take any: they are not in the URL, where clients have no use for them.
+// Address implements [broker.Stream]. An empty addr means the gateway's own address. User and Password are the
+// access key and its secret, and emulators accept any. The URL does not contain them, because clients do not read
+// them from there.
 func (s *Stream) Address(addr string) broker.Address {
 	return broker.Address{URL: endpoint(cmp.Or(addr, s.s.door.addr)), User: accessKey, Password: secretKey}
 }
 
-// Log is what was sent to the queues and accepted, in the emulator's order, each message
-// once, however often it was received or whether it is deleted. It waits for the sends
-// that are under way. A message that a client moved from one queue to another was sent to
-// the first alone.
+// Log returns the messages that the queues accepted, in the emulator's order. Each message appears once, however
+// often it was received and even if it was deleted. Log waits for the sends in progress. A message that a client
+// moved to another queue counts as sent only to the first queue.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	if err := s.s.door.settle(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of %s: %w", s.Name(), err)
@@ -119,7 +116,7 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	return broker.Log{Messages: slices.Clone(l.messages[first:]), Last: last}, nil
 }
 
-// Drop deletes the queues of the stream. Calling it again does nothing.
+// Drop deletes the stream's queues. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
 	if !s.s.enlisted(s) {
 		return nil
