@@ -15,7 +15,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/whole"
 )
 
@@ -66,7 +66,7 @@ func quotePoints(data []byte) []byte {
 // Parse reads a scenario file. Errors name the line and the mend.
 func Parse(data []byte) (Scenario, error) {
 	var f file
-	if err := manifest.Document(quotePoints(manifest.UTF8(data)), &f); errors.Is(err, manifest.ErrSecondDocument) {
+	if err := yamlfile.Unmarshal(quotePoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
 		return Scenario{}, fmt.Errorf("not a scenario: %w; write one scenario a file", err)
 	} else if err != nil {
 		return Scenario{}, fmt.Errorf("not a scenario: %w", err)

@@ -130,7 +130,7 @@ func TestParseRefuses(t *testing.T) {
 		{"a bad time away", head + `faults: [{at: clock 1s, do: cut relay.0/broker, for: ever}]`, "for: \"ever\" is not a time"},
 		{"a bad length", head + `faults: [{at: clock 1s, do: kill relay.0, later: ever}]`, "is not a time"},
 		{"a bad clock", head + `faults: [{at: clock soon, do: kill relay.0}]`, "is not a time"},
-		{"a clock without whom", head + `faults: [{at: clock 5ms, do: kill}]`, "must name whom"},
+		{"a clock without whom", head + `faults: [{at: clock 5ms, do: kill}]`, "must name its target"},
 		{"an unknown fault", head + `faults: [{at: clock 5ms, do: explode relay.0}]`, "is not a fault"},
 		{"hold without until", head + `faults: [{at: 'app.0/postgres "commit" #1 before', do: hold}]`, "needs until"},
 	} {

@@ -11,7 +11,7 @@ import (
 func TestLoadRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"long": {"version: 1\n" + strings.Repeat("# more\n", 1<<20/7), "it is longer than 1 MiB"},
-		"deep": {"version: 1\nworkload: " + strings.Repeat("[", 20000), "line 2: lists and mappings are in each other more than 100 deep"},
+		"deep": {"version: 1\nworkload: " + strings.Repeat("[", 20000), "line 2: lists and mappings are nested more than 100 deep"},
 	} {
 		path := filepath.Join(t.TempDir(), name+".yaml")
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {

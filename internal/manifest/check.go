@@ -1,12 +1,15 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // MostReplicas is how many relays may run at once: each is a process with proxies of its own.
@@ -87,30 +90,16 @@ func chosen(choices []choice) []string {
 }
 
 func checkEvent(e EventRules, f *findings) {
-	rule := func(key, value, what string, compile func(string) (rule, error)) {
-		if !text(f, key, value, what) {
-			return
-		}
-		if _, err := compile(value); err != nil {
+	hints := map[string]string{
+		"event.order": "where an event names its order, such as body:$.order",
+		"event.id":    "where an event carries its id, such as header:Event-Id",
+		"event.each":  "where a message has its events, such as body:$.events",
+	}
+	compileEvent(e, func(key, rule string, err error) {
+		if text(f, key, rule, cmp.Or(hints[key], "a field rule")) {
 			f.add(key, "%v", err)
 		}
-	}
-	rule("event.order", e.Order, "where an event names its order, such as body:$.order", compileRule)
-	rule("event.id", e.ID, "where an event carries its id, such as header:Event-Id", compileRule)
-	if e.Each != "" {
-		rule("event.each", e.Each, "where a message has its events, such as body:$.events", compileEach)
-	}
-	if e.Key != "" {
-		rule("event.key", e.Key, "a field rule", compileRule)
-	}
-	if e.Sequence != "" {
-		rule("event.sequence", e.Sequence, "a field rule", compileRule)
-	}
-	if e.When != "" {
-		if _, err := compileConditions(e.When); err != nil {
-			f.add("event.when", "%v", err)
-		}
-	}
+	})
 }
 
 func checkPromises(m Manifest, f *findings) {
@@ -135,7 +124,7 @@ func checkPromises(m Manifest, f *findings) {
 		case slices.Contains(alwaysJudged(), claim):
 			f.add(key, "%s is judged for every target; leave it out", claim)
 		default:
-			f.add(key, "there is no claim %q; %s", claim, meant(claim, ClaimNames()))
+			f.add(key, "there is no claim %q; %s", claim, yamlfile.Suggest(claim, ClaimNames()))
 		}
 	}
 }

@@ -5,38 +5,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// The kinds of broker. Without one it is NATS.
-const (
-	brokerNATS     = "nats"
-	brokerRabbitMQ = "rabbitmq"
-	brokerKafka    = "kafka"
-	brokerSQS      = "sqs"
-)
+// streamPattern follows https://docs.nats.io/nats-concepts/jetstream/streams. The length is checked
+// separately, because a large repetition count would slow the start of every process by a millisecond.
+var streamPattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
 
-// mostName is the longest name of an exchange or a queue, in bytes: a short string of
-// AMQP 0-9-1.
-const mostName = 255
+const maxStreamName = 255
 
-// Lengths are not in these patterns: a repeat of hundreds costs every process that has them
-// a millisecond at its start.
-
-// goodTopic is a topic as Kafka takes it, or a pattern, of up to mostTopic bytes.
-var goodTopic = regexp.MustCompile(`^[A-Za-z0-9._*-]+$`)
-
-const mostTopic = 249
-
-// goodStream follows https://docs.nats.io/nats-concepts/jetstream/streams.
-var goodStream = regexp.MustCompile(`^[^\s.*>/\\]+$`)
-
-// goodQueue is a queue as SQS takes it, or a pattern, of up to mostQueue bytes.
-var goodQueue = regexp.MustCompile(`^[A-Za-z0-9_*-]+(\.fifo)?$`)
-
-const mostQueue = 80
-
-// BrokerKinds are the kinds of broker that a manifest can name.
-func BrokerKinds() []string { return []string{brokerNATS, brokerRabbitMQ, brokerKafka, brokerSQS} }
+// BrokerKinds returns the kinds of broker that a manifest can name.
+func BrokerKinds() []string { return brokers.Kinds() }
 
 // ExchangeTypes are the types of exchange that a manifest can name: those that a queue can
 // be bound to for everything. To a direct exchange it is bound for one key at a time.
@@ -51,8 +32,8 @@ func checkScope(b Broker, f *findings) {
 	switch scope := b.DeduplicationScope; {
 	case scope == "":
 	case !slices.Contains(deduplicationScopes(), scope):
-		f.add(key, "there is no scope %q; %s", scope, meant(scope, deduplicationScopes()))
-	case b.Kind != brokerSQS || !slices.ContainsFunc(b.Topics, made):
+		f.add(key, "there is no scope %q; %s", scope, yamlfile.Suggest(scope, deduplicationScopes()))
+	case !brokers.Of(b.Kind).HasFIFOQueues || !slices.ContainsFunc(b.Topics, made):
 		f.add(key, "only a FIFO queue of SQS has one; name it in topics, as orders.fifo, or leave this out")
 	}
 }
@@ -60,42 +41,29 @@ func checkScope(b Broker, f *findings) {
 func checkBroker(b Broker, f *findings) {
 	checkScope(b, f)
 	if b.ExchangeType != "" && !slices.Contains(ExchangeTypes(), b.ExchangeType) {
-		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, meant(b.ExchangeType, ExchangeTypes()))
+		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, yamlfile.Suggest(b.ExchangeType, ExchangeTypes()))
 	}
 	if b.Kind != "" && !slices.Contains(BrokerKinds(), b.Kind) {
-		f.add("broker.kind", "there is no broker %q; %s", b.Kind, meant(b.Kind, BrokerKinds()))
+		f.add("broker.kind", "there is no broker %q; %s", b.Kind, yamlfile.Suggest(b.Kind, BrokerKinds()))
 		return
 	}
+	broker := brokers.Of(b.Kind)
 	switch {
 	case b.Stream == "":
-	case b.Kind != "" && b.Kind != brokerNATS:
+	case !broker.HasStreams:
 		f.add("broker.stream", "%s has no streams; leave it out", b.Kind)
-	case len(b.Stream) > mostName || !goodStream.MatchString(b.Stream):
+	case len(b.Stream) > maxStreamName || !streamPattern.MatchString(b.Stream):
 		f.add("broker.stream", "%q is no name of a stream; write what your service calls it, without spaces, dots, wildcards and slashes", b.Stream)
 	}
 	for i, topic := range b.Topics {
-		key := fmt.Sprintf("broker.topics[%d]", i)
-		switch {
-		case b.Kind == brokerRabbitMQ:
-			checkAMQPName(key, topic, "an exchange", f)
-		case b.Kind == brokerKafka:
-			if text(f, key, topic, "a topic") && (len(topic) > mostTopic || !goodTopic.MatchString(topic)) {
-				f.add(key, `%q is no topic of Kafka; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`, topic)
-			}
-		case b.Kind == brokerSQS:
-			if text(f, key, topic, "a queue") && (len(topic) > mostQueue || !goodQueue.MatchString(topic)) {
-				f.add(key, `%q is no queue of SQS; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, topic)
-			}
-		case text(f, key, topic, "a subject") && !goodSubject(topic):
-			f.add(key, `%q is no NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`, topic)
-		}
+		checkName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.TopicNoun, broker.CheckTopic, f)
 	}
 	for i, queue := range b.Queues {
-		checkAMQPName(fmt.Sprintf("broker.queues[%d]", i), queue, "a queue", f)
+		checkName(fmt.Sprintf("broker.queues[%d]", i), queue, "the name of a queue", brokers.CheckAMQPName, f)
 	}
 	for name, queue := range b.QueuesAs {
 		key := "broker.queues." + name
-		checkAMQPName(key, name, "a queue", f)
+		checkName(key, name, "the name of a queue", brokers.CheckAMQPName, f)
 		if slices.Contains(b.Queues, name) {
 			f.add(key, "it is among the queues twice; leave one out")
 		}
@@ -119,7 +87,7 @@ func checkQueue(key string, q Queue, f *findings) {
 	limit := key + ".delivery-limit"
 	switch {
 	case q.Type != "" && !slices.Contains(QueueTypes(), q.Type):
-		f.add(key, "there is no type of queue %q here; %s", q.Type, meant(q.Type, QueueTypes()))
+		f.add(key, "there is no type of queue %q here; %s", q.Type, yamlfile.Suggest(q.Type, QueueTypes()))
 	case q.DeliveryLimit == 0 && !f.written(limit):
 	case q.Type != QueueQuorum:
 		f.add(limit, "only a quorum queue has one; write {type: quorum, delivery-limit: %d}, or leave it out", q.DeliveryLimit)
@@ -128,29 +96,12 @@ func checkQueue(key string, q Queue, f *findings) {
 	}
 }
 
-// checkAMQPName checks what is to be declared on a RabbitMQ.
-func checkAMQPName(key, name, what string, f *findings) {
-	switch {
-	case !text(f, key, name, "the name of "+what):
-	case len(name) > mostName:
-		f.add(key, "the name is longer than %d bytes, which is the most that AMQP allows", mostName)
-	case strings.HasPrefix(name, "amq."):
-		f.add(key, "%q is RabbitMQ's own: names that begin with amq. cannot be declared; leave it out, it is there", name)
+// checkName checks the name of a topic or a queue by the broker's own rule.
+func checkName(key, name, what string, check func(string) error, f *findings) {
+	if !text(f, key, name, what) {
+		return
 	}
-}
-
-// goodSubject follows https://docs.nats.io/nats-concepts/subjects.
-func goodSubject(s string) bool {
-	names := strings.Split(s, ".")
-	for i, name := range names {
-		switch {
-		case name == "", strings.ContainsAny(name, " \t\r\n\x00"):
-			return false
-		case name == ">" && i < len(names)-1:
-			return false
-		case len(name) > 1 && strings.ContainsAny(name, "*>"):
-			return false
-		}
+	if err := check(name); err != nil {
+		f.add(key, "%v", err)
 	}
-	return true
 }

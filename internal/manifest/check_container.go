@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 const mostPort = 65535
@@ -28,10 +30,10 @@ func checkContainer(t Target, role string, p Process, f *findings) {
 		return
 	}
 	if len(forms) > 1 {
-		f.add(role, "%s are set; keep one of them: %s", strings.Join(forms, and), containerForms)
+		f.add(role, "%s are set; keep one of them: %s", strings.Join(forms, " and "), containerForms)
 	}
 	if t.Go[role] != nil {
-		f.add(join(role, forms[0]), "the role is a Go function, which runs in no container; leave it out")
+		f.add(yamlfile.JoinKey(role, forms[0]), "the role is a Go function, which runs in no container; leave it out")
 	}
 	if c.Image != strings.TrimSpace(c.Image) || blankWithin(c.Image) {
 		f.add(role+".image", "%q is the name of no image; write one as docker run takes it: ghcr.io/me/shop:latest", c.Image)
@@ -57,12 +59,12 @@ func checkContainer(t Target, role string, p Process, f *findings) {
 func checkHosts(at string, hosts map[string]string, f *findings) {
 	servers := []string{HostPostgres, HostBroker}
 	for _, name := range slices.Sorted(maps.Keys(hosts)) {
-		key := join(at, name)
+		key := yamlfile.JoinKey(at, name)
 		if len(name) > mostHost || !goodHost.MatchString(name) {
 			f.add(key, "%q is no host's name", name)
 		}
 		if !slices.Contains(servers, hosts[name]) {
-			f.add(key, "%q is none of the harness's servers; %s", hosts[name], meant(hosts[name], servers))
+			f.add(key, "%q is none of the harness's servers; %s", hosts[name], yamlfile.Suggest(hosts[name], servers))
 		}
 	}
 }
@@ -74,7 +76,7 @@ func checkNoContainer(role string, c Container, f *findings) {
 		if key == "port" {
 			mend = "leave it out, and have the process listen on {{.Port}}"
 		}
-		f.add(join(role, key), "it is of a role in a container, and this one runs in none; %s, or say which container: %s", mend, containerForms)
+		f.add(yamlfile.JoinKey(role, key), "it is of a role in a container, and this one runs in none; %s, or say which container: %s", mend, containerForms)
 	}
 }
 

@@ -8,6 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // mostReadySeconds is longer than any service is given to start.
@@ -46,7 +49,7 @@ func checkProcess(t Target, role string, p Process, f *findings) {
 // checkEnv takes the values as they are where nothing can be named.
 func checkEnv(at string, env map[string]string, known *names, f *findings) {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
-		key := join(join(at, "env"), name)
+		key := yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name)
 		if name == "" || strings.ContainsAny(name, "=\x00") {
 			f.add(key, "%q cannot be a variable's name", name)
 		}
@@ -59,7 +62,7 @@ func checkEnv(at string, env map[string]string, known *names, f *findings) {
 func checkFiles(at string, files map[string]string, known names, f *findings) {
 	paths := slices.Sorted(maps.Keys(files))
 	for _, path := range paths {
-		key := join(at, path)
+		key := yamlfile.JoinKey(at, path)
 		if path == "." || !fs.ValidPath(path) || strings.ContainsAny(path, "\\:\x00") {
 			f.add(key, `%q is no path below the instance's own folder; write one such as config/application.properties, without "..", and name the folder as {{.Files}}`, path)
 			continue
@@ -79,12 +82,12 @@ func checkReady(role string, p Process, f *findings) {
 	forms := len(chosen([]choice{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
-		f.add(key, "it says more than one thing; %s", readyMend)
+		f.add(key, "it says more than one thing; %s", readyHint)
 	case forms == 0 && f.written(key) && !f.spoiled(key):
-		f.add(key, "nothing is written here; %s", readyMend)
+		f.add(key, "nothing is written here; %s", readyHint)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {
-			f.add(key+".log", "%s", badPattern(err))
+			f.add(key+".log", "%s", fieldrule.ExplainPatternError(err))
 		}
 	}
 	within := role + ".ready-within"
@@ -100,7 +103,7 @@ func checkBuild(commands []Command, f *findings) {
 		checkRun(at, c.Run, nil, f)
 		checkEnv(at, c.Env, nil, f)
 		for _, name := range slices.Sorted(maps.Keys(c.Env)) {
-			refuseAddress(join(join(at, "env"), name), c.Env[name], f)
+			refuseAddress(yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name), c.Env[name], f)
 		}
 		for j, word := range c.Run {
 			refuseAddress(f.itemKey(at, "run", j), word, f)
@@ -170,6 +173,6 @@ func checkByApp(t Target, f *findings) {
 	case len(a.SQL) > 0:
 		f.add("schema", "sql is run by the harness's own process, which makes no tables; write a list of SQL files or a migration command")
 	case len(a.Place) == 0 && a.Ready == (Ready{}) && !f.spoiled("app"):
-		f.add("app.ready", `it is missing, and "schema: by app" waits for it; %s`, readyMend)
+		f.add("app.ready", `it is missing, and "schema: by app" waits for it; %s`, readyHint)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // httpMethods are those that a request can have.
@@ -70,13 +73,13 @@ func checkRequests(list string, requests []Request, before []string, f *findings
 		}
 		checkRequest(at, r, known, f)
 		for _, name := range slices.Sorted(maps.Keys(r.Save)) {
-			key := join(at+".save", name)
+			key := yamlfile.JoinKey(at+".save", name)
 			if !goodVariable.MatchString(name) {
 				f.add(key, "%q cannot be named in a template; use letters, digits and underscores", name)
 				continue
 			}
 			if text(f, key, r.Save[name], "where the answer has it, such as body:$.token") {
-				if _, err := compileAnswerRule(r.Save[name]); err != nil {
+				if _, err := fieldrule.CompileForResponse(r.Save[name]); err != nil {
 					f.add(key, "%v", err)
 				}
 			}
@@ -95,7 +98,7 @@ func checkRequest(at string, r Request, known names, f *findings) {
 	}
 	checkTemplate(f, at+".body", r.Body, known)
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
-		key := join(at+".headers", name)
+		key := yamlfile.JoinKey(at+".headers", name)
 		value := r.Headers[name]
 		switch {
 		case !goodHeader.MatchString(name):
@@ -121,16 +124,16 @@ func checkLine(key, line string, known names, f *findings) {
 	method, path, two := strings.Cut(line, " ")
 	switch {
 	case !two && strings.HasPrefix(line, "/"):
-		f.add(key, "%s has no method; %s", bounded(line), form)
+		f.add(key, "%s has no method; %s", fieldrule.Quote(line), form)
 	case !two:
-		f.add(key, "%s is no request; %s", bounded(line), form)
+		f.add(key, "%s is no request; %s", fieldrule.Quote(line), form)
 	case !slices.Contains(httpMethods(), method):
-		f.add(key, "there is no method %q; %s", method, meant(method, httpMethods()))
+		f.add(key, "there is no method %q; %s", method, yamlfile.Suggest(method, httpMethods()))
 	case strings.Contains(path, "://"):
 		f.add(key, "the harness knows where the app listens; leave out the host: %s /orders", method)
 	default:
 		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || blankWithin(out)) {
-			f.add(key, `%s is no path; begin it with "/", and write %%20 for a blank`, bounded(path))
+			f.add(key, `%s is no path; begin it with "/", and write %%20 for a blank`, fieldrule.Quote(path))
 		}
 	}
 }

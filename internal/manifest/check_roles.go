@@ -16,7 +16,7 @@ func checkApp(t Target, f *findings) {
 	case len(drivers) == 0:
 		f.add("app", "none of stdio, place and sql is set; write one of them: %s", driverForms)
 	case len(drivers) > 1:
-		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, and), driverForms)
+		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, " and "), driverForms)
 	case a.Stdio:
 		checkProcess(t, RoleApp, a.Process, f)
 		if len(a.AbortBy) > 0 {

@@ -12,11 +12,6 @@ type Command struct {
 	Env map[string]string `yaml:"env,omitempty"`
 }
 
-func (*Command) listKey() string { return "run" }
-func (*Command) mend() string {
-	return "write each command as a list of its words: [[go, build, ./...]]"
-}
-
 // Schema is how the template of the trial databases is made. It may be written
 // as a list, of the files, or as the words "by app".
 type Schema struct {
@@ -34,18 +29,5 @@ type Schema struct {
 	ByApp bool `yaml:"-"`
 }
 
-// byApp is the scalar form of a schema.
-const byApp = "by app"
-
 // Command is the migration command; its Run is empty where there is none.
 func (s Schema) Command() Command { return Command{Run: s.Run, Dir: s.Dir, Env: s.Env} }
-
-func (*Schema) listKey() string { return "files" }
-func (*Schema) mend() string {
-	return `write a list of SQL files: [db/schema.sql], a migration command: {run: [./migrate, '{{.Postgres.URL}}']}, or "by app" if the app makes its tables when it starts`
-}
-
-func (s *Schema) setScalar(word string) bool {
-	s.ByApp = word == byApp
-	return s.ByApp
-}

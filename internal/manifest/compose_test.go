@@ -117,69 +117,6 @@ func TestComposeSaysWhatToBuild(t *testing.T) {
 	}
 }
 
-// TestRedirect: what means a server of the compose file leads to ours, and the rest is
-// left alone.
-func TestRedirect(t *testing.T) {
-	db := standIn{is: HostPostgres, names: []string{"db"}, port: "5432", user: "shop", password: "shop", database: "shop"}
-	rabbit := standIn{is: HostBroker, names: []string{"mq"}, schemes: []string{"amqp"}, port: "5672", user: "guest", password: "guest", database: "/"}
-	kafka := standIn{is: HostBroker, names: []string{"kafka", "kafka2"}}
-	for _, c := range []struct {
-		name, value string
-		broker      standIn
-		want        string
-	}{
-		{"SPRING_DATASOURCE_URL", "jdbc:postgresql://db:5432/shop", rabbit, "jdbc:postgresql://{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}"},
-		{"URL", "jdbc:postgresql://db/shop?user=shop&password=shop&ssl=true", rabbit,
-			"jdbc:postgresql://{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}?user={{urlquery .Postgres.User}}&password={{urlquery .Postgres.Password}}&ssl=false"},
-		{"SPRING_DATASOURCE_USERNAME", "shop", rabbit, "{{.Postgres.User}}"},
-		{"PGPASSWORD", "shop", rabbit, "{{.Postgres.Password}}"},
-		{"PGDATABASE", "shop", rabbit, "{{.Postgres.Database}}"},
-		{"PGHOST", "db", rabbit, "{{.Postgres.Host}}"},
-		{"PGPORT", "5432", rabbit, "{{.Postgres.Port}}"},
-		{"PORT", "80", rabbit, "80"},
-		{"RABBITMQ_HOST", "mq", rabbit, "{{.Broker.Host}}"},
-		{"APP", "shop", rabbit, "shop"},
-		{"DB_PASSWORD", "other", rabbit, "other"},
-		{"A", "postgres://shop:shop@elsewhere:5432/shop", rabbit, "postgres://shop:shop@elsewhere:5432/shop"},
-		{"AMQP_URL", "amqp://guest:guest@mq:5672/?heartbeat=3", rabbit, "{{.Broker.URL}}?heartbeat=3"},
-		{"ADMIN", "http://mq:15672/", rabbit, "http://mq:15672/"},
-		{"RABBITMQ_PASSWORD", "guest", rabbit, "{{.Broker.Password}}"},
-		{"RABBITMQ_USER", "guest", rabbit, "{{.Broker.User}}"},
-		{"RABBITMQ_VHOST", "/", rabbit, "{{.Stream}}"},
-		{"KAFKA", "kafka:29092, kafka2:29092", kafka, "{{.Broker.Addr}}"},
-		{"KAFKA", "kafka:29092,other:1", kafka, "kafka:29092,other:1"},
-		{"KAFKA", "kafka", kafka, "kafka"},
-	} {
-		got := redirect(c.name, c.value, []standIn{db, c.broker})
-		if got != c.want {
-			t.Errorf("%s=%s: got %s, want %s", c.name, c.value, got, c.want)
-		}
-		if _, err := Expand(got, Addresses{}); err != nil {
-			t.Errorf("%s=%s: %v", c.name, c.value, err)
-		}
-	}
-}
-
-// FuzzRedirect: whatever stands in a compose file can be expanded, and means itself where
-// no server is meant.
-func FuzzRedirect(f *testing.F) {
-	for _, value := range []string{"postgres://shop:shop@db/shop?a={{b}}", "{{x", "mq:1,mq:2", "{{{", "}}"} {
-		f.Add("DB_HOST", value)
-	}
-	servers := []standIn{
-		{is: HostPostgres, names: []string{"db"}, port: "5432", user: "shop", password: "shop", database: "shop"},
-		{is: HostBroker, names: []string{"mq"}, schemes: []string{"amqp"}},
-	}
-	f.Fuzz(func(t *testing.T, name, value string) {
-		if _, err := Expand(redirect(name, value, servers), Addresses{}); err != nil {
-			t.Errorf("%s=%q: %v", name, value, err)
-		}
-		if got, err := Expand(redirect(name, value, nil), Addresses{}); err != nil || got != value {
-			t.Errorf("%s=%q is %q, %v", name, value, got, err)
-		}
-	})
-}
-
 func TestComposeRefusals(t *testing.T) {
 	const relay = "relay: {start: [./relay], replicas: 2}"
 	for _, c := range []struct{ name, old, new, compose, want string }{
@@ -188,11 +125,11 @@ func TestComposeRefusals(t *testing.T) {
 		{"a file that is not there", relay, "relay: {compose: docker.yml, service: shop}", shopFile,
 			`8:18: relay.compose: there is no file docker.yml; paths start at the manifest's folder`},
 		{"keys that are not understood", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: a, privileged: true, cap_add: [ALL], restart: always}}\n",
-			`8:40: relay.service: the harness does not understand cap_add and privileged in the service a of compose.yml; leave it out there, or write the container here, with image or dockerfile`},
+			`8:40: relay.service: the harness does not understand cap_add and privileged in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"several ports", "  start: [./service, --port, 8080]\n  dir: .\n  env: {DATABASE_URL: '{{.Postgres.URL}}', RETRIES: 3}\n  stdio: true", "  compose: compose.yml\n  service: relay\n  place: {http: 'GET /{{.Order}}'}", shopFile,
-			`3:1: app.port: it is missing, and the service relay of compose.yml has several ports: 80 443; write the one that is to be asked`},
+			`3:1: app.port: the key is missing, and the service relay of compose.yml has several ports: 80 443; write the port that the harness should connect to`},
 		{"a stage of a build", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, target: dev}, command: 'a \"'}}\n",
-			`8:40: relay.service: the harness does not understand build.target and command in the service a of compose.yml; leave it out there, or write the container here, with image or dockerfile`},
+			`8:40: relay.service: the harness does not understand build.target and command in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"a variable that has to be there", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a:${NO_SUCH_TAG:?say which}'}}\n",
 			`8:18: relay.compose: compose.yml cannot be read: services: a: image: required variable NO_SUCH_TAG is missing a value: say which`},
 		{"what Docker would refuse", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a b', environment: ['=x']}}\n",
@@ -201,7 +138,7 @@ func TestComposeRefusals(t *testing.T) {
 		{"a Dockerfile that is not there", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, dockerfile: ../Dockerfile}}}\n",
 			`8:8: relay.dockerfile: `},
 		{"a secret that is no file", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: a, secrets: [s]}}\nsecrets: {s: {environment: HOME}}\n",
-			`8:40: relay.service: the harness does not understand secrets in the service a of compose.yml; leave it out there, or write the container here, with image or dockerfile`},
+			`8:40: relay.service: the harness does not understand secrets in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := composeFiles(t, c.old, c.new, c.compose)
@@ -217,24 +154,5 @@ func TestComposeRefusals(t *testing.T) {
 	path := composeFiles(t, relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: [a}}\n")
 	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "8:18: relay.compose: compose.yml cannot be read: ") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("a compose file that is none: %v", err)
-	}
-}
-
-// TestComposeKeysAreToldApart: no key is in both lists, and the page has them all.
-func TestComposeKeysAreToldApart(t *testing.T) {
-	text, err := os.ReadFile("../../docs/manifest-containers.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	page := string(text)
-	seen := map[string]bool{}
-	for _, key := range slices.Concat(ComposeKeys(), ComposeKeysLeft()) {
-		if seen[key] {
-			t.Errorf("%s is in the lists twice", key)
-		}
-		seen[key] = true
-		if !strings.Contains(page, "`"+key+"`") {
-			t.Errorf("the page does not name %s", key)
-		}
 	}
 }

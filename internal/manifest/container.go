@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"path/filepath"
 	"strconv"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // Container says what container a role runs in; the zero Container: in none, it is
@@ -44,8 +47,8 @@ type Container struct {
 
 // The servers that [Container.Hosts] can name.
 const (
-	HostPostgres = "postgres"
-	HostBroker   = "broker"
+	HostPostgres = compose.HostPostgres
+	HostBroker   = compose.HostBroker
 )
 
 // filesInside is the folder of an instance's files in a container.
@@ -70,10 +73,10 @@ func (c Container) FilesInside() string { return filesInside }
 // BuildFolder is the folder that the build of a container's image sees, and the path of
 // the Dockerfile in it, with slashes. Outside of the folder the path begins with "..".
 func (t Target) BuildFolder(c Container) (dir, dockerfile string) {
-	at := within(t.Dir, c.Dockerfile)
+	at := yamlfile.ResolvePath(t.Dir, c.Dockerfile)
 	dir = filepath.Dir(at)
 	if c.Context != "" {
-		dir = within(t.Dir, c.Context)
+		dir = yamlfile.ResolvePath(t.Dir, c.Context)
 	}
 	inside, err := filepath.Rel(dir, at)
 	if err != nil {

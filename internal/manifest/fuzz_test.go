@@ -1,12 +1,10 @@
 package manifest
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -53,35 +51,6 @@ func FuzzParse(f *testing.F) {
 			if p.Line < 1 || p.Column < 1 || p.Text == "" {
 				t.Errorf("a problem without a place or a text: %+v", p)
 			}
-		}
-	})
-}
-
-// FuzzPath: a path that is taken means the same when it is written out, and no
-// document makes it panic; it only finds texts, numbers and booleans.
-func FuzzPath(f *testing.F) {
-	f.Add("$.order.lines[0].sku", `{"order":{"lines":[{"sku":"s1"}]}}`)
-	f.Add(`$["a.b"][1]`, `{"a.b":[1,true]}`)
-	f.Add("$", `"o1"`)
-	f.Add("$.a", `{"a":null} `)
-	f.Fuzz(func(t *testing.T, text, body string) {
-		p, err := compilePath(text)
-		if err != nil {
-			return
-		}
-		again, err := compilePath(p.String())
-		if err != nil || !reflect.DeepEqual(p, again) {
-			t.Errorf("%q is written out as %q, which is %v, %v", text, p, again, err)
-		}
-		document, err := parseJSON([]byte(body))
-		if (err == nil) != json.Valid([]byte(body)) {
-			t.Errorf("%q: JSON or not? %v", body, err)
-		}
-		if err != nil {
-			return
-		}
-		if value, err := p.find(document); err == nil && value == "" {
-			t.Errorf("%q found nothing in %q without an error", text, body)
 		}
 	})
 }

@@ -54,7 +54,7 @@ type Broker struct {
 	// take whatever is published to the topics.
 	Queues []string `yaml:"queues,omitempty"`
 	// QueuesAs are more of them, by their names, which say what they are.
-	QueuesAs map[string]Queue `yaml:"queues,omitempty" mend:"write the names: [kitchen]; or what each of them is: {kitchen: quorum}"`
+	QueuesAs map[string]Queue `yaml:"queues,omitempty" hint:"write the names: [kitchen]; or what each of them is: {kitchen: quorum}"`
 }
 
 // Queue is what a queue of RabbitMQ is in production.
@@ -64,12 +64,6 @@ type Queue struct {
 	// DeliveryLimit is how often a quorum queue delivers a message again before it gives it up; 0 is
 	// RabbitMQ's own limit.
 	DeliveryLimit int `yaml:"delivery-limit,omitempty"`
-}
-
-// setScalar takes "kitchen: quorum".
-func (q *Queue) setScalar(word string) bool {
-	q.Type = word
-	return true
 }
 
 // Process is that of one of the target's roles; the zero Process where it has none.
@@ -124,7 +118,7 @@ type App struct {
 	Abort bool `yaml:"abort,omitempty"`
 	// AbortBy are the HTTP requests that have the app roll one order back. The
 	// requests of Place that are for a customer's first order come before them.
-	AbortBy []Request `yaml:"abort,omitempty" mend:"write true if the app has stdio, or the request that makes it roll back: {http: POST /orders, body: '...'}"`
+	AbortBy []Request `yaml:"abort,omitempty" hint:"write true if the app has stdio, or the request that makes it roll back: {http: POST /orders, body: '...'}"`
 	// SQL are statements, templates allowed, that the harness's own app process
 	// runs in one transaction for each order.
 	SQL []string `yaml:"sql,omitempty"`

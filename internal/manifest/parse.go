@@ -7,6 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // Load reads and checks the manifest at path, and the schema files it names.
@@ -32,6 +35,9 @@ func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Ta
 	return read(name, text, files, Target{Go: roles})
 }
 
+// TooDeep reports whether a YAML text is nested too deeply to be parsed safely, and where.
+func TooDeep(text []byte) (line, column int, deep bool) { return yamlfile.TooDeep(text) }
+
 // Folder is where a manifest's relative paths start. Unlike [os.DirFS] it reads files that lie
 // elsewhere, too: by an absolute path, or by one that leads out of it.
 type Folder string
@@ -40,28 +46,23 @@ type Folder string
 func (d Folder) Open(name string) (fs.File, error) { return os.DirFS(string(d)).Open(name) }
 
 // ReadFile reads a file, wherever it lies.
-func (d Folder) ReadFile(name string) ([]byte, error) { return os.ReadFile(within(string(d), name)) }
+func (d Folder) ReadFile(name string) ([]byte, error) {
+	return os.ReadFile(yamlfile.ResolvePath(string(d), name))
+}
 
 // Stat tells of a file, wherever it lies.
-func (d Folder) Stat(name string) (fs.FileInfo, error) { return os.Stat(within(string(d), name)) }
-
-func within(dir, name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(dir, name)
+func (d Folder) Stat(name string) (fs.FileInfo, error) {
+	return os.Stat(yamlfile.ResolvePath(string(d), name))
 }
 
 func read(source string, text []byte, dir fs.FS, t Target) (Target, error) {
-	f := &findings{source: source, at: map[string]position{}}
-	text = UTF8(text)
-	if line, column, deep := TooDeep(text); deep {
-		f.addAt(position{line, column}, "", "lists and mappings are in each other more than %d deep", Deepest)
-	} else if decode(text, &t.Manifest, f) {
+	f := newFindings(source)
+	decoder := yamlfile.Decoder{FormOf: formOf, Report: f.addAt, Positions: f.at, EmptyHint: "write at least name, app, relay, committed and event"}
+	if decoder.Decode(text, &t.Manifest) {
 		check(t, f)
 		t.SchemaSQL = schema(t.Schema.Files, dir, f)
 		folders(t, dir, f)
-		composed(&t, f)
+		resolveCompose(&t, f)
 		dockerfiles(t, dir, f)
 	}
 	if err := f.err(); err != nil {
@@ -84,7 +85,7 @@ func schema(names []string, dir fs.FS, f *findings) []string {
 		case err != nil:
 			f.add(key, "the file cannot be read: %v", err)
 		default:
-			texts = append(texts, string(UTF8(text)))
+			texts = append(texts, string(yamlfile.ToUTF8(text)))
 		}
 	}
 	return texts
@@ -123,7 +124,7 @@ func (t Target) Validate() error {
 	if t.Name != "" {
 		source = "target " + t.Name
 	}
-	f := &findings{source: source, at: map[string]position{}}
+	f := newFindings(source)
 	check(t, f)
 	return f.err()
 }
@@ -138,7 +139,7 @@ const (
 // in: one replica of each role, NATS, a drain of 3 polls and 2 seconds, and an
 // app by HTTP that is ready when its port takes connections.
 func (t Target) WithDefaults() Target {
-	t.Broker.Kind = cmp.Or(t.Broker.Kind, brokerNATS)
+	t.Broker.Kind = cmp.Or(t.Broker.Kind, string(brokers.Default))
 	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultPolls)
 	t.Drain.Seconds = cmp.Or(t.Drain.Seconds, defaultSeconds)
 	t.App.Replicas = max(t.App.Replicas, 1)
@@ -156,8 +157,8 @@ func (t Target) WithDefaults() Target {
 
 // WorkDir is the working directory of a process of this target: its dir, or the
 // manifest's own folder.
-func (t Target) WorkDir(p Process) string { return within(t.Dir, p.Dir) }
+func (t Target) WorkDir(p Process) string { return yamlfile.ResolvePath(t.Dir, p.Dir) }
 
 // CommandDir is the working directory of a command of this target, in the same
 // way.
-func (t Target) CommandDir(c Command) string { return within(t.Dir, c.Dir) }
+func (t Target) CommandDir(c Command) string { return yamlfile.ResolvePath(t.Dir, c.Dir) }

@@ -236,3 +236,10 @@ target go: the Go function for role "janitor" has no such role; known: app, rela
 		t.Errorf("the error is a %T", err)
 	}
 }
+
+func TestADeepManifestIsRefused(t *testing.T) {
+	_, err := Parse("deep.yaml", []byte("name: x\napp: "+strings.Repeat("{a: ", 20000)), nil, nil)
+	if err == nil || !strings.Contains(err.Error(), "deep.yaml:2:") || !strings.Contains(err.Error(), "more than 100 deep") {
+		t.Errorf("got %.300v", err)
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // Problem is one mistake in a manifest, with its place and its mend.
@@ -46,30 +48,32 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// position is a place in a manifest's text.
-type position struct{ line, column int }
-
 // findings collects problems and knows where each key is written.
 type findings struct {
 	source   string
-	at       map[string]position
+	at       map[string]yamlfile.Position
 	problems Problems
 }
 
-// add notes a problem at a key; where the key is not written, at the nearest
-// key above it that is.
-func (f *findings) add(key, format string, args ...any) {
-	where := f.at[key]
-	for above := key; where == (position{}) && above != ""; {
-		above = parent(above)
-		where = f.at[above]
-	}
-	f.addAt(where, key, format, args...)
+func newFindings(source string) *findings {
+	return &findings{source: source, at: map[string]yamlfile.Position{}}
 }
 
-func (f *findings) addAt(where position, key, format string, args ...any) {
+// add records a problem at a key. If the key is not written, the problem gets the position of the
+// nearest parent key that is.
+func (f *findings) add(key, format string, args ...any) {
+	f.addAt(yamlfile.Position{}, key, format, args...)
+}
+
+// addAt records a problem at a position. For the zero position it works like add.
+func (f *findings) addAt(where yamlfile.Position, key, format string, args ...any) {
+	for above := key; where.Line == 0; above = parent(above) {
+		if where = f.at[above]; above == "" {
+			break
+		}
+	}
 	f.problems = append(f.problems, Problem{
-		Source: f.source, Line: where.line, Column: where.column, Key: key, Text: fmt.Sprintf(format, args...),
+		Source: f.source, Line: where.Line, Column: where.Column, Key: key, Text: fmt.Sprintf(format, args...),
 	})
 }
 
@@ -100,7 +104,7 @@ func (f *findings) itemKey(key, list string, i int) string {
 	return fmt.Sprintf("%s[%d]", key, i)
 }
 
-func (f *findings) written(key string) bool { return f.at[key] != position{} }
+func (f *findings) written(key string) bool { return f.at[key] != yamlfile.Position{} }
 
 // err is nil when nothing was found.
 func (f *findings) err() error {
@@ -117,45 +121,4 @@ func (f *findings) err() error {
 // app.start, and "" of app.
 func parent(key string) string {
 	return key[:max(strings.LastIndexAny(key, ".["), 0)]
-}
-
-// known lists what could have been written.
-func known(names []string) string { return strings.Join(names, ", ") }
-
-// meant suggests the name that a misspelt one is close to, or lists them all.
-func meant(wrong string, names []string) string {
-	best, distance := "", 3
-	for _, name := range names {
-		if d := editDistance(strings.ToLower(wrong), strings.ToLower(name)); d < distance && d < len(name) {
-			best, distance = name, d
-		}
-	}
-	if best != "" {
-		return fmt.Sprintf("did you mean %q?", best)
-	}
-	return "known: " + known(names)
-}
-
-// editDistance counts the letters to insert, delete or replace. It gives up,
-// with a large number, on words too long to be a slip.
-func editDistance(a, b string) int {
-	if len(a) > 40 {
-		return len(a)
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(row[j+1]+1, row[j]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }

@@ -17,26 +17,6 @@ type Ready struct {
 	Log string `yaml:"log"`
 }
 
-// readyPort is the scalar form of Ready.Port.
-const readyPort = "port"
-
-const readyMend = `write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`
-
-func (*Ready) mend() string { return readyMend }
-
-func (r *Ready) setScalar(word string) bool {
-	path, isGet := strings.CutPrefix(word, "GET ")
-	switch {
-	case word == readyPort:
-		r.Port = true
-	case isGet && strings.HasPrefix(path, "/") && !blankWithin(path):
-		r.Get = path
-	default:
-		return false
-	}
-	return true
-}
-
 // defaultReadySeconds is generous to a JVM on a busy machine.
 const defaultReadySeconds = 30
 

@@ -18,7 +18,7 @@ var containerRefusals = []refusal{
 	{"a compose file without a service", "{start: [./relay], replicas: 2}", "{compose: compose.yml}",
 		`m.yaml:8:8: relay.service: it is missing; write which service of compose.yml plays the role`},
 	{"a compose file of a manifest that is none", "{start: [./relay], replicas: 2}", "{compose: compose.yml, service: a}",
-		`m.yaml:8:18: relay.compose: a compose file is read for a manifest that is a file itself; write image or dockerfile`},
+		`m.yaml:8:18: relay.compose: compose works only in a manifest that is loaded from a file; write image or dockerfile`},
 	{"what only containers have", "replicas: 2}", "port: 80, hosts: {db: postgres}, context: a, service: b}",
 		`m.yaml:8:33: relay.port: it is of a role in a container, and this one runs in none; leave it out, and have the process listen on {{.Port}}, or say which container: image for an image that is there, dockerfile for one to build, compose for a service of a compose file
 m.yaml:8:44: relay.hosts: it is of a role in a container, and this one runs in none; leave it out, or say which container: image for an image that is there, dockerfile for one to build, compose for a service of a compose file

@@ -29,7 +29,7 @@ m.yaml:2:63: schema.env.A: expand the template "{{.Topic}}": can't evaluate fiel
 		`m.yaml:2:30: schema.files[1]: there is no file none.sql; paths start at the manifest's folder
 m.yaml:2:9: schema: dir and env are those of run, which is missing; write the migration command, or leave them out`},
 	{"a schema by an app that does not tell when it is up", "[schema.sql]", "by app",
-		`m.yaml:3:1: app.ready: it is missing, and "schema: by app" waits for it; write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`},
+		`m.yaml:3:1: app.ready: it is missing, and "schema: by app" waits for it; write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`},
 	{"a schema by an app that is not there", "schema: [schema.sql]\napp:\n  start: [./service, --port, 8080]\n  dir: .\n  env: {DATABASE_URL: '{{.Postgres.URL}}', RETRIES: 3}\n  stdio: true", "schema: by app\napp:\n  sql: [SELECT 1]",
 		`m.yaml:2:9: schema: sql is run by the harness's own process, which makes no tables; write a list of SQL files or a migration command`},
 	{"files outside of their folder", "replicas: 2}", "replicas: 2, files: {../a: x, /etc/b: x, c/../d: x, e: x, e/f: x, 'g\\h': x}}",
@@ -43,15 +43,15 @@ m.yaml:8:82: relay.files.e: e/f lies below it, so that it cannot be a file`},
 	{"a folder of files that are not there", "start: [./relay]", "start: [./relay, '{{.Files}}']",
 		`m.yaml:8:26: relay.start[1]: expand the template "{{.Files}}": can't evaluate field Files; known: .Postgres.URL, .Postgres.Host, .Postgres.Port, .Postgres.User, .Postgres.Password, .Postgres.Database, .Broker.URL, .Broker.Addr, .Broker.Host, .Broker.Port, .Broker.User, .Broker.Password, .Topic, .Stream, .Instance, .Index, .Port`},
 	{"ready by a word", "replicas: 2}", "replicas: 2, ready: up}",
-		`m.yaml:8:47: relay.ready: this is "up"; write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`},
+		`m.yaml:8:47: relay.ready: this is "up"; write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`},
 	{"ready by another method", "replicas: 2}", "replicas: 2, ready: POST /healthz}",
-		`m.yaml:8:47: relay.ready: this is "POST /healthz"; write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`},
+		`m.yaml:8:47: relay.ready: this is "POST /healthz"; write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`},
 	{"ready by a path with a blank", "replicas: 2}", "replicas: 2, ready: GET /a b}",
-		`m.yaml:8:47: relay.ready: this is "GET /a b"; write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`},
+		`m.yaml:8:47: relay.ready: this is "GET /a b"; write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`},
 	{"ready by nothing", "replicas: 2}", "replicas: 2, ready: {}}",
-		`m.yaml:8:47: relay.ready: nothing is written here; write "GET /path" for a 2xx by HTTP, "port" for a port that takes connections, or {log: REGEXP} for a line of its log; leave the key out if there is nothing to wait for`},
+		`m.yaml:8:47: relay.ready: nothing is written here; write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`},
 	{"ready by a bad expression", "replicas: 2}", "replicas: 2, ready: {log: '(up'}, ready-within: -1}",
-		`m.yaml:8:53: relay.ready.log: missing closing ) in the expression at "(up"; the language is that of https://pkg.go.dev/regexp/syntax
+		`m.yaml:8:53: relay.ready.log: missing closing ) in the expression at "(up"; the syntax is described at https://pkg.go.dev/regexp/syntax
 m.yaml:8:75: relay.ready-within: -1 is out of range; write more than 0 and at most 600 seconds`},
 	{"three drivers", "stdio: true", "stdio: true\n  sql: [SELECT 1]\n  place: {http: POST /orders}",
 		`m.yaml:3:1: app: stdio and place and sql are set; keep one of them: stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness is to write them`},
@@ -88,8 +88,8 @@ m.yaml:7:85: app.place.headers.Q: expand the template "{{.Files}}": can't evalua
 		`m.yaml:7:67: app.place.accepted[1]: 20 is the status of no answer; write 200 to 599`},
 	{"bad rules for what is saved", "stdio: true", "place: {http: POST /orders, body: '{{.Order}}', save: {a-b: body, c: key, d: '$.token', e: ''}}",
 		`m.yaml:7:63: app.place.save.a-b: "a-b" cannot be named in a template; use letters, digits and underscores
-m.yaml:7:72: app.place.save.c: an answer has no key; write header:NAME or body:$.path
-m.yaml:7:80: app.place.save.d: "$.token" is no field rule; write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group
+m.yaml:7:72: app.place.save.c: a response has no key; write header:NAME or body:$.path
+m.yaml:7:80: app.place.save.d: "$.token" is not a field rule; write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group
 m.yaml:7:94: app.place.save.e: it is missing; write where the answer has it, such as body:$.token`},
 	{"what nobody saved", "stdio: true", "place: [{http: POST /a, save: {one: body}}, {http: POST /b, body: '{{.Order}}{{.Saved.two}}'}]",
 		`m.yaml:7:69: app.place[1].body: expand the template "{{.Order}}{{.Saved.two}}": map has no entry for key "two"; known: .Postgres.URL, .Postgres.Host, .Postgres.Port, .Postgres.User, .Postgres.Password, .Postgres.Database, .Broker.URL, .Broker.Addr, .Broker.Host, .Broker.Port, .Broker.User, .Broker.Password, .Topic, .Stream, .Instance, .Index, .Port, .Order, .Customer, .UUID, .CustomerUUID, .Saved.one`},
@@ -110,15 +110,15 @@ m.yaml:7:94: app.place.save.e: it is missing; write where the answer has it, suc
 	{"an abort without its request", "stdio: true", "place: {http: POST /orders, body: '{{.Order}}'}\n  abort: true",
 		`m.yaml:8:10: app.abort: an app by HTTP needs the request that makes it roll back: {http: POST /orders, body: '...'}; leave it out if there is none`},
 	{"each that finds no array", "event: {", "event: {each: 'header:Events', ",
-		`m.yaml:14:15: event.each: "header:Events" finds no array; write body:$.path, or body:$ if the whole body is one`},
+		`m.yaml:14:15: event.each: "header:Events" finds no array; write body:$.path, or body:$ if the whole body is an array`},
 	{"a pattern with two groups", "'body:$.order'", "'subject ~ (a)(b)'",
 		`m.yaml:14:16: event.order: "subject ~ (a)(b)" has 2 groups; put parentheses around the one part to take, as in orders\.(.+)\.placed, and write (?:...) for others`},
 	{"a pattern without a group", "'body:$.order'", "'subject ~ a'",
 		`m.yaml:14:16: event.order: "subject ~ a" has 0 groups; put parentheses around the one part to take, as in orders\.(.+)\.placed, and write (?:...) for others`},
 	{"a pattern that is none", "'body:$.order'", "'subject ~ ('",
-		`m.yaml:14:16: event.order: "subject ~ (": missing closing ) in the expression at "("; the language is that of https://pkg.go.dev/regexp/syntax`},
+		`m.yaml:14:16: event.order: "subject ~ (": missing closing ) in the expression at "("; the syntax is described at https://pkg.go.dev/regexp/syntax`},
 	{"a bad second condition", "event: {", "event: {when: 'body:$.a == b and body:$.c = d', ",
-		`m.yaml:14:15: event.when: "body:$.c = d" is no condition; write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`},
+		`m.yaml:14:15: event.when: "body:$.c = d" is not a condition; write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`},
 	{"an ordering that is not there", "committed:", "limits: {ordering: some, exits-on-error: sometimes}\ncommitted:",
 		`m.yaml:13:20: limits.ordering: there is no ordering "some"; write none if events may come in any order, or leave it out
 m.yaml:13:42: limits.exits-on-error: this is "sometimes"; write true or false`},

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
 )
 
 // Request is one HTTP request to the app, on its own port.
@@ -29,10 +31,6 @@ type Request struct {
 
 // onceCustomer is the one word that Request.Once can hold.
 const onceCustomer = "customer"
-
-func (*Request) mend() string {
-	return `write a request: {http: POST /orders, body: '{"ref": "{{.Order}}"}'}`
-}
 
 // ForCustomer tells that the request is for a customer's first order only.
 func (r Request) ForCustomer() bool { return r.Once == onceCustomer }
@@ -91,14 +89,14 @@ func NewCall(r Request, a Addresses) (Call, error) {
 
 // AnswerReader reads what a request saves of its answer. It may be used by
 // several goroutines at once.
-type AnswerReader struct{ rules map[string]rule }
+type AnswerReader struct{ rules map[string]fieldrule.Rule }
 
 // CompileSave checks the rules of Save and makes a reader of them.
 func CompileSave(r Request) (*AnswerReader, error) {
-	reader := AnswerReader{rules: map[string]rule{}}
+	reader := AnswerReader{rules: map[string]fieldrule.Rule{}}
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(r.Save)) {
-		compiled, err := compileAnswerRule(r.Save[name])
+		compiled, err := fieldrule.CompileForResponse(r.Save[name])
 		if err != nil {
 			wrong = append(wrong, fmt.Errorf("save.%s: %w", name, err))
 		}
@@ -110,24 +108,14 @@ func CompileSave(r Request) (*AnswerReader, error) {
 	return &reader, nil
 }
 
-// compileAnswerRule reads a field rule for an answer, which has neither a key
-// nor a topic.
-func compileAnswerRule(text string) (rule, error) {
-	compiled, err := compileRule(text)
-	if err == nil && (compiled.source == fromKey || compiled.source == fromTopic) {
-		return rule{}, fmt.Errorf("an answer has no %s; write header:NAME or body:$.path", compiled.source)
-	}
-	return compiled, err
-}
-
 // Read finds the values in one answer, by their names. The error says what was
 // looked for and what was there; what was found is returned with it.
 func (r *AnswerReader) Read(header map[string][]string, body []byte) (map[string]string, error) {
-	m := &message{Message: Message{Header: header, Body: body}}
+	m := &fieldrule.Input{Message: Message{Header: header, Body: body}}
 	found := map[string]string{}
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(r.rules)) {
-		value, err := r.rules[name].find(m)
+		value, err := r.rules[name].Find(m)
 		if err != nil {
 			wrong = append(wrong, fmt.Errorf("no %s: %w", name, err))
 			continue

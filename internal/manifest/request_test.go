@@ -71,7 +71,7 @@ no token: looked for body:$.token, the keys of the body are "error": not there`
 		t.Errorf("got %v, %v", got, err)
 	}
 	_, err = CompileSave(Request{Save: map[string]string{"a": "topic", "b": "body:token"}})
-	want = `save.a: an answer has no topic; write header:NAME or body:$.path
+	want = `save.a: a response has no topic; write header:NAME or body:$.path
 save.b: "body:token": "token" does not begin with $; write $ and then .name, [0] or ["a name"]`
 	if errorText(err) != want {
 		t.Errorf("got %v", err)

@@ -6,6 +6,9 @@ import (
 	"reflect"
 	"strings"
 	"text/template"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
 )
 
 // Expand replaces the templates of a word of a command, of a variable's value,
@@ -20,11 +23,11 @@ func expand(text string, names any) (string, error) {
 	}
 	parsed, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("read the template %s: %s", bounded(text), plain(err))
+		return "", fmt.Errorf("read the template %s: %s", fieldrule.Quote(text), plain(err))
 	}
 	var out strings.Builder
 	if err := parsed.Execute(&out, names); err != nil {
-		return "", fmt.Errorf("expand the template %s: %s", bounded(text), plain(err))
+		return "", fmt.Errorf("expand the template %s: %s", fieldrule.Quote(text), plain(err))
 	}
 	return out.String(), nil
 }
@@ -150,19 +153,10 @@ func depends(text string, saved []string, vary func(a *Addresses, word string)) 
 func checkTemplate(f *findings, key, text string, n names) (string, bool) {
 	out, err := expand(text, n.sample)
 	if err != nil {
-		f.add(key, "%v; known: %s", err, known(n.list))
+		f.add(key, "%v; known: %s", err, strings.Join(n.list, ", "))
 	}
 	return out, err == nil
 }
 
-// bounded quotes a text, or its beginning.
-func bounded(text string) string {
-	const most = 80
-	if len(text) > most {
-		return fmt.Sprintf("%q...", text[:most])
-	}
-	return fmt.Sprintf("%q", text)
-}
-
 // Escape is a text that means itself in a template.
-func Escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }
+func Escape(text string) string { return compose.Escape(text) }

@@ -8,7 +8,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
+
+var eachField, fieldNames, join = yamlfile.EachField, yamlfile.FieldNames, yamlfile.JoinKey
 
 // JSONSchema is the JSON Schema of a manifest, of draft 7, which editors read.
 // It is made from the Go types; what the keys mean comes from the tables of
@@ -150,7 +154,7 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 	case reflect.TypeFor[Relay]():
 		forms = append(forms, map[string]any{"const": RoleApp})
 	case reflect.TypeFor[Schema]():
-		forms = append(forms, map[string]any{"const": byApp}, map[string]any{"type": "array", "items": aText()})
+		forms = append(forms, map[string]any{"const": schemaByApp}, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Command]():
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Queue]():

@@ -1,12 +1,14 @@
-package manifest
+package yamlfile
 
 import (
+	"strconv"
+
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 )
 
-// pairs are a mapping's entries. The library has two forms of a mapping.
-func pairs(node ast.Node) []*ast.MappingValueNode {
+// mappingPairs returns the entries of a mapping. The library has two node types for a mapping.
+func mappingPairs(node ast.Node) []*ast.MappingValueNode {
 	switch n := node.(type) {
 	case *ast.MappingNode:
 		return n.Values
@@ -16,8 +18,7 @@ func pairs(node ast.Node) []*ast.MappingValueNode {
 	return nil
 }
 
-// scalarText is the text of a scalar as it is written, so that 8080 and 1.10
-// keep their form where a text is wanted.
+// scalarText returns a scalar exactly as it is written, so that 8080 and 1.10 stay unchanged in a string field.
 func scalarText(node ast.Node) (string, bool) {
 	switch n := node.(type) {
 	case *ast.StringNode:
@@ -34,9 +35,13 @@ func isMapping(node ast.Node) bool {
 	return node.Type() == ast.MappingType || node.Type() == ast.MappingValueType
 }
 
-func describe(node ast.Node) string {
+func describeNode(node ast.Node) string {
 	if word, ok := scalarText(node); ok {
-		return quotedWord(word)
+		const maxLength = 40
+		if len(word) > maxLength {
+			word = word[:maxLength] + "..."
+		}
+		return strconv.Quote(word)
 	}
 	switch node.(type) {
 	case *ast.SequenceNode:
@@ -47,18 +52,18 @@ func describe(node ast.Node) string {
 	return "a mapping"
 }
 
-// place is where a token stands; the first line where that is not known.
-func place(t *token.Token) position {
+// positionOf returns the position of a token, or the start of the file if the token has none.
+func positionOf(t *token.Token) Position {
 	if t == nil || t.Position == nil {
-		return position{1, 1}
+		return Position{1, 1}
 	}
-	return position{t.Position.Line, t.Position.Column}
+	return Position{t.Position.Line, t.Position.Column}
 }
 
-// pairPlace is where a pair's value stands, if that is a scalar or a flow
-// collection. A block collection has no place better than its key.
-func pairPlace(pair *ast.MappingValueNode) position {
-	key := place(pair.Key.GetToken())
+// positionOfPair returns the position of a pair's value. For a block of several lines it returns
+// the position of the key.
+func positionOfPair(pair *ast.MappingValueNode) Position {
+	key := positionOf(pair.Key.GetToken())
 	switch n := pair.Value.(type) {
 	case nil, *ast.MappingValueNode:
 		return key
@@ -71,12 +76,12 @@ func pairPlace(pair *ast.MappingValueNode) position {
 			return key
 		}
 	}
-	return place(pair.Value.GetToken())
+	return positionOf(pair.Value.GetToken())
 }
 
-// quoted tells a text from a plain word. The library takes 1e9 for a word,
-// which as a number it is.
-func quoted(node ast.Node) bool {
+// isQuoted reports whether a scalar is explicitly a string. The type of the node does not show
+// that, because the library also treats the number 1e9 as a string.
+func isQuoted(node ast.Node) bool {
 	_, isLiteral := node.(*ast.LiteralNode)
 	return isLiteral || node.GetToken().Type == token.SingleQuoteType || node.GetToken().Type == token.DoubleQuoteType
 }

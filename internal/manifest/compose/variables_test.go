@@ -1,4 +1,4 @@
-package manifest
+package compose
 
 import (
 	"fmt"
@@ -26,22 +26,22 @@ func TestComposeCredentials(t *testing.T) {
 		name, kind, broker string
 		env, want          map[string]string
 	}{
-		{"the broker's, in words of its own", brokerRabbitMQ, rabbit,
+		{"the broker's, in words of its own", "rabbitmq", rabbit,
 			map[string]string{"QUEUE_HOST": "queue", "QUEUE_USER": "shop", "QUEUE_PASSWORD": "hush", "QUEUE_VHOST": "orders", "QUEUE_NAME": "shop", "DB_USER": "shop", "DB_PASSWORD": "s3cret", "DB_NAME": "shop"},
 			map[string]string{"QUEUE_HOST": "{{.Broker.Host}}", "QUEUE_USER": user, "QUEUE_PASSWORD": pass, "QUEUE_VHOST": "{{.Stream}}", "QUEUE_NAME": "shop", "DB_USER": owner, "DB_PASSWORD": word, "DB_NAME": "{{.Postgres.Database}}"}},
-		{"equal values", brokerRabbitMQ, alike,
+		{"equal values", "rabbitmq", alike,
 			map[string]string{"BUS_USER": "shop", "BUS_PASS": "s3cret", "SPRING_RABBITMQ_VIRTUAL_HOST": "shop", "SPRING_DATASOURCE_USERNAME": "shop", "PGPASSWORD": "s3cret", "USER": "shop", "PASSWORD": "s3cret", "EVENT_DB_USER": "shop"},
 			map[string]string{"BUS_USER": user, "BUS_PASS": pass, "SPRING_RABBITMQ_VIRTUAL_HOST": "{{.Stream}}", "SPRING_DATASOURCE_USERNAME": owner, "PGPASSWORD": word}},
-		{"about the server whose host is beside them", brokerRabbitMQ, alike,
+		{"about the server whose host is beside them", "rabbitmq", alike,
 			map[string]string{"OUT_HOST": "bus", "OUT_USER": "shop", "OUT_PASSWORD": "s3cret", "HOST": "db", "USER": "shop", "PASSWORD": "s3cret"},
 			map[string]string{"OUT_HOST": "{{.Broker.Host}}", "OUT_USER": user, "OUT_PASSWORD": pass, "HOST": "{{.Postgres.Host}}", "USER": owner, "PASSWORD": word}},
-		{"about something else", brokerRabbitMQ, rabbit,
+		{"about something else", "rabbitmq", rabbit,
 			map[string]string{"REDIS_PASSWORD": "s3cret", "MYSQL_USER": "shop", "MONGODB_PASSWORD": "hush", "APP_NAME": "shop", "ADMIN_USER": "shop", "QUEUE_PASSWORD": "s3cret", "RABBITMQ_VHOST": "queue"}, nil},
-		{"one that only one server has", brokerRabbitMQ, rabbit, map[string]string{"PASSWORD": "hush", "USERNAME": "shop"}, map[string]string{"PASSWORD": pass}},
-		{"another image", brokerRabbitMQ, bitnami, map[string]string{"MQ_LOGIN": "me", "MQ_PWD": "hush", "MQ_VHOST": "v"}, map[string]string{"MQ_LOGIN": user, "MQ_PWD": pass, "MQ_VHOST": "{{.Stream}}"}},
-		{"NATS by its command", brokerNATS, nats, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": "hush"}, map[string]string{"NATS_USER": user, "NATS_PASSWORD": pass}},
+		{"one that only one server has", "rabbitmq", rabbit, map[string]string{"PASSWORD": "hush", "USERNAME": "shop"}, map[string]string{"PASSWORD": pass}},
+		{"another image", "rabbitmq", bitnami, map[string]string{"MQ_LOGIN": "me", "MQ_PWD": "hush", "MQ_VHOST": "v"}, map[string]string{"MQ_LOGIN": user, "MQ_PWD": pass, "MQ_VHOST": "{{.Stream}}"}},
+		{"NATS by its command", "nats", nats, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": "hush"}, map[string]string{"NATS_USER": user, "NATS_PASSWORD": pass}},
 		{"NATS by its environment, of a manifest that names no broker", "", natsInFile, map[string]string{"events.user": "shop", "events.password": "hush"}, map[string]string{"events.user": user, "events.password": pass}},
-		{"NATS that lets in anybody", brokerNATS, natsForAll, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": ""}, nil},
+		{"NATS that lets in anybody", "nats", natsForAll, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": ""}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "compose.yml")
@@ -52,13 +52,11 @@ func TestComposeCredentials(t *testing.T) {
 			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			file, err := readCompose(path)
+			file, err := Read(path)
 			if err != nil {
 				t.Fatal(err)
 			}
-			relay, _ := file.service("relay")
-			var p Process
-			composer{role: RoleRelay, f: &findings{}}.fill(&p, relay, standIns(file, c.kind), false)
+			p, _ := file.Service("relay", c.kind)
 			want := maps.Clone(c.env)
 			maps.Copy(want, c.want)
 			for name := range want {

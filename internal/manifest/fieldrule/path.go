@@ -1,4 +1,4 @@
-package manifest
+package fieldrule
 
 import (
 	"bytes"
@@ -22,15 +22,15 @@ type step struct {
 	isIndex bool
 }
 
-// mostIndex bounds an index, far above any event's length.
-const mostIndex = 1 << 20
+// maxIndex limits an index. No real event has an array that long.
+const maxIndex = 1 << 20
 
-// compilePath reads $ followed by .name, ["name"] and [0].
+// compilePath parses $ followed by .name, ["name"] and [0].
 func compilePath(text string) (path, error) {
-	const form = `write $ and then .name, [0] or ["a name"]`
+	const hint = `write $ and then .name, [0] or ["a name"]`
 	rest, ok := strings.CutPrefix(text, "$")
 	if !ok {
-		return nil, fmt.Errorf("%s does not begin with $; %s", bounded(text), form)
+		return nil, fmt.Errorf("%s does not begin with $; %s", Quote(text), hint)
 	}
 	p := path{}
 	for rest != "" {
@@ -38,9 +38,9 @@ func compilePath(text string) (path, error) {
 		var err error
 		switch {
 		case rest[0] == '.':
-			s.key, rest = upTo(rest[1:], ".[")
+			s.key, rest = cutBeforeAny(rest[1:], ".[")
 			if s.key == "" || strings.ContainsAny(s.key, " \t*?@()]") {
-				return nil, fmt.Errorf("%s has %q for a name; %s", bounded(text), s.key, form)
+				return nil, fmt.Errorf("%s has %q for a name; %s", Quote(text), s.key, hint)
 			}
 		case strings.HasPrefix(rest, `["`):
 			var quoted string
@@ -49,33 +49,32 @@ func compilePath(text string) (path, error) {
 				rest = rest[1+len(quoted):]
 			}
 			if err != nil || !strings.HasPrefix(rest, "]") {
-				return nil, fmt.Errorf("%s has a bracket that does not close; %s", bounded(text), form)
+				return nil, fmt.Errorf("%s has a bracket that does not close; %s", Quote(text), hint)
 			}
 			rest = rest[1:]
 		case rest[0] == '[':
 			inside, after, closed := strings.Cut(rest[1:], "]")
 			s.isIndex, rest = true, after
 			s.index, err = strconv.Atoi(inside)
-			if !closed || err != nil || s.index < 0 || s.index > mostIndex || inside[0] == '+' {
-				return nil, fmt.Errorf("%s has %q for an index; %s", bounded(text), inside, form)
+			if !closed || err != nil || s.index < 0 || s.index > maxIndex || inside[0] == '+' {
+				return nil, fmt.Errorf("%s has %q for an index; %s", Quote(text), inside, hint)
 			}
 		default:
-			return nil, fmt.Errorf("%s goes on with %q; %s", bounded(text), rest[:1], form)
+			return nil, fmt.Errorf("%s continues with %q; %s", Quote(text), rest[:1], hint)
 		}
 		p = append(p, s)
 	}
 	return p, nil
 }
 
-func upTo(text, stops string) (before, rest string) {
+func cutBeforeAny(text, stops string) (before, rest string) {
 	if i := strings.IndexAny(text, stops); i >= 0 {
 		return text[:i], text[i:]
 	}
 	return text, ""
 }
 
-// find follows the path and returns the value's text: a string's own, a
-// number's or a boolean's as JSON writes it.
+// find follows the path and returns the value as text. A number or a boolean keeps its JSON spelling.
 func (p path) find(document any) (string, error) {
 	value, err := p.walk(document)
 	if err != nil {
@@ -84,7 +83,7 @@ func (p path) find(document any) (string, error) {
 	switch v := value.(type) {
 	case string:
 		if v == "" {
-			return "", fmt.Errorf("%s is an empty string: %w", p.here(), errAbsent)
+			return "", fmt.Errorf("%s is an empty string: %w", p.describe(), errAbsent)
 		}
 		return v, nil
 	case json.Number:
@@ -92,11 +91,11 @@ func (p path) find(document any) (string, error) {
 	case bool:
 		return strconv.FormatBool(v), nil
 	}
-	return "", fmt.Errorf("%s is %s: %w", p.here(), kindOf(value), errAbsent)
+	return "", fmt.Errorf("%s is %s: %w", p.describe(), kindOf(value), errAbsent)
 }
 
-// here is how messages call the place where the path ends.
-func (p path) here() string {
+// describe names the end of the path for an error message.
+func (p path) describe() string {
 	if len(p) == 0 {
 		return "the body"
 	}
@@ -107,38 +106,38 @@ func (p path) here() string {
 func (p path) walk(document any) (any, error) {
 	value := document
 	for i, s := range p {
-		here := p[:i].here()
+		where := p[:i].describe()
 		var ok bool
-		switch container := unfold(value).(type) {
+		switch container := parseEmbeddedJSON(value).(type) {
 		case map[string]any:
 			if s.isIndex {
-				return nil, fmt.Errorf("%s is an object and has no index: %w", here, errAbsent)
+				return nil, fmt.Errorf("%s is an object and has no index: %w", where, errAbsent)
 			}
 			if value, ok = container[s.key]; !ok {
 				keys := slices.Sorted(maps.Keys(container))
 				if len(keys) == 0 {
-					return nil, fmt.Errorf("%s is an empty object: %w", here, errAbsent)
+					return nil, fmt.Errorf("%s is an empty object: %w", where, errAbsent)
 				}
-				return nil, fmt.Errorf("the keys of %s are %s: %w", here, listed(keys), errAbsent)
+				return nil, fmt.Errorf("the keys of %s are %s: %w", where, quoteNames(keys), errAbsent)
 			}
 		case []any:
 			if !s.isIndex {
-				return nil, fmt.Errorf("%s is an array: %w", here, errAbsent)
+				return nil, fmt.Errorf("%s is an array: %w", where, errAbsent)
 			}
 			if s.index >= len(container) {
-				return nil, fmt.Errorf("%s has %d elements: %w", here, len(container), errAbsent)
+				return nil, fmt.Errorf("%s has %d elements: %w", where, len(container), errAbsent)
 			}
 			value = container[s.index]
 		default:
-			return nil, fmt.Errorf("%s is %s: %w", here, kindOf(value), errAbsent)
+			return nil, fmt.Errorf("%s is %s: %w", where, kindOf(value), errAbsent)
 		}
 	}
 	return value, nil
 }
 
-// unfold looks into a text that holds a JSON object or array, as serializers
-// write a payload that was JSON already.
-func unfold(value any) any {
+// parseEmbeddedJSON parses a string that contains a JSON object or array. Serializers write such a
+// string when the payload was already JSON. Any other value is returned unchanged.
+func parseEmbeddedJSON(value any) any {
 	text, ok := value.(string)
 	if !ok || !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {
 		return value
@@ -149,7 +148,7 @@ func unfold(value any) any {
 	return value
 }
 
-// String is the path as a person writes it.
+// String returns the path as a user writes it.
 func (p path) String() string {
 	var b strings.Builder
 	b.WriteString("$")
@@ -182,7 +181,7 @@ func kindOf(value any) string {
 	return "a boolean"
 }
 
-// parseJSON reads exactly one JSON document, with numbers as they are written.
+// parseJSON parses exactly one JSON document. Numbers keep their spelling.
 func parseJSON(data []byte) (any, error) {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
@@ -191,15 +190,15 @@ func parseJSON(data []byte) (any, error) {
 		if errors.Is(err, io.EOF) && len(bytes.TrimSpace(data)) == 0 {
 			return nil, errors.New("the body is empty")
 		}
-		return nil, fmt.Errorf("the body is not JSON: it begins %s", beginning(data))
+		return nil, fmt.Errorf("the body is not JSON: it begins %s", quotePrefix(data))
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("the body is more than one JSON document: it begins %s", beginning(data))
+		return nil, fmt.Errorf("the body is more than one JSON document: it begins %s", quotePrefix(data))
 	}
 	return document, nil
 }
 
-func beginning(data []byte) string {
-	const most = 40
-	return strconv.Quote(string(data[:min(len(data), most)]))
+func quotePrefix(data []byte) string {
+	const maxLength = 40
+	return strconv.Quote(string(data[:min(len(data), maxLength)]))
 }

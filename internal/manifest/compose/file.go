@@ -1,0 +1,231 @@
+// Package compose reads a service from a Docker Compose file, so that the harness can run it as
+// a role. It redirects the service's environment from the file's PostgreSQL and broker to the
+// harness's own servers.
+//
+// Docker's library has a complete loader. Linking it would more than double the start time of
+// every process that the harness starts from its own binary.
+package compose
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/template"
+	"github.com/goccy/go-yaml"
+	"github.com/mattn/go-shellwords"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
+)
+
+// File is a compose file in which the variables have been replaced.
+type File struct {
+	dir    string
+	lookup template.Mapping
+	// sections maps "services", "secrets" and "configs" to their entries, by name.
+	sections map[string]map[string]any
+}
+
+// Read reads a compose file. Like docker compose, it takes variables from the environment of this
+// process, and then from the file .env in the same folder.
+func Read(path string) (c *File, err error) {
+	defer func() {
+		if p := recover(); p != nil { // the file can contain anything
+			c, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
+		}
+	}()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxBytes {
+		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
+	}
+	c = &File{dir: filepath.Dir(path), sections: map[string]map[string]any{}}
+	fileEnv := map[string]string{}
+	if envPath := filepath.Join(c.dir, ".env"); isFile(envPath) {
+		if fileEnv, err = dotenv.ReadWithLookup(os.LookupEnv, envPath); err != nil {
+			return nil, fmt.Errorf("its .env: %w", err)
+		}
+	}
+	c.lookup = func(name string) (string, bool) {
+		if value, ok := os.LookupEnv(name); ok {
+			return value, true
+		}
+		value, ok := fileEnv[name]
+		return value, ok
+	}
+	var root map[string]any
+	if err := yaml.Unmarshal(text, &root); err != nil {
+		return nil, errors.New(yaml.FormatError(err, false, false))
+	}
+	// Sections that start with x- only hold anchors, which the parser has already resolved.
+	for _, key := range []string{"services", "secrets", "configs"} {
+		all, err := c.substitute(root[key])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", key, err)
+		}
+		c.sections[key], _ = all.(map[string]any)
+	}
+	if len(c.ServiceNames()) == 0 {
+		return nil, errors.New("the file has no services")
+	}
+	return c, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+// substitute replaces the variables in every string below v.
+func (c *File) substitute(v any) (any, error) {
+	var err error
+	switch v := v.(type) {
+	case string:
+		return template.SubstituteWithOptions(v, c.lookup, template.WithoutLogging)
+	case []any:
+		for i := range v {
+			if v[i], err = c.substitute(v[i]); err != nil {
+				return nil, err
+			}
+		}
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			if v[key], err = c.substitute(v[key]); err != nil {
+				return nil, fmt.Errorf("%s: %w", key, err)
+			}
+		}
+	}
+	return v, nil
+}
+
+// ServiceNames returns the names of the services, sorted.
+func (c *File) ServiceNames() []string { return slices.Sorted(maps.Keys(c.sections["services"])) }
+
+// serviceMapping returns the keys of a service, and whether the service exists.
+func (c *File) serviceMapping(name string) (s *mapping, ok bool) {
+	v, ok := c.sections["services"][name]
+	keys, _ := v.(map[string]any)
+	return &mapping{file: c, keys: keys}, ok
+}
+
+// resolvePath turns a path in the compose file into a path on this machine.
+func (c *File) resolvePath(path string) string {
+	if rest, home := strings.CutPrefix(path, "~/"); home {
+		if dir, err := os.UserHomeDir(); err == nil {
+			return filepath.Join(dir, rest)
+		}
+	}
+	return yamlfile.ResolvePath(c.dir, path)
+}
+
+// mapping is a service, or a mapping inside a service. It collects the keys that have an invalid value.
+type mapping struct {
+	file        *File
+	keys        map[string]any
+	invalidKeys []string
+}
+
+func (s *mapping) has(key string) bool { return s.keys[key] != nil }
+
+func (s *mapping) markInvalid(key string) {
+	if !slices.Contains(s.invalidKeys, key) {
+		s.invalidKeys = append(s.invalidKeys, key)
+	}
+}
+
+// text returns a scalar value, or "" if the key is missing.
+func (s *mapping) text(key string) string {
+	switch v := s.keys[key].(type) {
+	case nil:
+		return ""
+	case []any, map[string]any:
+		s.markInvalid(key)
+		return ""
+	default:
+		return fmt.Sprint(v)
+	}
+}
+
+// list returns a list. A single value counts as a list of one.
+func (s *mapping) list(key string) []any {
+	switch v := s.keys[key].(type) {
+	case nil:
+		return nil
+	case []any:
+		return v
+	default:
+		return []any{v}
+	}
+}
+
+// words returns a command, which is written as a list or as a shell line. It returns nil if the key is missing.
+func (s *mapping) words(key string) []string {
+	if line, ok := s.keys[key].(string); ok {
+		words, err := shellwords.Parse(line)
+		if err != nil {
+			s.markInvalid(key)
+		}
+		return words
+	}
+	var words []string
+	for _, v := range s.list(key) {
+		words = append(words, fmt.Sprint(v))
+	}
+	return words
+}
+
+// variables returns a mapping, or a list of NAME=value, as a map. A name without a value gets its
+// value from the environment, if it is set there.
+func (s *mapping) variables(key string) map[string]string {
+	variables := map[string]string{}
+	set := func(name string, value any) {
+		if value != nil {
+			variables[name] = fmt.Sprint(value)
+		} else if inherited, ok := s.file.lookup(name); ok {
+			variables[name] = inherited
+		}
+	}
+	if m, ok := s.keys[key].(map[string]any); ok {
+		for name, value := range m {
+			set(name, value)
+		}
+		return variables
+	}
+	for _, entry := range s.list(key) {
+		if name, value, ok := strings.Cut(fmt.Sprint(entry), "="); ok {
+			set(name, value)
+		} else {
+			set(name, nil)
+		}
+	}
+	return variables
+}
+
+// environment returns the variables of the keys env_file and environment.
+func (s *mapping) environment() map[string]string {
+	env := map[string]string{}
+	for _, entry := range s.list("env_file") {
+		path, required := fmt.Sprint(entry), true
+		if m, ok := entry.(map[string]any); ok {
+			path, required = fmt.Sprint(m["path"]), m["required"] != false
+		}
+		if path = s.file.resolvePath(path); !required && !isFile(path) {
+			continue
+		}
+		fileEnv, err := dotenv.ReadWithLookup(dotenv.LookupFn(s.file.lookup), path)
+		if err != nil {
+			s.markInvalid("env_file")
+			continue
+		}
+		maps.Copy(env, fileEnv)
+	}
+	maps.Copy(env, s.variables("environment"))
+	return env
+}

@@ -1,0 +1,170 @@
+package compose
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+)
+
+// The two servers that the harness provides.
+const (
+	HostPostgres = "postgres"
+	HostBroker   = "broker"
+)
+
+// server is a PostgreSQL or a broker in the compose file. The harness's own server replaces it.
+type server struct {
+	kind      string   // HostPostgres or HostBroker
+	hostNames []string // the names under which other services reach the server
+	// schemes lists the URL schemes for which the harness's broker URL replaces the whole URL.
+	schemes []string
+	// These are the settings that a client needs. For a broker, database is the virtual host.
+	port, user, password, database string
+	// variablePrefixes are the prefixes of the variables for this server; see withVariablePrefixes.
+	variablePrefixes []string
+}
+
+// postgresImages returns the names of PostgreSQL images, without registry and tag.
+func postgresImages() []string {
+	return []string{"postgres", "postgresql", "postgis", "timescaledb", "timescaledb-ha", "pgvector"}
+}
+
+// findServers recognizes the servers of a compose file by their images.
+func findServers(file *File, brokerKind string) []server {
+	var list []server
+	broker := brokers.Of(brokerKind).Compose
+	for _, name := range file.ServiceNames() {
+		s, _ := file.serviceMapping(name)
+		image, _, _ := strings.Cut(s.text("image"), "@")
+		image = image[strings.LastIndexByte(image, '/')+1:]
+		image, _, _ = strings.Cut(image, ":")
+		var found server
+		env := s.environment()
+		switch {
+		case slices.Contains(postgresImages(), image):
+			found.kind, found.port = HostPostgres, "5432"
+			found.user = cmp.Or(env["POSTGRES_USER"], env["POSTGRESQL_USERNAME"], "postgres")
+			found.password = cmp.Or(env["POSTGRES_PASSWORD"], env["POSTGRESQL_PASSWORD"])
+			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
+		case slices.Contains(broker.Images, image):
+			found.kind, found.schemes, found.port = HostBroker, broker.Schemes, broker.Port
+			command := slices.Concat(s.words("entrypoint"), s.words("command"))
+			found.user = settingValue(broker.User, command, env)
+			found.password = settingValue(broker.Password, command, env)
+			found.database = settingValue(broker.VirtualHost, command, env)
+		default:
+			continue
+		}
+		found.hostNames = []string{name}
+		for _, key := range []string{"container_name", "hostname"} {
+			if s.has(key) {
+				found.hostNames = append(found.hostNames, s.text(key))
+			}
+		}
+		networks, _ := s.keys["networks"].(map[string]any)
+		for _, network := range networks {
+			keys, _ := network.(map[string]any)
+			found.hostNames = append(found.hostNames, (&mapping{file: file, keys: keys}).words("aliases")...)
+		}
+		slices.Sort(found.hostNames)
+		found.hostNames = slices.Compact(found.hostNames)
+		list = append(list, found)
+	}
+	return list
+}
+
+// settingValue returns the value that a broker's command or environment gives to one of its settings.
+func settingValue(setting brokers.Setting, command []string, env map[string]string) (value string) {
+	if setting.Flag != "" {
+		value = flagValue(command, setting.Flag)
+	}
+	for _, name := range setting.Variables {
+		value = cmp.Or(value, env[name])
+	}
+	return cmp.Or(value, setting.Default)
+}
+
+// flagValue returns the value of a flag in a command, by the rules of Go's flag package.
+func flagValue(command []string, name string) string {
+	for i, word := range command {
+		flag, value, hasValue := strings.Cut(strings.TrimPrefix(word, "-"), "=")
+		switch {
+		case !strings.HasPrefix(word, "-") || strings.TrimPrefix(flag, "-") != name:
+		case hasValue:
+			return value
+		case i+1 < len(command):
+			return command[i+1]
+		}
+	}
+	return ""
+}
+
+// urlPattern matches a connection URL. Its groups are the scheme, the user, the host, the path and the query.
+var urlPattern = regexp.MustCompile(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
+
+// template returns the template for a field of the harness's server, such as {{.Postgres.Host}}.
+func (s server) template(field string) string {
+	return map[string]string{HostPostgres: "{{.Postgres.", HostBroker: "{{.Broker."}[s.kind] + field + "}}"
+}
+
+func containsAny(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
+
+// redirectURL rewrites a URL of this server to the harness's server. It returns false for any other value.
+func (s server) redirectURL(value string) (string, bool) {
+	m := urlPattern.FindStringSubmatch(value)
+	if m == nil || !slices.Contains(s.hostNames, m[3]) {
+		return "", false
+	}
+	scheme, user, query := m[1], m[2], m[5]
+	if s.kind == HostBroker {
+		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.schemes, scheme) // a URL of the broker's web console is not redirected
+	}
+	if !containsAny(scheme, "postgres", "pgsql") {
+		return "", false
+	}
+	if user != "" {
+		user = "{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@"
+	}
+	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectQuery(query), true
+}
+
+// redirectQuery replaces the credentials in a URL's query. It also turns TLS off, because the
+// harness's servers have none.
+func redirectQuery(query string) string {
+	if query == "" {
+		return ""
+	}
+	parts := strings.Split(query[1:], "&")
+	for i, part := range parts {
+		switch name, _, _ := strings.Cut(part, "="); name {
+		case "user":
+			parts[i] = "user={{urlquery .Postgres.User}}"
+		case "password":
+			parts[i] = "password={{urlquery .Postgres.Password}}"
+		case "sslmode":
+			parts[i] = "sslmode=disable"
+		case "ssl":
+			parts[i] = "ssl=false"
+		default:
+			parts[i] = Escape(part)
+		}
+	}
+	return "?" + strings.Join(parts, "&")
+}
+
+// isAddressList reports whether the value is a list of host:port that all name this server. Any
+// port matches, because a compose file chooses the ports of Kafka freely.
+func (s server) isAddressList(value string) bool {
+	for _, one := range strings.Split(value, ",") {
+		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")
+		if !ok || port == "" || strings.Trim(port, "0123456789") != "" || !slices.Contains(s.hostNames, host) {
+			return false
+		}
+	}
+	return true
+}

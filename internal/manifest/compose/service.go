@@ -1,0 +1,184 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
+)
+
+// Service is a service of a compose file, in the terms of a manifest. Command and Env are templates.
+type Service struct {
+	// Image is empty if the image is built from Dockerfile.
+	Image               string
+	Context, Dockerfile string
+	BuildArgs           map[string]string
+	Entrypoint, Command []string
+	User, Dir           string
+	Env                 map[string]string
+	// Aliases maps the host names of the file's servers to [HostPostgres] or [HostBroker].
+	Aliases map[string]string
+	// Mounts maps paths in the container to paths on this machine.
+	Mounts map[string]string
+	Ports  []int
+	// Unsupported lists the keys that the harness does not know, or whose values it cannot use.
+	Unsupported []string
+}
+
+// Service returns a service, and whether it exists. The kind of broker decides which of the file's
+// servers is replaced. The keys in overridden are not read, because the manifest replaces them.
+func (c *File) Service(name, brokerKind string, overridden ...string) (Service, bool) {
+	s, ok := c.serviceMapping(name)
+	s.keys = maps.Clone(s.keys)
+	for _, key := range overridden {
+		delete(s.keys, key)
+	}
+	out := Service{Image: s.text("image"), Env: map[string]string{}, Aliases: map[string]string{}}
+	if s.has("build") {
+		s.readBuild(&out)
+	}
+	for _, word := range s.words("command") {
+		out.Command = append(out.Command, Escape(word))
+	}
+	out.Entrypoint, out.User, out.Dir = s.words("entrypoint"), s.text("user"), s.text("working_dir")
+	env := s.environment()
+	servers := withVariablePrefixes(findServers(c, brokerKind), env)
+	for name, value := range env {
+		out.Env[name] = redirect(name, value, servers)
+	}
+	for _, server := range servers {
+		for _, host := range server.hostNames {
+			out.Aliases[host] = server.kind
+		}
+	}
+	out.Mounts, out.Ports = s.mounts(), s.ports()
+	out.Unsupported = append(s.unknownKeys(), s.invalidKeys...)
+	return out, ok
+}
+
+// readBuild reads the key build. A service that has this key is built, even if it also names an image.
+func (s *mapping) readBuild(into *Service) {
+	build := &mapping{file: s.file, keys: map[string]any{"context": s.keys["build"]}}
+	if keys, ok := s.keys["build"].(map[string]any); ok {
+		build.keys = keys
+	}
+	into.Image, into.Context = "", s.file.resolvePath(build.text("context"))
+	into.Dockerfile = yamlfile.ResolvePath(into.Context, cmp.Or(build.text("dockerfile"), "Dockerfile"))
+	into.BuildArgs = build.variables("args")
+	for key := range build.keys {
+		// The keys after args are ignored, because they do not change what is in the image.
+		if !slices.Contains([]string{"context", "dockerfile", "args", "tags", "cache_from", "cache_to", "labels", "no_cache", "pull", "platforms"}, key) {
+			build.markInvalid(key)
+		}
+	}
+	for _, key := range slices.Sorted(slices.Values(build.invalidKeys)) {
+		s.markInvalid("build." + key)
+	}
+}
+
+// supportedKeys returns the keys of a service that the harness applies.
+func supportedKeys() []string {
+	return []string{
+		"build", "command", "configs", "entrypoint", "env_file", "environment", "expose",
+		"image", "ports", "secrets", "user", "volumes", "working_dir",
+	}
+}
+
+// ignoredKeys returns the keys of a service that the harness ignores. Either the harness does that
+// job itself, or the key changes nothing that a trial observes.
+func ignoredKeys() []string {
+	return []string{
+		"annotations", "attach", "cap_drop", "container_name", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota",
+		"cpu_shares", "cpus", "cpuset", "depends_on", "deploy", "develop", "domainname", "healthcheck", "hostname", "init",
+		"label_file", "labels", "links", "logging", "mem_limit", "mem_reservation", "mem_swappiness", "memswap_limit",
+		"networks", "oom_kill_disable", "oom_score_adj", "pids_limit", "platform", "profiles", "pull_policy", "read_only",
+		"restart", "scale", "security_opt", "shm_size", "stdin_open", "stop_grace_period", "stop_signal", "tmpfs", "tty",
+		"ulimits",
+	}
+}
+
+// unknownKeys returns the keys that are neither supported nor ignored. So a new feature of compose
+// files is reported, and not silently skipped.
+func (s *mapping) unknownKeys() []string {
+	var unknown []string
+	for key := range s.keys {
+		if !strings.HasPrefix(key, "x-") && !slices.Contains(supportedKeys(), key) && !slices.Contains(ignoredKeys(), key) {
+			unknown = append(unknown, key)
+		}
+	}
+	slices.Sort(unknown)
+	return unknown
+}
+
+// ports returns the TCP ports that the service declares, each once.
+func (s *mapping) ports() []int {
+	var list []int
+	for _, key := range []string{"ports", "expose"} {
+		for _, entry := range s.list(key) {
+			text := fmt.Sprint(entry)
+			if m, ok := entry.(map[string]any); ok {
+				text = fmt.Sprint(m["target"])
+				if protocol := m["protocol"]; protocol != nil {
+					text += "/" + fmt.Sprint(protocol)
+				}
+			}
+			text = text[strings.LastIndexByte(text, ':')+1:] // the part before the colon is the address on the host
+			if n, err := strconv.Atoi(strings.TrimSuffix(text, "/tcp")); err == nil {
+				list = append(list, n) // port ranges and UDP ports are skipped
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// mounts maps paths in the container to files and folders on this machine. A named volume is not
+// mounted: its data stays in the container, so it is new for each trial and survives restarts.
+func (s *mapping) mounts() map[string]string {
+	mounts := map[string]string{}
+	for _, entry := range s.list("volumes") {
+		source, target := "", ""
+		if m, ok := entry.(map[string]any); ok {
+			switch m["type"] {
+			case "bind":
+				source, target = fmt.Sprint(m["source"]), fmt.Sprint(m["target"])
+			case "volume", "tmpfs":
+			default:
+				s.markInvalid("volumes")
+			}
+		} else if parts := strings.Split(fmt.Sprint(entry), ":"); len(parts) > 1 {
+			source, target = parts[0], parts[1]
+		}
+		if strings.HasPrefix(source, ".") || strings.HasPrefix(source, "/") || strings.HasPrefix(source, "~") {
+			mounts[target] = s.file.resolvePath(source)
+		}
+	}
+	for key, folder := range map[string]string{"secrets": "/run/secrets/", "configs": "/"} {
+		for _, entry := range s.list(key) {
+			name, target := fmt.Sprint(entry), ""
+			if m, ok := entry.(map[string]any); ok {
+				name = fmt.Sprint(m["source"])
+				target, _ = m["target"].(string)
+			}
+			object, _ := s.file.sections[key][name].(map[string]any)
+			file, isFile := object["file"].(string)
+			if !isFile {
+				s.markInvalid(key)
+				continue
+			}
+			target = cmp.Or(target, name)
+			if !strings.HasPrefix(target, "/") {
+				target = folder + target
+			}
+			mounts[target] = s.file.resolvePath(file)
+		}
+	}
+	return mounts
+}
+
+// Escape returns a template that expands to exactly the given text.
+func Escape(text string) string { return strings.ReplaceAll(text, "{{", `{{"{{"}}`) }

@@ -1,0 +1,136 @@
+package compose
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+)
+
+// redirect rewrites a variable's value so that it points to the harness's servers. Those have
+// other addresses, users, passwords and databases than the servers of the compose file. A value
+// that does not clearly refer to a server is only escaped.
+func redirect(name, value string, servers []server) string {
+	if value == "" {
+		return ""
+	}
+	name = strings.ToUpper(name)
+	for _, s := range servers {
+		if to, ok := s.redirectURL(value); ok {
+			return to
+		}
+		if s.kind == HostBroker && s.isAddressList(value) {
+			return "{{.Broker.Addr}}"
+		}
+		if s.isHost(name, value) {
+			return s.template("Host")
+		}
+	}
+	var found []string
+	for _, s := range candidateServers(name, servers) {
+		if to := s.redirectSetting(name, value); to != "" && !slices.Contains(found, to) {
+			found = append(found, to)
+		}
+	}
+	if len(found) == 1 {
+		return found[0]
+	}
+	return Escape(value) // the value refers to no server, or it is ambiguous
+}
+
+// redirectSetting rewrites a variable that holds one connection setting, such as a password. It
+// returns "" unless both the name and the value match a setting of this server.
+func (s server) redirectSetting(name, value string) string {
+	switch {
+	case value == s.password && containsAny(name, "PASS", "PWD"):
+		return s.template("Password")
+	case value == s.user && containsAny(name, "USER", "LOGIN"):
+		return s.template("User")
+	case value == s.port && containsAny(name, "PORT"):
+		return s.template("Port")
+	case value == s.database && s.kind == HostPostgres && containsAny(name, "DB", "DATABASE", "NAME"):
+		return s.template("Database")
+	case value == s.database && s.kind == HostBroker && isVirtualHost(name):
+		return "{{.Stream}}"
+	}
+	return ""
+}
+
+// isHost reports whether a variable holds the host name of this server.
+func (s server) isHost(name, value string) bool {
+	return slices.Contains(s.hostNames, value) && containsAny(name, "HOST", "SERVER", "ADDR") && !isVirtualHost(name)
+}
+
+func isVirtualHost(name string) bool { return containsAny(name, "VHOST", "VIRTUAL") }
+
+// candidateServers returns the servers that a variable may refer to. The first choice is the server
+// whose host is in a variable with the same prefix. The second choice is a server that the name
+// mentions. A name without a prefix, such as PASSWORD, may refer to any server.
+func candidateServers(name string, servers []server) []server {
+	prefix, isSetting := settingPrefix(name)
+	for _, matches := range []func(server) bool{
+		func(s server) bool { return isSetting && slices.Contains(s.variablePrefixes, prefix) },
+		func(s server) bool { return s.isNamedIn(name) },
+		func(server) bool { return isSetting && prefix == "" },
+	} {
+		if list := slices.DeleteFunc(slices.Clone(servers), func(s server) bool { return !matches(s) }); len(list) > 0 {
+			return list
+		}
+	}
+	return nil
+}
+
+// isNamedIn reports whether a variable's name contains a usual word for this kind of server, or
+// one of the server's host names.
+func (s server) isNamedIn(variable string) bool {
+	usual := []string{"POSTGRES", "PG", "PSQL", "DB", "DATABASE", "DATASOURCE", "JDBC", "SQL"}
+	if s.kind == HostBroker {
+		usual = []string{"BROKER", "QUEUE", "MQ", "MESSAG", "EVENT"}
+		for _, d := range brokers.All() {
+			usual = append(usual, d.Compose.NameHints...)
+		}
+	}
+	words := upperWords(variable)
+	for _, word := range words {
+		// Only a prefix counts, because MONGODB and MYSQL are other databases.
+		if slices.ContainsFunc(usual, func(u string) bool { return strings.HasPrefix(word, u) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(s.hostNames, func(name string) bool {
+		return strings.Contains("_"+strings.Join(words, "_")+"_", "_"+strings.Join(upperWords(name), "_")+"_")
+	})
+}
+
+// upperWords splits a name into upper-case words.
+func upperWords(name string) []string {
+	return strings.FieldsFunc(strings.ToUpper(name), func(r rune) bool { return strings.ContainsRune("_-.", r) })
+}
+
+// settingPattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
+var settingPattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
+
+// settingPrefix returns SHOP for SHOP_USER. The settings for one server usually share that prefix.
+func settingPrefix(name string) (prefix string, isSetting bool) {
+	m := settingPattern.FindStringSubmatch(name)
+	if m == nil {
+		return "", false
+	}
+	return m[1], true
+}
+
+// withVariablePrefixes records which prefix belongs to which server. If SHOP_HOST names a server,
+// then SHOP_USER refers to the same server.
+func withVariablePrefixes(servers []server, env map[string]string) []server {
+	servers = slices.Clone(servers)
+	for i, s := range servers {
+		for name, value := range env {
+			name = strings.ToUpper(name)
+			if prefix, isSetting := settingPrefix(name); isSetting && s.isHost(name, value) {
+				servers[i].variablePrefixes = append(servers[i].variablePrefixes, prefix)
+			}
+		}
+	}
+	return servers
+}

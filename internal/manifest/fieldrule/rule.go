@@ -1,0 +1,276 @@
+// Package fieldrule compiles and applies the rules that find a value in a message, such as
+// body:$.order or header:Event-Id, and the conditions that compare such values.
+//
+// Errors about a message are stored in histories, so their wording must stay stable.
+package fieldrule
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ruleHint tells the user how to write a rule.
+const ruleHint = `write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group`
+
+// The parts of a message that a rule can read.
+const (
+	fromBody   = "body"
+	fromPath   = "path"
+	fromHeader = "header"
+	fromKey    = "key"
+	fromTopic  = "topic"
+)
+
+// Rule is a compiled field rule.
+type Rule struct {
+	text   string
+	source string
+	header string
+	path   path
+	// pattern is optional. Its one group selects a part of the field.
+	pattern *regexp.Regexp
+}
+
+// errAbsent means that a field is missing. A body that cannot be parsed is a different error.
+var errAbsent = errors.New("not there")
+
+// Compile parses FIELD or FIELD ~ REGEXP.
+func Compile(text string) (Rule, error) {
+	field, expression, hasPattern := cutOutsideQuotes(text, " ~ ")
+	r, err := compileField(strings.TrimSpace(field))
+	if err != nil || !hasPattern {
+		return r, err
+	}
+	r.text = text
+	if r.pattern, err = regexp.Compile(strings.TrimSpace(expression)); err != nil {
+		return Rule{}, fmt.Errorf("%s: %s", Quote(text), ExplainPatternError(err))
+	}
+	if n := r.pattern.NumSubexp(); n != 1 {
+		return Rule{}, fmt.Errorf(`%s has %d groups; put parentheses around the one part to take, as in orders\.(.+)\.placed, and write (?:...) for others`, Quote(text), n)
+	}
+	return r, nil
+}
+
+// CompileArray parses a rule that finds an array, for [Rule.Elements].
+func CompileArray(text string) (Rule, error) {
+	r, err := Compile(text)
+	if err == nil && (r.source != fromPath || r.pattern != nil) {
+		return Rule{}, fmt.Errorf("%s finds no array; write body:$.path, or body:$ if the whole body is an array", Quote(text))
+	}
+	return r, err
+}
+
+// CompileForResponse parses a rule for an HTTP response, which has neither a key nor a topic.
+func CompileForResponse(text string) (Rule, error) {
+	r, err := Compile(text)
+	if err == nil && (r.source == fromKey || r.source == fromTopic) {
+		return Rule{}, fmt.Errorf("a response has no %s; write header:NAME or body:$.path", r.source)
+	}
+	return r, err
+}
+
+// ExplainPatternError turns an error of regexp.Compile into a message for the user.
+func ExplainPatternError(err error) string {
+	const syntaxHint = "the syntax is described at https://pkg.go.dev/regexp/syntax"
+	if syntaxErr, ok := errors.AsType[*syntax.Error](err); ok {
+		return fmt.Sprintf("%s in the expression at %s; %s", syntaxErr.Code, Quote(syntaxErr.Expr), syntaxHint)
+	}
+	return fmt.Sprintf("%v; %s", err, syntaxHint)
+}
+
+func compileField(text string) (Rule, error) {
+	r := Rule{text: text}
+	source, detail, hasDetail := strings.Cut(text, ":")
+	switch {
+	case text == "body":
+		r.source = fromBody
+	case text == "key":
+		r.source = fromKey
+	case text == "subject", text == "topic":
+		r.source = fromTopic
+	case source == "header" && hasDetail:
+		if detail == "" || strings.ContainsAny(detail, " \t\r\n:") {
+			return Rule{}, fmt.Errorf("%s names no header; %s", Quote(text), ruleHint)
+		}
+		r.source, r.header = fromHeader, detail
+	case source == "body" && hasDetail:
+		path, err := compilePath(detail)
+		if err != nil {
+			return Rule{}, fmt.Errorf("%s: %w", Quote(text), err)
+		}
+		r.source, r.path = fromPath, path
+	default:
+		return Rule{}, fmt.Errorf("%s is not a field rule; %s", Quote(text), ruleHint)
+	}
+	return r, nil
+}
+
+// cutOutsideQuotes is like strings.Cut, but skips the ["..."] parts of a path.
+func cutOutsideQuotes(text, separator string) (before, after string, found bool) {
+	for i := 0; i < len(text); i++ {
+		if strings.HasPrefix(text[i:], separator) {
+			return text[:i], text[i+len(separator):], true
+		}
+		if strings.HasPrefix(text[i:], `["`) {
+			if quoted, err := strconv.QuotedPrefix(text[i+1:]); err == nil {
+				i += len(quoted)
+			}
+		}
+	}
+	return text, "", false
+}
+
+// Message is one message in a broker's log.
+type Message struct {
+	// Topic is the subject, the topic or the routing key that the message was published to.
+	Topic string
+	// Key is the message's key. If the broker has no keys, it is the subject.
+	Key    string
+	Header map[string][]string
+	Body   []byte
+}
+
+// Input is a message, or one element of a message, that rules are applied to. It parses the body
+// at most once.
+type Input struct {
+	Message
+
+	parsed   bool
+	document any
+	err      error
+}
+
+func (m *Input) json() (any, error) {
+	if !m.parsed {
+		m.parsed = true
+		m.document, m.err = parseJSON(m.Body)
+	}
+	return m.document, m.err
+}
+
+// Elements returns one input for each element of the array that the rule finds. Each input has
+// the element as its body, and the headers, key and topic of the whole message.
+func (r Rule) Elements(m *Input) ([]*Input, error) {
+	document, err := m.json()
+	if err == nil {
+		document, err = r.path.walk(document)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("looked for %s, %w", r.text, err)
+	}
+	array, ok := parseEmbeddedJSON(document).([]any)
+	if !ok {
+		return nil, fmt.Errorf("looked for %s, %s is %s, and an array is wanted", r.text, r.path.describe(), kindOf(document))
+	}
+	inputs := make([]*Input, len(array))
+	for i, element := range array {
+		inputs[i] = &Input{Message: m.Message, parsed: true, document: element}
+		if text, ok := element.(string); ok {
+			inputs[i].Body = []byte(text)
+		} else {
+			inputs[i].Body, _ = json.Marshal(element) // the element was parsed from JSON, so this cannot fail
+		}
+	}
+	return inputs, nil
+}
+
+// Find returns the value that the rule selects. The value is never empty.
+func (r Rule) Find(m *Input) (string, error) {
+	values, err := r.fieldValues(m)
+	if err != nil {
+		return "", fmt.Errorf("looked for %s, %w", r.text, err)
+	}
+	if r.pattern == nil {
+		return values[0], nil
+	}
+	for _, value := range values {
+		if groups := r.pattern.FindStringSubmatch(value); groups != nil && groups[1] != "" {
+			return groups[1], nil
+		}
+	}
+	return "", fmt.Errorf("looked for %s, it is %s: %w", r.text, Quote(values[0]), errAbsent)
+}
+
+// fieldValues returns the values of the field. The first value is never empty. Only a header can have several.
+func (r Rule) fieldValues(m *Input) ([]string, error) {
+	single := func(value string) ([]string, error) {
+		if value == "" {
+			return nil, fmt.Errorf("there is none: %w", errAbsent)
+		}
+		return []string{value}, nil
+	}
+	switch r.source {
+	case fromBody:
+		if len(m.Body) == 0 {
+			return nil, fmt.Errorf("the body is empty: %w", errAbsent)
+		}
+		return single(string(m.Body))
+	case fromTopic:
+		return single(m.Topic)
+	case fromKey:
+		return single(m.Key)
+	case fromHeader:
+		return r.findHeader(m.Header)
+	}
+	document, err := m.json()
+	if err != nil {
+		return nil, err
+	}
+	value, err := r.path.find(document)
+	if err != nil {
+		return nil, err
+	}
+	return single(value)
+}
+
+// findHeader looks for the exact name first, and then ignores case.
+func (r Rule) findHeader(header map[string][]string) ([]string, error) {
+	values, ok := header[r.header]
+	names := slices.Sorted(maps.Keys(header)) // sorted, so that the choice does not depend on the map's order
+	for _, name := range names {
+		if !ok && strings.EqualFold(name, r.header) {
+			values, ok = header[name], true
+		}
+	}
+	switch {
+	case !ok && len(names) == 0:
+		return nil, fmt.Errorf("there are no headers: %w", errAbsent)
+	case !ok:
+		return nil, fmt.Errorf("the headers are %s: %w", quoteNames(names), errAbsent)
+	case len(values) == 0 || values[0] == "":
+		return nil, fmt.Errorf("the header is empty: %w", errAbsent)
+	}
+	return values, nil
+}
+
+// quoteNames joins quoted names. It shortens long names and long lists.
+func quoteNames(names []string) string {
+	const maxNames, maxLength = 8, 40
+	var quoted []string
+	for _, name := range names[:min(len(names), maxNames)] {
+		if len(name) > maxLength {
+			name = name[:maxLength] + "..."
+		}
+		quoted = append(quoted, strconv.Quote(name))
+	}
+	if len(names) > maxNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(quoted, ", "), len(names)-maxNames)
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// Quote quotes a text for an error message. It shortens a long text.
+func Quote(text string) string {
+	const maxLength = 80
+	if len(text) > maxLength {
+		return strconv.Quote(text[:maxLength]) + "..."
+	}
+	return strconv.Quote(text)
+}

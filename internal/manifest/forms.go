@@ -1,0 +1,53 @@
+package manifest
+
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
+)
+
+// The words that stand for a whole struct.
+const (
+	schemaByApp = "by app"
+	readyPort   = "port"
+)
+
+const readyHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
+
+// formOf says how each struct of a manifest may be written other than as a mapping.
+func formOf(pointer any) (form yamlfile.Form) {
+	switch v := pointer.(type) {
+	case *Command:
+		form.ListKey, form.Hint = "run", "write each command as a list of its words: [[go, build, ./...]]"
+	case *Schema:
+		form.ListKey = "files"
+		form.Hint = `write a list of SQL files: [db/schema.sql], a migration command: {run: [./migrate, '{{.Postgres.URL}}']}, or "by app" if the app makes its tables when it starts`
+		form.SetFromWord = func(word string) bool {
+			v.ByApp = word == schemaByApp
+			return v.ByApp
+		}
+	case *Relay:
+		form.Hint = `write "relay: app" if the app's process publishes too, or "relay: {start: [./relay]}"`
+		form.SetFromWord = func(word string) bool {
+			v.InApp = word == RoleApp
+			return v.InApp
+		}
+	case *Queue:
+		form.SetFromWord = func(word string) bool {
+			v.Type = word
+			return true
+		}
+	case *Ready:
+		form.Hint = readyHint
+		form.SetFromWord = func(word string) bool {
+			v.Port = word == readyPort
+			if strings.HasPrefix(word, "GET /") && !blankWithin(word[len("GET "):]) {
+				v.Get = word[len("GET "):]
+			}
+			return v.Port || v.Get != ""
+		}
+	case *Request:
+		form.Hint = `write a request: {http: POST /orders, body: '{"ref": "{{.Order}}"}'}`
+	}
+	return form
+}

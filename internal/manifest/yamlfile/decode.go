@@ -1,0 +1,303 @@
+// Package yamlfile decodes the YAML files that users write. It is strict, it limits the size and
+// the depth of a file, and it survives a panic of the YAML library.
+//
+// [Decoder] reports every mistake with its line and column. [Unmarshal] stops at the first mistake.
+package yamlfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/parser"
+)
+
+// MaxBytes is the size of the largest file that is decoded.
+const MaxBytes = 1 << 20
+
+// Position is a place in a file. Line and Column count from 1.
+type Position struct{ Line, Column int }
+
+// Form describes the ways to write a struct other than as a mapping.
+type Form struct {
+	// SetFromWord fills the struct from one word, and reports whether the word is valid. It may be nil.
+	SetFromWord func(word string) bool
+	// ListKey is set if the struct may be written as a list. The list is then the value of this key.
+	ListKey string
+	// Hint tells the user what to write after a mistake. The default lists the struct's keys.
+	Hint string
+}
+
+// Decoder fills a struct from a YAML file, by the struct's yaml tags. It walks the syntax tree
+// itself, because the library's decoder stops at the first mistake and forgets the positions.
+type Decoder struct {
+	// FormOf returns the form of the struct that its argument points to.
+	FormOf func(pointer any) Form
+	// Report receives each mistake. The position is zero if only the key is known.
+	Report func(at Position, key, format string, args ...any)
+	// EmptyHint tells the user what to write into an empty file.
+	EmptyHint string
+	// Positions receives the position of each key, such as app.start[1].
+	Positions map[string]Position
+
+	anchors map[string]ast.Node
+}
+
+// Decode fills the struct that into points to. It continues after a mistake, so that the user
+// sees all mistakes at once. It returns false if the file is not a mapping at all.
+func (d *Decoder) Decode(text []byte, into any) bool {
+	text = ToUTF8(text)
+	start := Position{1, 1}
+	fail := func(at Position, format string, args ...any) bool {
+		d.Report(at, "", format, args...)
+		return false
+	}
+	if line, column, deep := TooDeep(text); deep {
+		return fail(Position{line, column}, tooDeepFormat, MaxDepth)
+	}
+	if len(text) > MaxBytes {
+		return fail(start, "the file is %d bytes long; the limit is %d", len(text), MaxBytes)
+	}
+	file, err := parse(text)
+	if syntax, ok := errors.AsType[yaml.Error](err); ok {
+		return fail(positionOf(syntax.GetToken()), "this is not YAML: %s", syntax.GetMessage())
+	}
+	if err != nil {
+		return fail(start, "this is not YAML: %v", err)
+	}
+	documents := slices.DeleteFunc(file.Docs, func(doc *ast.DocumentNode) bool { return doc.Body == nil || doc.Body.Type() == ast.NullType })
+	switch {
+	case len(documents) == 0:
+		return fail(start, "the file is empty; %s", d.EmptyHint)
+	case len(documents) > 1:
+		return fail(positionOf(documents[1].Body.GetToken()), "a second document begins here; write only one document in a file")
+	}
+	d.anchors, d.Positions[""] = map[string]ast.Node{}, start
+	d.decodeValue("", documents[0].Body, reflect.ValueOf(into).Elem())
+	return isMapping(documents[0].Body)
+}
+
+// parse turns a panic of the YAML library into an error, because the file can contain anything.
+func parse(text []byte) (file *ast.File, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			file, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
+		}
+	}()
+	return parser.ParseBytes(text, 0)
+}
+
+func (d *Decoder) hintFor(structType reflect.Type) string {
+	return cmp.Or(d.FormOf(reflect.New(structType).Interface()).Hint, "write a mapping with some of: "+strings.Join(FieldNames(structType), ", "))
+}
+
+func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
+	node, ok := d.resolve(key, node)
+	if !ok {
+		return
+	}
+	if _, written := d.Positions[key]; !written {
+		d.Positions[key] = positionOf(node.GetToken())
+	}
+	switch into.Kind() {
+	case reflect.Pointer:
+		if node.Type() == ast.NullType {
+			d.reportWrongKind(key, node, "leave the key out if there is none")
+			return
+		}
+		into.Set(reflect.New(into.Type().Elem()))
+		d.decodeValue(key, node, into.Elem())
+	case reflect.Struct:
+		d.decodeStruct(key, node, into)
+	case reflect.Map:
+		d.decodeMap(key, node, into)
+	case reflect.Slice:
+		d.decodeList(key, node, into)
+	default:
+		d.decodeScalar(key, node, into)
+	}
+}
+
+// resolve follows anchors and aliases, and rejects tags. An alias can only name an anchor that
+// ended before it, so there are no cycles.
+func (d *Decoder) resolve(key string, node ast.Node) (ast.Node, bool) {
+	switch n := node.(type) {
+	case *ast.AnchorNode:
+		inner, ok := d.resolve(key, n.Value)
+		if ok && n.Name != nil {
+			d.anchors[n.Name.GetToken().Value] = inner
+		}
+		return inner, ok
+	case *ast.AliasNode:
+		name := ""
+		if n.Value != nil {
+			name = n.Value.GetToken().Value
+		}
+		target, ok := d.anchors[name]
+		if !ok {
+			d.Report(positionOf(n.GetToken()), key, "alias *%s has no anchor before it", name)
+		}
+		return target, ok
+	case *ast.TagNode:
+		d.Report(positionOf(n.GetToken()), key, "YAML tags are not supported; leave out %s", n.GetToken().Value)
+		return nil, false
+	case nil:
+		d.Report(Position{}, key, "nothing is written here; leave the key out if there is none")
+		return nil, false
+	}
+	return node, true
+}
+
+func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
+	if !isMapping(node) {
+		form := d.FormOf(into.Addr().Interface())
+		if word, ok := scalarText(node); ok && form.SetFromWord != nil && form.SetFromWord(word) {
+			return
+		}
+		if form.ListKey != "" && node.Type() == ast.SequenceType {
+			d.decodeList(key, node, fieldsByName(into, form.ListKey)[0])
+			return
+		}
+		d.reportWrongKind(key, node, d.hintFor(into.Type()))
+		return
+	}
+	for _, pair := range mappingPairs(node) {
+		name := pair.Key.GetToken().Value
+		fields := fieldsByName(into, name)
+		if len(fields) == 0 {
+			d.Report(positionOf(pair.Key.GetToken()), key, "unknown key %q; %s", name, Suggest(name, FieldNames(into.Type())))
+			continue
+		}
+		child := JoinKey(key, name)
+		d.Positions[child] = positionOfPair(pair)
+		if len(fields) == 1 {
+			d.decodeValue(child, pair.Value, fields[0])
+			continue
+		}
+		d.decodeEitherField(child, pair.Value, into.Type(), name, fields)
+	}
+}
+
+// decodeEitherField decodes a key that two fields share. The kind of the value decides which field gets it.
+func (d *Decoder) decodeEitherField(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
+	node, ok := d.resolve(key, node)
+	if !ok {
+		return
+	}
+	for _, field := range fields {
+		if fitsType(node, field.Type()) {
+			d.decodeValue(key, node, field)
+			return
+		}
+	}
+	hint := ""
+	EachField(in, func(n string, field reflect.StructField, _ []int) {
+		if n == name && field.Tag.Get("hint") != "" {
+			hint = field.Tag.Get("hint")
+		}
+	})
+	d.reportWrongKind(key, node, hint)
+}
+
+// fitsType reports whether a node is of the right kind (mapping, list or boolean) for a field of type t.
+func fitsType(node ast.Node, t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Map:
+		return isMapping(node)
+	case reflect.Slice: // a single struct counts as a list of one
+		return node.Type() == ast.SequenceType || isMapping(node) && t.Elem().Kind() == reflect.Struct
+	default:
+		return node.Type() == ast.BoolType
+	}
+}
+
+func (d *Decoder) decodeMap(key string, node ast.Node, into reflect.Value) {
+	if !isMapping(node) {
+		d.reportWrongKind(key, node, "write a mapping: {NAME: value}")
+		return
+	}
+	into.Set(reflect.MakeMap(into.Type()))
+	for _, pair := range mappingPairs(node) {
+		name := pair.Key.GetToken().Value
+		child := JoinKey(key, name)
+		d.Positions[child] = positionOfPair(pair)
+		item := reflect.New(into.Type().Elem()).Elem()
+		d.decodeValue(child, pair.Value, item)
+		into.SetMapIndex(reflect.ValueOf(name), item)
+	}
+}
+
+func (d *Decoder) decodeList(key string, node ast.Node, into reflect.Value) {
+	element := into.Type().Elem()
+	isStruct := element.Kind() == reflect.Struct
+	if isStruct && isMapping(node) { // a single struct counts as a list of one
+		into.Set(reflect.MakeSlice(into.Type(), 1, 1))
+		d.decodeValue(key, node, into.Index(0))
+		return
+	}
+	sequence, ok := node.(*ast.SequenceNode)
+	if !ok {
+		hint := "write a list: [one, two]"
+		if word, scalar := scalarText(node); scalar && len(word) < 60 {
+			hint = fmt.Sprintf("write a list: [%s]", word)
+		}
+		if isStruct {
+			hint = d.hintFor(element)
+		}
+		d.reportWrongKind(key, node, hint)
+		return
+	}
+	if len(sequence.Values) > 0 && isStruct {
+		if _, isWord := scalarText(sequence.Values[0]); isWord {
+			d.Report(positionOf(sequence.Values[0].GetToken()), key, "this is a list of words; %s", d.hintFor(element))
+			return
+		}
+	}
+	into.Set(reflect.MakeSlice(into.Type(), len(sequence.Values), len(sequence.Values)))
+	for i, item := range sequence.Values {
+		d.decodeValue(fmt.Sprintf("%s[%d]", key, i), item, into.Index(i))
+	}
+}
+
+func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
+	word, isScalar := scalarText(node)
+	switch into.Kind() {
+	case reflect.Bool:
+		if node.Type() != ast.BoolType {
+			d.reportWrongKind(key, node, "write true or false")
+			return
+		}
+		into.SetBool(word == "true" || word == "True" || word == "TRUE")
+	case reflect.Int:
+		n, err := strconv.ParseInt(word, 10, 32)
+		if node.Type() != ast.IntegerType || err != nil {
+			d.reportWrongKind(key, node, "write a whole number")
+			return
+		}
+		into.SetInt(n)
+	case reflect.Float64:
+		x, err := strconv.ParseFloat(word, 64)
+		if err != nil || isQuoted(node) || math.IsInf(x, 0) || math.IsNaN(x) {
+			d.reportWrongKind(key, node, "write a number")
+			return
+		}
+		into.SetFloat(x)
+	default:
+		if !isScalar {
+			d.reportWrongKind(key, node, "write a string")
+		}
+		into.SetString(word)
+	}
+}
+
+// reportWrongKind reports a value of the wrong kind, such as a list where a number belongs.
+func (d *Decoder) reportWrongKind(key string, node ast.Node, hint string) {
+	d.Report(positionOf(node.GetToken()), key, "this is %s; %s", describeNode(node), hint)
+}

@@ -1,0 +1,53 @@
+package yamlfile
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// JoinKey returns the path of the key name below key, such as app.start.
+func JoinKey(key, name string) string {
+	if key == "" {
+		return name
+	}
+	return key + "." + name
+}
+
+// EachField visits the fields of a struct that have a YAML name, including the fields of inlined
+// structs. Two fields share a name if a key accepts two kinds of value.
+func EachField(t reflect.Type, visit func(name string, field reflect.StructField, index []int)) {
+	for i := range t.NumField() {
+		field := t.Field(i)
+		name, options, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		switch {
+		case options == "inline":
+			EachField(field.Type, func(name string, field reflect.StructField, index []int) {
+				visit(name, field, append([]int{i}, index...))
+			})
+		case name != "" && name != "-":
+			visit(name, field, []int{i})
+		}
+	}
+}
+
+// FieldNames returns the YAML keys of a struct, each once.
+func FieldNames(t reflect.Type) []string {
+	var names []string
+	EachField(t, func(name string, _ reflect.StructField, _ []int) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	})
+	return names
+}
+
+func fieldsByName(v reflect.Value, name string) []reflect.Value {
+	var found []reflect.Value
+	EachField(v.Type(), func(n string, _ reflect.StructField, index []int) {
+		if n == name {
+			found = append(found, v.FieldByIndex(index))
+		}
+	})
+	return found
+}
