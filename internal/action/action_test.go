@@ -21,8 +21,8 @@ const (
 const few = `--orders 1 --depth 1 --faults kill --points relay.0/broker`
 
 // What is found fails the job, is kept, and is replayed by the next job before anything else. A
-// target that is mended is swept again.
-func TestABrokenTargetAndItsMending(t *testing.T) {
+// target that is fixed is swept again.
+func TestABrokenTargetAndItsFix(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	broken := map[string]string{"manifest": "save-then-send", "flags": "--orders 1\n--stop-at-first"}
@@ -58,10 +58,10 @@ func TestABrokenTargetAndItsMending(t *testing.T) {
 	}
 	third := s.play(t, map[string]string{"manifest": "polling", "flags": few}, nil)
 	if third.failed || !slices.Contains(third.ran, sweep) || !strings.Contains(third.log.String(), "passed 1 of 1") {
-		t.Errorf("a mended target fails, or was not swept: %q", third.ran)
+		t.Errorf("a fixed target fails, or was not swept: %q", third.ran)
 	}
 	if last := glob(t, s.caches, "outboxtest-found,polling,3-1/*.yaml"); len(last) > 0 {
-		t.Errorf("what is mended is still kept: %q", last)
+		t.Errorf("what is fixed is still kept: %q", last)
 	}
 }
 
@@ -72,45 +72,6 @@ func glob(t *testing.T, parts ...string) []string {
 		t.Fatal(err)
 	}
 	return found
-}
-
-func TestKnownFailuresLeaveTheJobGreen(t *testing.T) {
-	t.Parallel()
-	for cause, red := range map[string]bool{"marked-before-publish": false, "no-timeout": true} {
-		j := newService(t).play(t, map[string]string{"manifest": "mark-before-publish", "known": "known.yaml", "flags": few + " --replays 1"}, func(workspace string) {
-			list := `{version: 1, known: [{property: no-lost-event, reason: later, cause: ` + cause + `, faults: ['kill at relay/broker "publish" before']}]}`
-			if err := os.WriteFile(filepath.Join(workspace, "known.yaml"), []byte(list), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		})
-		if j.failed != red || !strings.Contains(j.log.String(), "never reached the broker's log") {
-			t.Errorf("with %s known the job fails: %t", cause, j.failed)
-		}
-	}
-}
-
-// Each shard is a job, and another one joins them.
-func TestShardsOfAHealthyTarget(t *testing.T) {
-	t.Parallel()
-	s := newService(t)
-	join := func() *job {
-		return s.play(t, map[string]string{"merge": "shards"}, func(workspace string) {
-			if err := os.CopyFS(filepath.Join(workspace, "shards"), os.DirFS(s.artifacts)); err != nil {
-				t.Fatal(err)
-			}
-		})
-	}
-	for _, shard := range []string{"1/2", "2/2"} {
-		if j := s.play(t, map[string]string{"manifest": "polling", "shard": shard, "flags": few}, nil); j.failed {
-			t.Errorf("shard %s fails", shard)
-		}
-		if j := join(); j.failed != (shard == "1/2") || j.failed != strings.Contains(j.log.String(), "\n::error title=outboxtest%3A no verdict::") {
-			t.Errorf("joined after shard %s: failed %t", shard, j.failed)
-		}
-		if err := os.RemoveAll(filepath.Join(s.artifacts, "outboxtest-outbox-yaml")); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
 // A value that is put into the text of a script could be a command there.

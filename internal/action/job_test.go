@@ -52,6 +52,9 @@ type service struct {
 }
 
 func newService(t *testing.T) *service {
+	if testing.Short() {
+		t.Skip("builds the command, and needs a server")
+	}
 	return &service{caches: t.TempDir(), artifacts: t.TempDir()}
 }
 
