@@ -4,92 +4,108 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"os"
-	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/github"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/cli/progress"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// app is one invocation of the command.
+// app is what all commands share in one invocation: the streams, the progress meter and the
+// handling of interrupts. Each command has its own type for its flags and its work.
 type app struct {
-	in          io.Reader
-	out, errOut io.Writer
-	// terminal is where a person answers questions; nil where nobody does.
-	terminal *os.File
-	// outIsTerminal and errIsTerminal decide about colour and the status line.
-	outIsTerminal, errIsTerminal bool
-
-	meter   *meter
-	waits   *waiting
-	verdict properties.Verdict
+	stdin          *os.File
+	stdout, stderr output.Stream
+	// interactive is true if a person at a terminal can answer questions.
+	interactive bool
+	meter       *progress.Meter
+	// waitingFor holds a string that says what an interrupted command still waits for.
+	waitingFor atomic.Value
+	verdict    properties.Verdict
 }
 
-func newApp(in, out, errOut *os.File) *app {
-	a := &app{
-		in: in, out: forJob(out), errOut: forJob(errOut),
-		outIsTerminal: isTerminal(out), errIsTerminal: isTerminal(errOut),
-		waits: &waiting{}, verdict: properties.Pass,
-	}
-	a.meter = newMeter(a.errOut, a.errIsTerminal && os.Getenv("TERM") != "dumb")
-	if isTerminal(in) && a.errIsTerminal {
-		a.terminal = in
-	}
+func newApp(stdin, stdout, stderr *os.File) *app {
+	a := &app{stdin: stdin, stdout: newStream(stdout), stderr: newStream(stderr), interactive: isTerminal(stdin) && isTerminal(stderr), verdict: properties.Pass}
+	a.meter = progress.NewMeter(a.stderr, understandsEscapes(stderr))
 	return a
+}
+
+// newStream allows colour on a terminal, unless NO_COLOR is set. See no-color.org.
+func newStream(f *os.File) output.Stream {
+	return output.Stream{Writer: github.Wrap(f), Color: understandsEscapes(f) && os.Getenv("NO_COLOR") == ""}
 }
 
 func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()) }
 
-// color tells whether what goes to a stream may be coloured. See no-color.org.
-func color(terminal bool) bool {
-	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-}
+func understandsEscapes(f *os.File) bool { return isTerminal(f) && os.Getenv("TERM") != "dumb" }
 
-// run executes the command line and returns the exit status.
-func (a *app) run(args []string) int {
-	ctx, stop := a.interruptible(context.Background())
+// execute runs the command line and returns the exit status.
+func (a *app) execute(args []string) int {
+	ctx, stop := a.handleInterrupts(context.Background())
 	defer stop()
-	root := a.root()
+	root := a.rootCommand()
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
-	a.meter.clear()
+	a.meter.Clear()
 	if err == nil {
-		return statusOf(a.verdict)
+		return exit.ForVerdict(a.verdict)
 	}
-	if strings.HasPrefix(err.Error(), "unknown command") { // cobra has no type for it
-		err = usage(root, err)
+	if strings.HasPrefix(err.Error(), "unknown command") { // cobra has no type for this error
+		err = usageError(root, err)
 	}
-	status := a.status(ctx, err)
-	a.complain(status, err)
-	//nolint:errorlint // joined with another error it is not the only one
-	if _, only := err.(*untoldError); only && a.verdict == properties.Fail && status != statusInterrupted {
-		return statusViolated // a full disk does not acquit
+	status := exit.ForError(ctx, err)
+	a.printError(status, err)
+	//nolint:errorlint // a WriteError that is joined with another error must not match
+	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.verdict == properties.Fail && status != exit.StatusInterrupted {
+		return exit.StatusViolated // a full disk must not hide a violation
 	}
 	return status
 }
 
-func (a *app) root() *cobra.Command {
+// printError prints why the command failed. After an interrupt, only a failed clean-up is worth printing.
+func (a *app) printError(status int, err error) {
+	if status == exit.StatusInterrupted {
+		if cleanup, ok := errors.AsType[*cleanupError](err); ok {
+			fmt.Fprintf(a.stderr, "outboxtest: %v\n", cleanup)
+		}
+		fmt.Fprintln(a.stderr, "outboxtest: interrupted")
+		return
+	}
+	// Cobra puts an empty line before its suggestions.
+	fmt.Fprintf(a.stderr, "outboxtest: %s\n", strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n\n", "\n")))
+	if log, ok := a.stderr.Writer.(*github.Log); ok {
+		_ = log.WriteCommands(report.Annotation("", fmt.Sprintf("exit status %d", status), err.Error())) // there is no other place to report a failure
+	}
+}
+
+func (a *app) rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "outboxtest",
 		Short: "Crash-consistency tests for transactional outboxes",
-		Long: `outboxtest runs an outbox against a real PostgreSQL and a real broker, kills its
-processes and breaks its connections at every moment that matters, and judges
-what became of the events: none lost, none made up, each applied once.
+		Long: `outboxtest runs an outbox against a real PostgreSQL and a real broker. It kills the
+outbox's processes and breaks their connections at every moment that matters. Then
+it checks that no event is lost, that every event has a committed order, and that
+each event is applied once.
 
-Exit status: 0 pass; 1 a property is violated; 2 unknown (something planned was
-not exercised or could not be judged); 3 bad input; 4 the environment lacks
-something; 130 interrupted.`,
-		Example: `  outboxtest demo                         see it convict ten broken outboxes
+Exit status: 0 pass; 1 a property is violated; 2 unknown (a planned fault was not
+injected, or a trial could not be judged); 3 bad input; 4 something is missing in
+the environment; 130 interrupted.
+
+docs/glossary.md explains words such as target, trial, cell and sweep.`,
+		Example: `  outboxtest demo                         watch it catch ten broken outboxes
   outboxtest init                         write a manifest for the service in this folder
-  outboxtest run my-outbox.yaml           test your own
+  outboxtest run my-outbox.yaml           test your own outbox
   outboxtest replay .outboxtest/failures/my-outbox-no-lost-event-1.yaml`,
 		Version:           version(),
 		SilenceErrors:     true,
@@ -97,108 +113,79 @@ something; 130 interrupted.`,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
 	root.SetVersionTemplate("outboxtest {{.Version}}\n")
-	root.SetOut(a.out)
-	root.SetErr(a.errOut)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usage(cmd, err) })
-	root.AddCommand(a.demo(), a.runTarget(), a.replay(), a.check(), a.merge(), a.list(), a.initialize(), a.doctor())
+	root.SetOut(a.stdout)
+	root.SetErr(a.stderr)
+	root.SetFlagErrorFunc(usageError)
+	root.AddCommand(newDemoCommand(a), newRunCommand(a), newReplayCommand(a), newCheckCommand(a), newMergeCommand(a), newListCommand(a), newInitCommand(a), newDoctorCommand(a))
 	return root
 }
 
-// does makes a cobra function of one that comes to a verdict.
-func (a *app) does(do func(cmd *cobra.Command, args []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
+// recordVerdict adapts a command's function to cobra, and keeps its verdict for the exit status.
+func (a *app) recordVerdict(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) (err error) {
-		a.verdict, err = do(cmd, args)
+		a.verdict, err = run(cmd, args)
 		return err
 	}
 }
 
-// args wraps a check of the number of arguments, so that its error teaches.
-func args(check cobra.PositionalArgs) cobra.PositionalArgs {
+// withUsage adds the command's usage line to the error about a wrong number of arguments.
+func withUsage(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {
-			return usage(cmd, fmt.Errorf("%w: %s", err, cmd.UseLine()))
+			return usageError(cmd, fmt.Errorf("%w: %s", err, cmd.UseLine()))
 		}
 		return nil
 	}
 }
 
-// longStart is how long the servers start in silence.
-const longStart = 30 * time.Second
+// usageError reports a mistake in the command line, and points to the help.
+func usageError(cmd *cobra.Command, err error) error {
+	return exit.BadInput("%v\n  see: %s --help", err, cmd.CommandPath())
+}
 
-// session opens a session, lends it, and closes it whatever comes.
-func (a *app) session(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
-	a.waits.set("the servers, which are starting")
-	started := a.startingLong()
+// cleanupError means that a process, a folder or a database of the run may be left behind.
+type cleanupError struct{ err error }
+
+func (e *cleanupError) Error() string { return "clean up: " + e.err.Error() }
+func (e *cleanupError) Unwrap() error { return e.err }
+
+// withSession starts the servers, calls use, and always stops the servers again.
+func (a *app) withSession(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
+	a.waitingFor.Store("the servers, which are starting")
+	cancelNotice := a.warnIfStartIsSlow()
 	s, err := harness.Open(ctx, o)
-	started()
+	cancelNotice()
 	if err != nil {
 		return err
 	}
 	defer func() {
-		a.waits.set("the servers and processes of this run, which are ending")
-		if closing := s.Close(); closing != nil {
-			err = errors.Join(err, &cleanupError{closing})
+		a.waitingFor.Store("the servers and processes of this run to stop")
+		if closeErr := s.Close(); closeErr != nil {
+			err = errors.Join(err, &cleanupError{closeErr})
 		}
+		a.meter.Clear()
 	}()
-	a.waits.set("the trials under way, which are being given up")
+	a.waitingFor.Store("the running trials to stop")
 	return use(s)
 }
 
-// startingLong says that the servers are starting, if that takes long: the first time some are
-// fetched. The caller calls started, which waits for the goroutine that says it.
-func (a *app) startingLong() (started func()) {
+// slowStartNoticeDelay is how long the servers may take to start before the user gets a notice.
+const slowStartNoticeDelay = 30 * time.Second
+
+// warnIfStartIsSlow prints a notice if the servers start slowly, as they do when they have to be
+// downloaded first. After cancel has returned, nothing is printed.
+func (a *app) warnIfStartIsSlow() (cancel func()) {
 	done := make(chan struct{})
-	var teller sync.WaitGroup
-	teller.Go(func() {
+	var printer sync.WaitGroup
+	printer.Go(func() {
 		select {
-		case <-time.After(longStart):
-			fmt.Fprintln(a.errOut, "outboxtest: the servers are still starting; the first time can take minutes, and --verbose tells more")
+		case <-time.After(slowStartNoticeDelay):
+			fmt.Fprintln(a.stderr, "outboxtest: the servers are still starting; the first start can take minutes, and --verbose shows the details")
 		case <-done:
 		}
 	})
 	return func() {
 		close(done)
-		teller.Wait()
+		printer.Wait()
 	}
-}
-
-// logger takes what the harness does when the user asked to see it.
-func (a *app) logger(verbose bool) *slog.Logger {
-	if !verbose {
-		return nil
-	}
-	a.meter.plainly()
-	return slog.New(slog.NewTextHandler(a.errOut, &slog.HandlerOptions{Level: slog.LevelDebug}))
-}
-
-// version names the release, or the commit that the command was built of.
-func version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return unversioned
-	}
-	return versionOf(info)
-}
-
-// unversioned is what the go command calls a module of which it knows no version.
-const unversioned = "(devel)"
-
-func versionOf(info *debug.BuildInfo) string {
-	if v := info.Main.Version; v != "" && v != unversioned {
-		return v
-	}
-	// In a clone without its history the go command knows the commit, and no version.
-	var commit, changed string
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			commit = s.Value
-		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = "+dirty"
-		}
-	}
-	if commit == "" {
-		return unversioned
-	}
-	return commit + changed
 }

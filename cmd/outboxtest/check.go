@@ -8,60 +8,69 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func (a *app) check() *cobra.Command {
+// checkCommand is outboxtest check.
+type checkCommand struct {
+	app      *app
+	evidence output.Evidence
+}
+
+func newCheckCommand(a *app) *cobra.Command {
+	c := &checkCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "check HISTORY...",
 		Short: "Judge recorded histories again, without servers",
-		Long: `check reads histories that trials wrote (.jsonl) and says what every property
-says of them, with the evidence. It needs no server and no target. With several
-files the worst verdict decides the exit status.
+		Long: `check reads the histories (.jsonl) that trials wrote, and prints the verdict of
+each property with its evidence. It needs no server and no target. With several
+files, the worst verdict decides the exit status.
 
 HISTORY is a file, or - for standard input.`,
 		Example: `  outboxtest check .outboxtest/failures/save-then-send-no-lost-event-1.jsonl
   outboxtest check .outboxtest/failures/*.jsonl`,
-		Args: args(cobra.MinimumNArgs(1)),
+		Args: withUsage(cobra.MinimumNArgs(1)),
+		RunE: a.recordVerdict(c.run),
 	}
-	var e evidence
-	e.add(cmd)
-	cmd.RunE = a.does(func(_ *cobra.Command, args []string) (properties.Verdict, error) { return a.checkAll(args, e) })
+	c.evidence.AddFlag(cmd)
 	return cmd
 }
 
-func (a *app) checkAll(paths []string, e evidence) (properties.Verdict, error) {
+func (c *checkCommand) run(_ *cobra.Command, paths []string) (properties.Verdict, error) {
 	worst := properties.Pass
 	for _, path := range paths {
-		h, err := a.history(path)
+		history, err := readHistory(path, c.app.stdin)
 		if err != nil {
 			return "", err
 		}
-		j := properties.Judge(h)
+		j := properties.Judge(history)
 		worst = worst.Worse(j.Verdict)
 		var b bytes.Buffer
 		fmt.Fprintf(&b, "%s: %s\n", path, j.Verdict)
-		e.tell(&b, j, h)
-		if _, err := a.out.Write(b.Bytes()); err != nil {
+		c.evidence.PrintJudgement(&b, j, history)
+		if _, err := c.app.stdout.Write(b.Bytes()); err != nil {
 			return "", fmt.Errorf("write the verdict: %w", err)
 		}
 	}
 	return worst, nil
 }
 
-func (a *app) history(path string) ([]properties.Event, error) {
-	in := io.NopCloser(a.in)
+// readHistory reads the file at path, or stdin if path is "-".
+func readHistory(path string, stdin io.Reader) ([]properties.Event, error) {
+	in := stdin
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, badInput("read a history: %w", err)
+			return nil, exit.BadInput("read a history: %v", err)
 		}
+		defer file.Close()
 		in = file
 	}
-	defer in.Close()
-	h, err := properties.Read(in)
+	history, err := properties.Read(in)
 	if err != nil {
-		return nil, badInput("%s: %w", path, err)
+		return nil, exit.BadInput("%s: %v", path, err)
 	}
-	return h, nil
+	return history, nil
 }

@@ -16,6 +16,7 @@ import (
 // What a run leaves on this machine that was killed together with its guard is removed
 // by doctor --clean, with an engine for containers or without; a living run it leaves alone.
 func TestCleanAfterTheDead(t *testing.T) {
+	needsServers(t)
 	// A folder for temporary files of its own: nobody else cleans up in it.
 	temporary, err := os.MkdirTemp(stack.TempDir(), "clean-")
 	if err != nil {

@@ -11,141 +11,142 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/cli/progress"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func (a *app) demo() *cobra.Command {
-	var f flags
-	var only []string
+// demoCommand is outboxtest demo.
+type demoCommand struct {
+	app     *app
+	servers serverFlags
+	output  output.Flags
+	only    []string
+}
+
+func newDemoCommand(a *app) *cobra.Command {
+	c := &demoCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "The main job on built-in targets: a reference passes, its mutants are caught",
-		Long: `demo starts the servers and tests the polling outbox and its mutants, or those
-built-in targets that --only names (outboxtest list has them), with one order. The
-mutants come first, side by side. Each has one seeded bug, runs under a neutral name, and
-must be caught by the property named for it; it is done at its first violation
-that a replay confirms. Its row ends with the line that replays it. A reference
-is swept in full, by all jobs, and must pass.
+		Short: "Test built-in targets: a correct outbox passes, its broken copies are caught",
+		Long: `demo starts the servers and tests built-in targets with one order. By default these
+are the polling outbox and its mutants. --only chooses others from outboxtest list.
 
-Exit status 0 says that everything came as expected.`,
+A mutant is a copy of a correct outbox with one bug. The mutants run first, in
+parallel, under neutral names. Each mutant must violate the property that is listed
+for it. Its test ends at the first violation that a replay reproduces, and its row
+ends with the command for that replay.
+
+A reference is a correct outbox. It gets a full sweep with all jobs, and must pass.
+
+Exit status 0 means that every target had the expected verdict.`,
 		Example: `  outboxtest demo
   outboxtest demo --only polling,save-then-send
   outboxtest demo --only cdc,slot-made-anew
   outboxtest demo --json demo.json`,
-		Args: args(cobra.NoArgs),
+		Args: withUsage(cobra.NoArgs),
+		RunE: a.recordVerdict(c.run),
 	}
-	f.servers(cmd)
-	f.machine(cmd)
-	cmd.Flags().StringSliceVar(&only, "only", nil, "only these `TARGETS`, with commas between their names")
-	cmd.RunE = a.does(func(cmd *cobra.Command, _ []string) (properties.Verdict, error) { return a.demonstrate(cmd, f, only) })
+	c.servers.addTo(cmd)
+	c.output.AddJSON(cmd)
+	cmd.Flags().StringSliceVar(&c.only, "only", nil, "test only these `TARGETS`, with commas between their names")
 	return cmd
 }
 
-// demoOrders keeps the demonstration short: the sweep of one order
-// is as full as that of the three of run, and has half as many cells.
-const demoOrders = 1
-
-func (a *app) demonstrate(cmd *cobra.Command, f flags, only []string) (properties.Verdict, error) {
-	o, err := f.options(a, cmd)
+func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, error) {
+	o, err := c.servers.options(c.app, cmd)
 	if err != nil {
 		return "", err
 	}
-	list, err := choose(only, f.given.Broker)
+	list, err := selectDemoTargets(c.only, c.servers.unchecked.Broker)
 	if err != nil {
 		return "", err
 	}
-	out, err := a.output(f.json)
+	out, err := c.output.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
-	if err := report.WriteDemoHead(out.text, out.color); err != nil {
+	if err := report.WriteDemoHead(out.Text, out.Text.Color); err != nil {
 		return "", err
 	}
-	show := &showing{app: a, options: o, out: out, begin: time.Now(), results: make([]harness.Result, len(list))}
-	err = a.session(cmd.Context(), o, func(s *harness.Session) error { return show.all(cmd.Context(), s, list) })
-	if err != nil {
+	d := &demoRun{meter: c.app.meter, options: o, text: out.Text, start: time.Now(), targets: list, results: make([]harness.Result, len(list))}
+	if err := c.app.withSession(cmd.Context(), o, func(s *harness.Session) error { return d.testAll(cmd.Context(), s) }); err != nil {
 		return "", err
 	}
-	demo := report.Demo{Version: report.Version, Seconds: time.Since(show.begin).Seconds(), Targets: show.results}
+	demo := report.Demo{Version: report.Version, Seconds: time.Since(d.start).Seconds(), Targets: d.results}
 	demo.Judge()
-	return demo.Verdict, untold(report.WriteDemoSum(out.text, demo, out.color), out.object(demo))
+	return demo.Verdict, output.JoinWriteErrors(report.WriteDemoSum(out.Text, demo, out.Text.Color), out.WriteJSON(demo))
 }
 
-// showing is a demonstration under way.
-type showing struct {
-	app     *app
+// demoRun is the state of a running demo.
+type demoRun struct {
+	meter   *progress.Meter
 	options harness.Options
-	out     output
-	begin   time.Time
-	mu      sync.Mutex       // of the rows and the results
-	results []harness.Result // in the order of the targets
+	start   time.Time
+	targets []builtin.Builtin
+
+	mu      sync.Mutex // guards text and results
+	text    output.Stream
+	results []harness.Result // one for each target
 }
 
-// all tests the mutants side by side, and then one reference after another, which takes all
-// jobs: a conviction comes within seconds, and an acquittal takes a whole sweep.
-func (d *showing) all(ctx context.Context, s *harness.Session, list []builtin.Builtin) error {
+// testAll tests the mutants in parallel, and then the references one by one. A mutant fails
+// within seconds, but a reference needs a whole sweep, so it gets all jobs.
+func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
-	for i, b := range list {
+	for i, b := range d.targets {
 		if b.Expected != "" {
 			mutants = append(mutants, i)
 		} else {
 			references = append(references, i)
 		}
 	}
-	crowd := newCrowd(d.app.meter.of("mutants"), len(mutants))
+	group := progress.NewGroup(d.meter.ForTarget("mutants"), len(mutants))
 	err := s.SideBySide(ctx, len(mutants), func(ctx context.Context, part *harness.Session, i int) error {
-		defer crowd.done()
-		return d.one(ctx, part, list[mutants[i]], mutants[i], crowd.of(i))
+		defer group.TargetDone()
+		return d.testTarget(ctx, part, mutants[i], group.ForTarget(i))
 	})
 	for _, i := range references {
 		if err == nil {
-			err = d.one(ctx, s, list[i], i, d.app.meter.of(list[i].Name))
+			err = d.testTarget(ctx, s, i, d.meter.ForTarget(d.targets[i].Name))
 		}
 	}
 	return err
 }
 
-// one tests the i-th target and writes its row.
-func (d *showing) one(ctx context.Context, s *harness.Session, b builtin.Builtin, i int, progress func(harness.Progress)) error {
-	o := d.options
-	o.Progress = progress
-	result, err := demonstrateOne(ctx, s, b, o)
+// demoOrders keeps the demo short. A sweep with one order is as thorough as a sweep with three,
+// and has half as many cells.
+const demoOrders = 1
+
+// testTarget tests the i-th target and prints its row.
+func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
+	b, o := d.targets[i], d.options
+	o.Progress, o.Orders, o.StopAtFirst = showProgress, demoOrders, b.Expected != ""
+	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
+		o.Orders = 2 // events can only be out of order if one customer has two
+	}
+	result, err := s.Run(ctx, b.Target, o)
 	if err != nil {
 		return err
 	}
+	result.Expected, result.ExpectedProperty = expectedVerdict(b), b.Expected
+	result.CaughtBy = report.CaughtBy(result)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	result.After = time.Since(d.begin).Seconds()
+	result.After = time.Since(d.start).Seconds()
 	d.results[i] = result
-	d.app.meter.clear()
-	return report.WriteDemoRow(d.out.text, result, d.out.color)
+	d.meter.Clear()
+	return report.WriteDemoRow(d.text, result, d.text.Color)
 }
 
-func demonstrateOne(ctx context.Context, s *harness.Session, b builtin.Builtin, o harness.Options) (harness.Result, error) {
-	o.Orders = demoOrders
-	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
-		o.Orders = 2 // of one customer, or nothing can come in another order
-	}
-	o.StopAtFirst = b.Expected != ""
-	result, err := s.Run(ctx, b.Target, o)
-	if err != nil {
-		return result, err
-	}
-	result.Expected = properties.Pass
-	if b.Expected != "" {
-		result.Expected, result.ExpectedProperty = properties.Fail, b.Expected
-	}
-	result.CaughtBy = report.CaughtBy(result)
-	return result, nil
-}
-
-// demoFamily is what the demonstration shows unless it is asked for others.
+// demoFamily is the family of built-in targets that the demo tests by default.
 const demoFamily = "polling"
 
-// choose returns the built-in targets of these names, in the order of the list;
-// when there are no names those of one family that are for the broker.
-func choose(names []string, broker string) ([]builtin.Builtin, error) {
+// selectDemoTargets returns the built-in targets with the given names, in the order of the
+// built-in list. Without names it returns the default targets for the broker.
+func selectDemoTargets(names []string, broker string) ([]builtin.Builtin, error) {
 	all := builtin.All()
 	if names == nil {
 		return slices.DeleteFunc(all, func(b builtin.Builtin) bool {
@@ -155,13 +156,13 @@ func choose(names []string, broker string) ([]builtin.Builtin, error) {
 	wanted := map[string]bool{}
 	for _, name := range names {
 		name = strings.TrimSpace(name)
-		if !slices.Contains(builtinNames(), name) {
-			return nil, badInput("--only: %q is no built-in target; there are %s", name, strings.Join(builtinNames(), ", "))
+		if _, ok := builtin.Find(name); !ok {
+			return nil, exit.BadInput("--only: %q is not a built-in target; choose from %s", name, joinBuiltinNames())
 		}
 		wanted[name] = true
 	}
 	if len(wanted) == 0 {
-		return nil, badInput("--only names no target; there are %s", strings.Join(builtinNames(), ", "))
+		return nil, exit.BadInput("--only names no target; choose from %s", joinBuiltinNames())
 	}
 	return slices.DeleteFunc(all, func(b builtin.Builtin) bool { return !wanted[b.Name] }), nil
 }

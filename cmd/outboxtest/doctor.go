@@ -10,133 +10,150 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-func (a *app) doctor() *cobra.Command {
-	var f flags
-	var clean bool
+// doctorCommand is outboxtest doctor.
+type doctorCommand struct {
+	app     *app
+	servers serverFlags
+	output  output.Flags
+	clean   bool
+}
+
+func newDoctorCommand(a *app) *cobra.Command {
+	c := &doctorCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "doctor [TARGET]",
-		Short: "What is installed, what would be used, what is missing; is the manifest sound",
-		Long: `doctor starts the servers that a run would use and says which they are, or what
-is missing. With a TARGET it tries the manifest step by step, without any fault:
-the build, the schema, the app's start, one order, that it is seen committed, the
-relay's start, one event in the broker, that it is understood, one effect of each
-consumer, and that everything passed the proxies. It stops at the first step that
-is wrong, and says how to mend it. Then it makes the fault-free runs: what they do
-not show, no fault can be judged by. At last it says how fast the target is, how
-long a sweep will take, and which settings to lower.
-Without a TARGET it does the same with a built-in reference.
+		Short: "Check that the servers start and that a manifest works",
+		Long: `doctor starts the servers that a run would use. It prints which servers they are,
+or what is missing.
 
-With --clean it does none of this: it removes the processes and folders on this machine,
-and the containers, networks and images, that runs have left which were killed together
-with their guard.`,
+Then it tries TARGET step by step, without any fault. It checks that:
+  - the build and the schema work, and the app starts;
+  - one order is placed and seen as committed;
+  - the relay starts, and one event reaches the broker and can be read;
+  - each consumer applies the event;
+  - all connections go through the proxies.
+It stops at the first step that fails, and says how to fix it.
+
+Next it does the fault-free runs. A sweep can only test what these runs show. Last,
+it prints how fast the target is, how long a sweep will take, and which settings to
+lower. Without TARGET, doctor uses a built-in reference.
+
+With --clean, doctor only cleans up. If a run and its guard process are both killed,
+they leave processes, folders, containers, networks and images. --clean removes them.`,
 		Example: `  outboxtest doctor
   outboxtest doctor my-outbox.yaml
   outboxtest doctor --postgres postgres://me:secret@localhost:5432/postgres
   outboxtest doctor --clean`,
-		Args: args(cobra.MaximumNArgs(1)),
+		Args: withUsage(cobra.MaximumNArgs(1)),
+		RunE: a.recordVerdict(c.run),
 	}
-	f.servers(cmd)
-	f.machine(cmd)
-	cmd.Flags().BoolVar(&clean, "clean", false, "remove the processes, folders and containers that dead runs have left, and do nothing else")
-	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-		if clean {
-			return a.clean(cmd, args)
-		}
-		name := ""
-		if len(args) == 1 {
-			name = args[0]
-		}
-		return concluded(a.examination(cmd, name, f))
-	})
+	c.servers.addTo(cmd)
+	c.output.AddJSON(cmd)
+	cmd.Flags().BoolVar(&c.clean, "clean", false, "only remove the processes, folders and containers that killed runs left behind")
 	return cmd
 }
 
-// concluded is the verdict of an examination; one that ended with an error has none.
-func concluded(found harness.Examination, err error) (properties.Verdict, error) {
-	if err != nil {
-		return "", err
+func (c *doctorCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
+	if c.clean {
+		if len(args) > 0 || cmd.Flags().Changed("json") {
+			return "", exit.BadInput("doctor --clean only removes what killed runs left behind: leave out the target and --json")
+		}
+		return properties.Pass, cleanLeftovers(cmd.Context(), notePrinter{c.app.stdout})
 	}
-	return found.Verdict(), nil
+	found, err := c.examine(cmd, cmd.Flags().Arg(0))
+	return found.Verdict(), err
 }
 
-// examination examines a target and tells what it finds. A step that an error told is
-// the target's: bad input, and returned with what was found until then.
-func (a *app) examination(cmd *cobra.Command, name string, f flags) (found harness.Examination, err error) {
-	o, err := f.options(a, cmd)
+// examine tries a target step by step and prints the findings. If a step fails with an error,
+// the target is to blame: examine returns bad input, together with the findings so far.
+func (c *doctorCommand) examine(cmd *cobra.Command, targetName string) (found harness.Examination, err error) {
+	o, err := c.servers.options(c.app, cmd)
 	if err != nil {
 		return found, err
 	}
-	out, err := a.output(f.json)
+	out, err := c.output.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return found, err
 	}
-	say := notes{out.text, out.color}
-	say.note("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
-	target, err := examined(name, say)
-	if err != nil {
-		return found, errors.Join(err, unsound(name, err, say, out))
+	notes := notePrinter{out.Text}
+	notes.print("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
+	if targetName == "" {
+		targetName = builtin.All()[0].Name // the list starts with a reference, which is known to pass
+		notes.print("target", "%s, built in: name your own target to check that instead", targetName)
 	}
-	o.Progress = a.meter.of(target.Ref)
-	one := o // a trial at a time: nothing is measured beside others
-	one.Jobs = cmp.Or(o.Jobs, 1)
-	err = a.session(cmd.Context(), one, func(s *harness.Session) error {
+	target, err := findTarget(targetName)
+	if problems, ok := errors.AsType[targets.Problems](err); ok {
+		step := invalidManifestStep(problems)
+		notes.printStep(step)
+		err = errors.Join(err, out.WriteJSON(newDoctorJSON(targetName, harness.Examination{Steps: []diagnosis.Step{step}})))
+	}
+	if err != nil {
+		return found, err
+	}
+	o.Progress = c.app.meter.ForTarget(target.Ref)
+	sessionOptions := o
+	sessionOptions.Jobs = cmp.Or(o.Jobs, 1) // parallel trials would disturb the measurements
+	err = c.app.withSession(cmd.Context(), sessionOptions, func(s *harness.Session) error {
 		found, err = s.Examine(cmd.Context(), target, o, func(step diagnosis.Step) {
-			a.meter.clear()
-			say.step(step)
+			c.app.meter.Clear()
+			notes.printStep(step)
 			if step.Name == diagnosis.Links && step.State == diagnosis.OK {
-				say.note("next", "the runs without faults, which measure how fast it is")
+				notes.print("next", "the fault-free runs, which measure how fast the target is")
 			}
 		})
 		return err
 	})
-	a.meter.clear()
 	if err != nil {
 		return found, err
 	}
-	say.told(target.Ref, found)
-	if err := out.object(objectOf(target.Ref, found)); err != nil {
+	notes.printSummary(target.Ref, found)
+	if err := out.WriteJSON(newDoctorJSON(target.Ref, found)); err != nil {
 		return found, err
 	}
 	if wrong := found.Wrong(); wrong != nil && !wrong.Seen {
-		return found, badInput("%s is not ready: the step %s is wrong, see its mend", target.Ref, wrong.Name)
+		return found, exit.BadInput("%s is not ready: the step %s failed; see the fix above", target.Ref, wrong.Name)
 	}
 	return found, nil
 }
 
-// unsound tells of a manifest with mistakes, which are the error itself; of any other
-// error it tells nothing.
-func unsound(name string, err error, say notes, out output) error {
-	problems, ok := errors.AsType[targets.Problems](err)
-	if !ok {
-		return nil
-	}
+// invalidManifestStep returns the failed step for a manifest that has mistakes.
+func invalidManifestStep(problems targets.Problems) diagnosis.Step {
 	step := diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: "1 mistake"}
 	if n := len(problems); n > 1 {
 		step.What = fmt.Sprintf("%d mistakes", n)
 	}
-	say.step(step)
 	for _, p := range problems {
 		step.Evidence = append(step.Evidence, p.String())
 	}
-	return out.object(objectOf(name, harness.Examination{Steps: []diagnosis.Step{step}}))
+	return step
 }
 
-// examined is the target that doctor runs: the user's own, or a reference that
-// is known to pass.
-func examined(name string, say notes) (targets.Target, error) {
-	if name != "" {
-		return findTarget(name)
+// doctorJSON is the JSON object of doctor --json. It has the steps, and the result of the
+// fault-free runs if doctor got that far.
+type doctorJSON struct {
+	Version     int                    `json:"version"`
+	Target      string                 `json:"target"`
+	Verdict     properties.Verdict     `json:"verdict"`
+	Steps       []diagnosis.Step       `json:"steps"`
+	Transaction *diagnosis.Transaction `json:"transaction,omitempty"`
+	Pace        *diagnosis.Pace        `json:"pace,omitempty"`
+	Estimate    *harness.Estimate      `json:"estimate,omitempty"`
+	Advice      []string               `json:"advice,omitempty"`
+	*harness.Result
+}
+
+func newDoctorJSON(target string, e harness.Examination) doctorJSON {
+	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Estimate: e.Estimate, Result: e.Result}
+	if e.Wrong() == nil {
+		o.Pace, o.Transaction = e.Pace, e.Transaction
 	}
-	for _, b := range builtin.All() {
-		if b.Expected == "" {
-			say.note("target", "%s, built in: name a target to have it examined instead", b.Name)
-			return b.Target, nil
-		}
-	}
-	return targets.Target{}, fmt.Errorf("there is no built-in reference")
+	return o
 }

@@ -2,69 +2,60 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"runtime"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// notes writes what doctor finds, a line each, as it finds it.
-type notes struct {
-	w     io.Writer
-	color bool
-}
+// notePrinter prints the lines of doctor and init. Each line has a label and a text.
+type notePrinter struct{ out output.Stream }
 
-// The columns of doctor's lines.
+// The widths of the columns.
 const (
-	nameColumn  = 11
-	stateColumn = 6
+	labelWidth = 11
+	stateWidth = 6
 )
 
-// note writes something that is no step.
-func (n notes) note(what, format string, args ...any) {
-	n.line(fmt.Sprintf("%-*s", nameColumn, what), nameColumn, fmt.Sprintf(format, args...))
+func (n notePrinter) print(label, format string, args ...any) {
+	n.printWrapped(fmt.Sprintf("%-*s", labelWidth, label), labelWidth, fmt.Sprintf(format, args...))
 }
 
-// step writes what became of a step.
-func (n notes) step(s diagnosis.Step) {
-	state, as := "-", properties.Verdict("")
+// printStep prints a step of doctor, with a column for its state.
+func (n notePrinter) printStep(s diagnosis.Step) {
+	state, colored := "-", "-"
 	switch s.State {
 	case diagnosis.OK:
-		state, as = "ok", properties.Pass
+		state, colored = "ok", report.Mark(properties.Pass, "ok", n.out.Color)
 	case diagnosis.Wrong:
-		state, as = "WRONG", properties.Fail
+		state, colored = "WRONG", report.Mark(properties.Fail, "WRONG", n.out.Color)
 	}
-	padded := fmt.Sprintf("%-*s", stateColumn, state)
-	if as != "" {
-		padded = report.Mark(as, state, n.color) + padded[len(state):]
-	}
-	n.line(fmt.Sprintf("%-*s", nameColumn, s.Name)+" "+padded, nameColumn+1+stateColumn, s.What)
+	n.printWrapped(fmt.Sprintf("%-*s %s%*s", labelWidth, s.Name, colored, stateWidth-len(state), ""), labelWidth+1+stateWidth, s.What)
 }
 
-// line writes a text behind its heading, which is so wide, in as many lines as it
-// takes.
-func (n notes) line(heading string, width int, text string) {
-	for i, line := range report.Fold(strings.Repeat(" ", width+1), text) {
+// printWrapped prints a text after its heading, and indents the following lines by the heading's width.
+func (n notePrinter) printWrapped(heading string, headingWidth int, text string) {
+	for i, line := range report.Fold(strings.Repeat(" ", headingWidth+1), text) {
 		if i == 0 {
 			line = strings.TrimRight(heading+" "+strings.TrimSpace(line), " ")
 		}
-		fmt.Fprintln(n.w, line)
+		fmt.Fprintln(n.out, line)
 	}
 }
 
-// told writes what follows the steps.
-func (n notes) told(target string, e harness.Examination) {
+// printSummary prints what follows the steps: whether the target is ready for a sweep, and why.
+func (n notePrinter) printSummary(target string, e harness.Examination) {
 	if wrong := e.Wrong(); wrong != nil {
-		n.wrong(target, *wrong)
+		n.printFailedStep(target, *wrong)
 		if e.Result != nil && e.Result.Verdict == properties.Fail {
-			n.judged(*e.Result)
-			n.note("not ready", "one trial without any fault shows that it is the outbox: a property is violated")
+			n.printVerdicts(*e.Result)
+			n.print("not ready", "the bug is in the outbox: a trial without any fault violates a property")
 		}
 		return
 	}
@@ -72,140 +63,116 @@ func (n notes) told(target string, e harness.Examination) {
 		return
 	}
 	if t := e.Transaction; t != nil {
-		n.note("transaction", "%s", t.What)
+		n.print("transaction", "%s", t.What)
 		for _, line := range t.Evidence {
-			n.note("", "%s", line)
+			n.print("", "%s", line)
 		}
 	}
 	if e.Result.Caveat != "" {
-		n.note("note", "%s", e.Result.Caveat)
+		n.print("note", "%s", e.Result.Caveat)
 	}
-	n.judged(*e.Result)
-	n.pace(e)
+	n.printVerdicts(*e.Result)
+	n.printTimings(e)
 	switch passed := e.Result.Verdict == properties.Pass; {
 	case passed && e.Pace != nil && e.Pace.Stranded:
-		n.note("ready", "for a verdict, which will be fail: the run shows how the event is lost, and where else: outboxtest run %s", e.Result.Target)
+		n.print("ready", "for a verdict, which will be fail: the run shows how and where events are lost: outboxtest run %s", e.Result.Target)
 	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.Two:
-		n.note("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
+		n.print("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
 	case passed:
-		n.note("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
+		n.print("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
 	case e.Result.Verdict == properties.Fail:
-		n.note("not ready", "a property is violated without any fault: mend that first")
+		n.print("not ready", "a property is violated without any fault: fix that first")
 	default:
-		n.note("not ready", "the fault-free runs do not show enough to judge by: a pass would not be earned")
+		n.print("not ready", "the fault-free runs show too little, so a pass would prove nothing")
 	}
 }
 
-// wrong writes how to mend a step, and what there is to look at.
-func (n notes) wrong(target string, s diagnosis.Step) {
+// printFailedStep prints the fix for a step, and the evidence.
+func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 	if s.Mend != "" {
-		n.note("mend", "%s", s.Mend)
+		n.print("fix", "%s", s.Mend)
 	}
 	for _, e := range s.Evidence {
-		printLines(n.w, report.Fold("  ", e))
+		output.PrintLines(n.out, report.Fold("  ", e))
 	}
-	n.note("not ready", "%s comes as far as the step %s; what follows was not tried", target, s.Name)
+	n.print("not ready", "%s fails at the step %s; the later steps were not tried", target, s.Name)
 }
 
-// judged tells what the fault-free runs show, and what they do not.
-func (n notes) judged(r harness.Result) {
+// printVerdicts prints the verdict of each property on the fault-free runs, and the reasons for an unknown.
+func (n notePrinter) printVerdicts(r harness.Result) {
 	for _, p := range r.Properties {
 		text := string(p.Verdict)
 		if !p.Claimed {
 			text += " (not claimed: for information)"
 		}
-		n.note("judged", "%s: %s", p.Name, text)
+		n.print("judged", "%s: %s", p.Name, text)
 		for _, v := range p.Violations {
-			printLines(n.w, append(report.Fold("  ", v.Summary), report.Details(v)...))
+			output.PrintLines(n.out, append(report.Fold("  ", v.Summary), report.Details(v)...))
 		}
 	}
 	for _, reason := range report.Reasons(r) {
-		printLines(n.w, report.Fold("  ", "not known: "+reason))
+		output.PrintLines(n.out, report.Fold("  ", "not known: "+reason))
 	}
 }
 
-// pace tells how fast the target is, and what that means for a sweep.
-func (n notes) pace(e harness.Examination) {
+// printTimings prints how fast the target is, and how long a sweep will take.
+func (n notePrinter) printTimings(e harness.Examination) {
 	if e.Pace == nil {
 		return
 	}
 	if processors := runtime.NumCPU(); e.Load > 1.5*float64(processors) {
-		n.note("busy", "%.0f processes wanted this machine's %d processors before this began: the times below are longer than on a quiet machine", e.Load, processors)
+		n.print("busy", "the load was %.0f on this machine's %d processors before doctor started, so the times below are longer than on an idle machine", e.Load, processors)
 	}
 	var starts []string
 	for _, role := range []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer} {
 		if d := e.Pace.Starts[role]; d > 0 {
-			starts = append(starts, fmt.Sprintf("the %s %s", role, short(d)))
+			starts = append(starts, fmt.Sprintf("the %s %s", role, roundMeasurement(d)))
 		}
 	}
 	if len(starts) > 0 {
-		n.note("start", "%s", strings.Join(starts, ", "))
+		n.print("start", "%s", strings.Join(starts, ", "))
 	}
 	if e.Pace.Poll > 0 {
-		n.note("poll", "the relay looks every %s when there is nothing to do", short(e.Pace.Poll))
+		n.print("poll", "the relay polls every %s when it is idle", roundMeasurement(e.Pace.Poll))
 	}
 	if e.Pace.Event > 0 {
-		n.note("drain", "an event is out %s after its order, %s at the latest", short(e.Pace.Event), short(e.Pace.Slowest))
+		n.print("drain", "an event is published %s after its order, %s at the latest", roundMeasurement(e.Pace.Event), roundMeasurement(e.Pace.Slowest))
 	}
 	if e.Pace.Stranded {
-		n.note("return", "an event in the hands of a relay that was killed is LOST: outboxtest run tells more")
+		n.print("recovery", "if the relay is killed while it holds an event, the event is LOST: outboxtest run shows the details")
 	} else if e.Pace.Return > 0 {
-		n.note("return", "an event in the hands of a relay that died is out %s later, with the start of the next one", short(e.Pace.Return))
+		n.print("recovery", "if the relay is killed while it holds an event, the event is published %s later, including the restart", roundMeasurement(e.Pace.Return))
 	}
 	if est := e.Estimate; est != nil {
-		n.note("sweep", "about %s: %d cells in %d trials, %d at a time; second faults come to them, and --orders 1 takes less", between(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
+		n.print("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimateRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
 	}
 	for _, text := range e.Advice {
-		n.note("lower", "%s", text)
+		n.print("lower", "%s", text)
 	}
 }
 
-// between is a span of time as a person says it.
-func between(least, most time.Duration) string {
-	a, b := rough(least), rough(most)
-	if a == b {
-		return a
+func formatEstimateRange(shortest, longest time.Duration) string {
+	from, to := formatEstimate(shortest), formatEstimate(longest)
+	if from == to {
+		return from
 	}
-	return a + " to " + b
+	return from + " to " + to
 }
 
-// rough is a time as exact as an estimate is.
-func rough(d time.Duration) string {
+// formatEstimate rounds strongly, so that an estimate does not look exact.
+func formatEstimate(d time.Duration) string {
 	switch {
 	case d < 90*time.Second:
-		return fmt.Sprintf("%d seconds", max(5, int((d+2500*time.Millisecond)/(5*time.Second))*5))
+		return fmt.Sprintf("%.0f seconds", max(5, d.Round(5*time.Second).Seconds()))
 	case d < 90*time.Minute:
-		return fmt.Sprintf("%d minutes", int((d+30*time.Second)/time.Minute))
+		return fmt.Sprintf("%.0f minutes", d.Round(time.Minute).Minutes())
 	}
 	return fmt.Sprintf("%.1f hours", d.Hours())
 }
 
-// short is a measured time.
-func short(d time.Duration) string {
+func roundMeasurement(d time.Duration) time.Duration {
 	if d >= time.Second {
-		return d.Round(100 * time.Millisecond).String()
+		return d.Round(100 * time.Millisecond)
 	}
-	return d.Round(time.Millisecond).String()
-}
-
-// object is what doctor writes as JSON: the steps, and the result of the fault-free
-// runs, if it came to them.
-type object struct {
-	Version     int                    `json:"version"`
-	Target      string                 `json:"target"`
-	Verdict     properties.Verdict     `json:"verdict"`
-	Steps       []diagnosis.Step       `json:"steps"`
-	Transaction *diagnosis.Transaction `json:"transaction,omitempty"`
-	Pace        *diagnosis.Pace        `json:"pace,omitempty"`
-	Estimate    *harness.Estimate      `json:"estimate,omitempty"`
-	Advice      []string               `json:"advice,omitempty"`
-	*harness.Result
-}
-
-func objectOf(target string, e harness.Examination) object {
-	o := object{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Estimate: e.Estimate, Result: e.Result}
-	if e.Wrong() == nil {
-		o.Pace, o.Transaction = e.Pace, e.Transaction
-	}
-	return o
+	return d.Round(time.Millisecond)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -18,7 +19,7 @@ func TestDoctorSaysWhatTheVerdictWillBe(t *testing.T) {
 		true:  "ready       for a verdict, which will be fail",
 	} {
 		var b bytes.Buffer
-		notes{w: &b}.told("mine.yaml", harness.Examination{
+		notePrinter{output.Stream{Writer: &b}}.printSummary("mine.yaml", harness.Examination{
 			Result: &harness.Result{Target: "mine.yaml", Verdict: properties.Pass},
 			Pace:   &diagnosis.Pace{Stranded: stranded},
 		})

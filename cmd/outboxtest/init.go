@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,236 +13,258 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/outboxtest/outboxtest/docs"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/propose"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// initFlags are the flags of init alone.
-type initFlags struct {
-	flags
+// initCommand is outboxtest init.
+type initCommand struct {
+	app                 *app
+	notes               notePrinter
+	servers             serverFlags
 	file, name          string
 	force, yes, noTrial bool
 	env                 []string
-	parts               map[propose.Part]*string
+	partValues          map[propose.Part]*string
 }
 
-// defaultManifest is the file that init writes.
-const defaultManifest = "outbox.yaml"
-
-func (a *app) initialize() *cobra.Command {
-	f := initFlags{parts: map[propose.Part]*string{}}
+func newInitCommand(a *app) *cobra.Command {
+	c := &initCommand{app: a, notes: notePrinter{a.stdout}, partValues: map[propose.Part]*string{}}
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
-		Short: "Write a manifest for a service: look at its folder, ask what it has to say, try it",
-		Long: `init looks at the folder of a service in Go, Python, JavaScript or Java, and at its
-SQL files, compose files and variables, and proposes a manifest: how an order gets in,
-how the tables are made, what publishes, which orders are committed, and how an event
-is read. On a terminal it asks for each; Enter takes what is proposed. Elsewhere, and
-with --yes, it takes the proposals and what the flags say, and writes nothing when
-something can be neither found nor was given.
+		Short: "Write a manifest for a service, and try it",
+		Long: `init reads the folder of a service in Go, Python, JavaScript or Java, including its
+SQL files, compose files and environment variables. Then it proposes a manifest: how
+an order is placed, how the tables are created, what publishes the events, which
+orders are committed, and how an event is read.
 
-The manifest's comments say where everything was found. Then it is tried step by
-step, as by outboxtest doctor. docs/init.md says what is looked for.`,
+On a terminal, init asks about each part, and Enter accepts the proposal. Without a
+terminal, or with --yes, it uses the proposals and the flags. If a part is neither
+found nor given by a flag, init writes nothing.
+
+Comments in the manifest say where each value was found. Last, init tries the manifest
+step by step, as outboxtest doctor does. docs/init.md lists what init looks for.`,
 		Example: `  outboxtest init
   outboxtest init services/orders --yes
   outboxtest init --yes --order 'POST /orders {"ref":"{{.Order}}"}' --start 'python3 app.py' --relay app`,
-		Args: args(cobra.MaximumNArgs(1)),
+		Args: withUsage(cobra.MaximumNArgs(1)),
+		RunE: a.recordVerdict(c.run),
 	}
-	f.servers(cmd)
+	c.servers.addTo(cmd)
 	set := cmd.Flags()
-	set.StringVar(&f.file, "file", defaultManifest, "write the manifest to `NAME` in the folder")
-	set.StringVar(&f.name, "name", "", "call the target `NAME` (default: the folder's)")
-	set.BoolVar(&f.force, "force", false, "write over a manifest that is there already")
-	set.BoolVar(&f.yes, "yes", false, "ask nothing, take what is proposed")
-	set.BoolVar(&f.noTrial, "no-trial", false, "do not try the manifest")
-	set.StringArrayVar(&f.env, "env", nil, "set a variable for the processes: `NAME=VALUE`, templates allowed; may be repeated")
+	set.StringVar(&c.file, "file", "outbox.yaml", "write the manifest to the file `NAME` in the folder")
+	set.StringVar(&c.name, "name", "", "call the target `NAME` (default: the name of the folder)")
+	set.BoolVar(&c.force, "force", false, "overwrite an existing manifest")
+	set.BoolVar(&c.yes, "yes", false, "accept all proposals without asking")
+	set.BoolVar(&c.noTrial, "no-trial", false, "do not try the manifest")
+	set.StringArrayVar(&c.env, "env", nil, "set the variable `NAME=VALUE` for the processes; VALUE may contain templates, and the flag may be repeated")
 	for _, part := range propose.Parts() {
-		f.parts[part] = set.String(string(part), "", flagOf(part).usage)
+		c.partValues[part] = set.String(string(part), "", helpForPart(part).usage)
 	}
-	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-		folder := "."
-		if len(args) == 1 {
-			folder = args[0]
-		}
-		return a.writeManifest(cmd, folder, f)
-	})
 	return cmd
 }
 
-// partFlag is what the flag of a part takes, and what it may look like on a command line.
-type partFlag struct{ usage, example string }
+// partHelp describes the flag for one part of the manifest, and gives an example value.
+type partHelp struct{ usage, example string }
 
-func flagOf(part propose.Part) partFlag {
-	kinds := manifest.BrokerKinds()
-	return map[propose.Part]partFlag{
-		propose.Order: {"how an order gets in, a `TEXT`: a request and its body, or sql and statements, or stdio",
+func helpForPart(part propose.Part) partHelp {
+	kinds := brokers.Kinds()
+	return map[propose.Part]partHelp{
+		propose.Order: {"how to place an order, as `TEXT`: an HTTP request with its body, or sql followed by statements, or stdio",
 			`'POST /orders {"ref":"{{.Order}}"}'   or 'sql INSERT ...; INSERT ...', or stdio`},
 		propose.Start: {"the `COMMAND` that starts the service",
 			`'python3 service.py'`},
-		propose.Ready: {"`WHEN` the service is up: GET /path, port, or log and a regular expression",
+		propose.Ready: {"`WHEN` the service is ready: GET /path, port, or log followed by a regular expression",
 			`'GET /healthz'`},
-		propose.Schema: {"`HOW` the tables are made: SQL files, a migration command, by app, or none",
+		propose.Schema: {"`HOW` the tables are created: SQL files, a migration command, by app, or none",
 			`schema.sql   or 'npm run migrate', or 'by app', or none`},
-		propose.Relay: {"the `COMMAND` that starts what publishes, or app if the service does",
+		propose.Relay: {"the `COMMAND` that starts the relay, or app if the service publishes the events itself",
 			`'./relay'   or app, if the service itself publishes`},
 		propose.Broker: {"the `KIND` of broker that the events go to, if nothing in the folder shows it: " + strings.Join(kinds, ", "),
 			strings.Join(kinds, "   or ")},
-		propose.Topic: {"the `SUBJECTS` that are published to, of RabbitMQ the exchanges, of Kafka the topics, of SQS the queues, if they stand in the service's text",
+		propose.Topic: {"the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues, if they are hard-coded in the service",
 			`orders.placed`},
-		propose.Committed: {"the `QUERY` for committed orders: the column with the harness's token, and the row's own id",
+		propose.Committed: {"the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id",
 			`'SELECT ref, id FROM orders'`},
-		propose.Pending: {"the `QUERY` for how many events are still to be published",
+		propose.Pending: {"the `QUERY` that counts the events that are not published yet",
 			`'SELECT count(*) FROM outbox WHERE published_at IS NULL'`},
-		propose.EventOrder: {"the `RULE` by which an event names its order, such as body:$.order",
+		propose.EventOrder: {"the `RULE` that finds the order in an event, such as body:$.order",
 			`'body:$.order'`},
-		propose.EventID: {"the `RULE` by which an event carries its id, such as header:Event-Id",
+		propose.EventID: {"the `RULE` that finds the id of an event, such as header:Event-Id",
 			`header:Event-Id`},
 	}[part]
 }
 
-func (a *app) writeManifest(cmd *cobra.Command, folder string, f initFlags) (properties.Verdict, error) {
-	path, err := f.place(folder)
+func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
+	folder := "."
+	if len(args) == 1 {
+		folder = args[0]
+	}
+	path, err := c.manifestPath(folder)
 	if err != nil {
 		return "", err
 	}
-	if _, err := f.options(a, cmd); err != nil {
+	if _, err := c.servers.options(c.app, cmd); err != nil {
 		return "", err
 	}
-	say := notes{a.out, color(a.outIsTerminal)}
-	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), f.named(folder))
+	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), cmp.Or(c.name, folderName(folder)))
 	if err != nil {
-		return "", badInput("%w", err)
+		return "", exit.BadInput("%v", err)
 	}
-	if err := f.give(cmd, p); err != nil {
+	if err := c.applyFlags(cmd, p); err != nil {
 		return "", err
 	}
-	say.note("looked at", "%s", p.Looked())
-	if err := a.answers(cmd, folder, p, f, say); err != nil {
+	c.notes.print("looked at", "%s", p.Looked())
+	if err := c.completeProposal(cmd, folder, p); err != nil {
 		return "", err
 	}
-	text, err := p.Write(f.file)
+	text, err := p.Write(c.file)
 	if err != nil {
-		return "", flagged(err)
+		return "", blameFlags(err)
 	}
-	if err := a.leaveManifest(path, text, f.force, say); err != nil {
+	if err := c.saveManifest(path, text); err != nil {
 		return "", err
 	}
-	if f.noTrial {
-		say.note("next", "outboxtest doctor %s", path)
+	if c.noTrial {
+		c.notes.print("next", "outboxtest doctor %s", path)
 		return properties.Pass, nil
 	}
-	return a.tryManifest(cmd, path, text, f, say)
+	return c.tryManifest(cmd, path, text)
 }
 
-// place is the path of the manifest, which must not be there yet.
-func (f *initFlags) place(folder string) (string, error) {
+// manifestPath returns where the manifest will be written. Without --force, that file must not exist.
+func (c *initCommand) manifestPath(folder string) (string, error) {
 	info, err := os.Stat(folder)
-	switch {
+	switch ext := filepath.Ext(c.file); {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", badInput("there is no folder %s", folder)
+		return "", exit.BadInput("there is no folder %s", folder)
 	case err != nil:
-		return "", badInput("look at the folder: %w", err)
+		return "", exit.BadInput("read the folder: %v", err)
 	case !info.IsDir():
-		return "", badInput("%s is a file: name the service's folder", folder)
+		return "", exit.BadInput("%s is a file: name the service's folder", folder)
+	case c.file != filepath.Base(c.file) || c.file == "." || c.file == "..":
+		return "", exit.BadInput("--file %s: give a name without a folder: the manifest must be in the service's folder, because its paths are relative", c.file)
+	case ext != ".yaml" && ext != ".yml":
+		return "", exit.BadInput("--file %s: the name must end with .yaml", c.file)
 	}
-	if f.file != filepath.Base(f.file) || f.file == "." || f.file == ".." {
-		return "", badInput("--file %s: give a name without a folder: the manifest's paths start where it lies, which is the service's folder", f.file)
-	}
-	if ext := filepath.Ext(f.file); ext != ".yaml" && ext != ".yml" {
-		return "", badInput("--file %s: let it end with .yaml", f.file)
-	}
-	path := filepath.Join(folder, f.file)
+	path := filepath.Join(folder, c.file)
 	info, err = os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
-		return "", badInput("--file %s: %s is a folder; give another name", f.file, path)
-	case err == nil && !f.force:
-		return "", badInput("%s is there already: give --force to write it anew, or --file with another name", path)
+		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.file, path)
+	case err == nil && !c.force:
+		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name", path)
 	}
 	return path, nil
 }
 
-// named is the target's name: the folder's, if none was given.
-func (f *initFlags) named(folder string) string {
-	if f.name != "" {
-		return f.name
-	}
-	if whole, err := filepath.Abs(folder); err == nil {
-		return filepath.Base(whole)
+func folderName(folder string) string {
+	if absolute, err := filepath.Abs(folder); err == nil {
+		return filepath.Base(absolute)
 	}
 	return folder
 }
 
-// give takes what the flags say.
-func (f *initFlags) give(cmd *cobra.Command, p *propose.Proposal) error {
+// applyFlags overrides the proposal with the values of the flags.
+func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error {
 	for _, part := range propose.Parts() {
 		if !cmd.Flags().Changed(string(part)) {
 			continue
 		}
-		if err := p.Set(part, *f.parts[part]); err != nil {
-			return badInput("--%w", err)
+		if err := p.Set(part, *c.partValues[part]); err != nil {
+			return exit.BadInput("--%v", err)
 		}
 	}
-	for _, variable := range f.env {
+	for _, variable := range c.env {
 		name, value, ok := strings.Cut(variable, "=")
 		if !ok {
-			return badInput("--env %s: give NAME=VALUE", variable)
+			return exit.BadInput("--env %s: give NAME=VALUE", variable)
 		}
 		if err := p.SetEnv(name, value); err != nil {
-			return badInput("--env %s: %w", variable, err)
+			return exit.BadInput("--env %s: %v", variable, err)
 		}
 	}
 	return nil
 }
 
-// flagged tells mistakes of the manifest by the flags that made them.
-func flagged(err error) error {
+// completeProposal asks the user about each part. If nobody can answer, it checks that no part is
+// missing, and prints the values that it uses.
+func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *propose.Proposal) error {
+	unsupported, supported := strings.Join(p.OtherBrokers(), ", "), propose.Brokers("and")
+	if unsupported != "" {
+		c.notes.print("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
+	}
+	setByFlag := func(part propose.Part) bool { return cmd.Flags().Changed(string(part)) }
+	if c.app.interactive && !c.yes {
+		return dialogue.Ask(cmd.Context(), c.app.stdin, c.app.stderr, p, setByFlag)
+	}
+	if unsupported != "" && !setByFlag(propose.Relay) {
+		return exit.BadInput("nothing was written: the service publishes to %s, and init knows only the clients of %s; if the service also publishes to one of those, name its relay: --relay %s",
+			unsupported, supported, helpForPart(propose.Relay).example)
+	}
+	var missing []string
+	for _, lack := range p.Missing() {
+		missing = append(missing, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, helpForPart(lack.Part).example))
+	}
+	if len(missing) > 0 {
+		return exit.BadInput("nothing was written, because these parts were neither found in %s nor given by a flag:\n%s", folder, strings.Join(missing, "\n"))
+	}
+	for _, part := range propose.Parts() {
+		// A topic that was not found is printed too, because the service may then publish where the harness does not read.
+		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
+			c.notes.print(string(part), "%s", cmp.Or(value, "-"))
+			for _, line := range p.Why(part) {
+				output.PrintLines(c.app.stdout, report.Fold("              ", line))
+			}
+		}
+	}
+	return nil
+}
+
+// blameFlags rewrites the mistakes of a manifest, so that each names the flag that caused it.
+func blameFlags(err error) error {
 	problems, ok := errors.AsType[targets.Problems](err)
 	if !ok {
 		return err
 	}
 	var lines []string
 	for _, problem := range problems {
-		at := problem.Key
+		source := problem.Key
 		if part := propose.PartOf(problem.Key); part != "" {
-			at = "--" + string(part)
+			source = "--" + string(part)
 		} else if problem.Key == "name" {
-			at = "--name"
+			source = "--name"
 		}
-		lines = append(lines, "  "+at+": "+problem.Text)
+		lines = append(lines, "  "+source+": "+problem.Text)
 	}
-	return badInput("the manifest would not be sound, and nothing was written:\n%s", strings.Join(lines, "\n"))
+	return exit.BadInput("the manifest would not be valid, so nothing was written:\n%s", strings.Join(lines, "\n"))
 }
 
-// leaveManifest writes the manifest, and the schema that its first line names.
-func (a *app) leaveManifest(path string, text []byte, force bool, say notes) error {
-	schema := filepath.Join(filepath.Dir(path), propose.SchemaFile)
-	also := ", and " + propose.SchemaFile + " beside it for editors"
-	old, err := os.ReadFile(schema)
+// saveManifest writes the manifest, and the JSON schema that the manifest's first line refers to.
+func (c *initCommand) saveManifest(path string, text []byte) error {
+	schemaPath := filepath.Join(filepath.Dir(path), propose.SchemaFile)
+	schemaNote := ", and " + propose.SchemaFile + " beside it for editors"
+	old, err := os.ReadFile(schemaPath)
 	switch {
 	case err == nil && bytes.Equal(old, docs.ManifestSchema()):
-	case err == nil && !force:
-		also = "; " + propose.SchemaFile + " is there already, of another version: --force writes it anew"
+	case err == nil && !c.force:
+		schemaNote = "; " + propose.SchemaFile + " exists in another version: --force overwrites it"
 	default:
-		if err := whole.Bytes(schema, docs.ManifestSchema()); err != nil {
-			return badInput("write the schema for editors: %w", err)
+		if err := whole.Bytes(schemaPath, docs.ManifestSchema()); err != nil {
+			return exit.BadInput("write the schema for editors: %v", err)
 		}
 	}
 	if err := whole.Bytes(path, text); err != nil {
-		return badInput("write the manifest: %w", err)
+		return exit.BadInput("write the manifest: %v", err)
 	}
-	say.note("wrote", "%s", path+also)
+	c.notes.print("wrote", "%s", path+schemaNote)
 	return nil
-}
-
-// missing tells what was neither found nor given, with the flags for it.
-func missing(folder string, lacks []propose.Lack) error {
-	var lines []string
-	for _, lack := range lacks {
-		lines = append(lines, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, flagOf(lack.Part).example))
-	}
-	return badInput("this was neither found in %s nor given, and nothing was written:\n%s", folder, strings.Join(lines, "\n"))
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,10 +10,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"github.com/rogpeppe/go-internal/txtar"
 	"golang.org/x/sys/unix"
+
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
 )
 
 // terminal is a pseudo terminal that a command runs on.
@@ -81,27 +80,19 @@ func (x *terminal) ends(t *testing.T) int {
 	t.Helper()
 	err := x.cmd.Wait()
 	<-x.read
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
+	var exitErr *exec.ExitError
+	if err != nil && !errors.As(err, &exitErr) {
 		t.Fatal(err)
 	}
 	return x.cmd.ProcessState.ExitCode()
 }
 
-// shop is the service of init_python.txtar.
+// shop copies the Python service of testdata/shop into a new folder.
 func shop(t *testing.T) string {
 	t.Helper()
-	a, err := txtar.ParseFile("testdata/init_python.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
-	for _, f := range a.Files {
-		if name, ok := strings.CutPrefix(f.Name, "shop/"); ok {
-			if err := os.WriteFile(filepath.Join(dir, name), f.Data, 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
+	if err := os.CopyFS(dir, os.DirFS("testdata/shop")); err != nil {
+		t.Fatal(err)
 	}
 	return dir
 }
@@ -117,7 +108,7 @@ func TestInitAsksFiveQuestions(t *testing.T) {
 	x.answer(t, "4/5  Which query shows the committed orders?", "\n")
 	x.answer(t, "5/5  How is an event read?", "bdy:$.order\n")
 	x.answer(t, "bdy", "body:$.order\n")
-	x.answer(t, "Where is its own id?", "header:Event-Id\r\n")
+	x.answer(t, "Where is the event's own id?", "header:Event-Id\r\n")
 	if status := x.ends(t); status != 0 {
 		t.Fatalf("it ends with %d:\n%s", status, x.said.get())
 	}
@@ -140,7 +131,7 @@ func TestInitAsksForTheBroker(t *testing.T) {
 	}
 	x := onTerminal(t, dir, "init", "--no-trial", "--order", `POST /orders {"ref":"{{.Order}}"}`, "--start", "./service", "--schema", "none", "--relay", "./relay",
 		"--committed", "SELECT ref FROM orders", "--pending", "", "--event-order", "body:$.ref", "--event-id", "header:message-id")
-	x.answer(t, "Which broker do they go to?", "\n")
+	x.answer(t, "Which broker do the events go to?", "\n")
 	x.answer(t, "There is nothing to propose here", "mqtt\n")
 	x.answer(t, "no kind of broker that is supported", "rabbitmq\n")
 	if status := x.ends(t); status != 0 {
@@ -157,7 +148,7 @@ func TestCtrlCAtAQuestion(t *testing.T) {
 		key    string
 		status int
 		says   string
-	}{{"\x03", statusInterrupted, "outboxtest: interrupted"}, {"\x04", statusBadInput, "the input ended before the last question: nothing was written"}} {
+	}{{"\x03", exit.StatusInterrupted, "outboxtest: interrupted"}, {"\x04", exit.StatusBadInput, "the input ended before the last question: nothing was written"}} {
 		dir := shop(t)
 		before, err := os.ReadDir(dir)
 		if err != nil {
@@ -172,33 +163,5 @@ func TestCtrlCAtAQuestion(t *testing.T) {
 		if after, err := os.ReadDir(dir); err != nil || len(after) != len(before) {
 			t.Errorf("it left %v (%v)", after, err)
 		}
-	}
-}
-
-// TestLinesGiveUp: a wait for an answer ends with its context.
-func TestLinesGiveUp(t *testing.T) {
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	defer w.Close()
-	in := &lines{f: r}
-	if _, err := w.WriteString("one\r\ntwo\nthr"); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{"one", "two"} {
-		if got, err := in.next(t.Context()); got != want || err != nil {
-			t.Errorf("%q (%v), want %q", got, err, want)
-		}
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if got, err := in.next(ctx); !errors.Is(err, ctx.Err()) || ctx.Err() == nil {
-		t.Errorf("%q (%v)", got, err)
-	}
-	w.Close()
-	if got, err := in.next(t.Context()); !errors.Is(err, io.EOF) {
-		t.Errorf("%q (%v)", got, err)
 	}
 }

@@ -10,38 +10,39 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// tryManifest examines what was written as doctor does, and says what to do next. The
-// manifest stays, whatever is found.
-func (a *app) tryManifest(cmd *cobra.Command, path string, text []byte, f initFlags, say notes) (properties.Verdict, error) {
-	fmt.Fprintln(a.out)
-	found, err := a.examination(cmd, path, f.flags)
+// tryManifest runs doctor on the new manifest, and prints what to do next. The manifest is kept
+// even if a step fails.
+func (c *initCommand) tryManifest(cmd *cobra.Command, path string, text []byte) (properties.Verdict, error) {
+	fmt.Fprintln(c.app.stdout)
+	doctor := doctorCommand{app: c.app, servers: c.servers}
+	found, err := doctor.examine(cmd, path)
 	switch wrong := found.Wrong(); {
 	case wrong != nil:
-		say.note("next", "%s", afterWrong(path, text, wrong.Name))
+		c.notes.print("next", "%s, and try it again: outboxtest doctor %s", adviceForFailedStep(path, text, wrong.Name), path)
 	case err != nil && cmd.Context().Err() == nil:
-		say.note("next", "%s is written; mend what follows, and try it: outboxtest doctor %s", path, path)
+		c.notes.print("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
 	case err == nil && found.Verdict() != properties.Pass:
-		say.note("next", "the manifest holds; mend the outbox, and try it again: outboxtest doctor %s", path)
+		c.notes.print("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
 	}
-	return concluded(found, err)
+	return found.Verdict(), err
 }
 
-// afterWrong says which key to edit after a step was wrong.
-func afterWrong(path string, text []byte, step string) string {
-	var at []string
-	for _, key := range keysOf(step) {
-		if line := lineOf(string(text), key); line > 0 {
-			at = append(at, fmt.Sprintf("%s (line %d)", key, line))
+// adviceForFailedStep names the keys of the manifest that the user should edit.
+func adviceForFailedStep(path string, text []byte, step string) string {
+	var places []string
+	for _, key := range keysForStep(step) {
+		if line := lineOfKey(string(text), key); line > 0 {
+			places = append(places, fmt.Sprintf("%s (line %d)", key, line))
 		}
 	}
-	if len(at) == 0 {
-		return fmt.Sprintf("mend that, and try it again: outboxtest doctor %s", path)
+	if len(places) == 0 {
+		return "fix that"
 	}
-	return fmt.Sprintf("look at %s in %s, and try it again: outboxtest doctor %s", strings.Join(at, " and "), path, path)
+	return fmt.Sprintf("look at %s in %s", strings.Join(places, " and "), path)
 }
 
-// keysOf are the keys of the manifest that a step stands on.
-func keysOf(step string) []string {
+// keysForStep returns the manifest keys that a step of doctor depends on.
+func keysForStep(step string) []string {
 	return map[string][]string{
 		diagnosis.Build:      {"build"},
 		diagnosis.Schema:     {"schema"},
@@ -57,18 +58,18 @@ func keysOf(step string) []string {
 	}[step]
 }
 
-// lineOf is the line of a key in what init wrote; 0 where it is not there.
-func lineOf(text, key string) int {
-	above, below, nested := strings.Cut(key, ".")
-	inside := false
+// lineOfKey returns the line number of a key in a manifest that init wrote, or 0 if the key is missing.
+func lineOfKey(text, key string) int {
+	parent, child, nested := strings.Cut(key, ".")
+	inParent := false
 	for i, line := range strings.Split(text, "\n") {
 		if !strings.HasPrefix(line, " ") && !strings.HasPrefix(line, "#") && line != "" {
-			inside = strings.HasPrefix(line, above+":")
-			if inside && !nested {
+			inParent = strings.HasPrefix(line, parent+":")
+			if inParent && !nested {
 				return i + 1
 			}
 		}
-		if inside && strings.HasPrefix(line, "  "+below+":") {
+		if inParent && strings.HasPrefix(line, "  "+child+":") {
 			return i + 1
 		}
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -10,47 +9,26 @@ import (
 	"syscall"
 )
 
-// waiting knows what an interrupted command still waits for.
-type waiting struct {
-	mu   sync.Mutex
-	what string
-}
-
-func (w *waiting) set(what string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.what = what
-}
-
-func (w *waiting) get() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return cmp.Or(w.what, "the command to end")
-}
-
-// interruptible returns a context that the first Ctrl-C ends, or the end of the terminal.
-// Every further one says what is still waited for. The caller calls stop, which waits for the
-// goroutine that listens.
-func (a *app) interruptible(parent context.Context) (ctx context.Context, stop func()) {
+// handleInterrupts returns a context that ends at the first Ctrl-C, SIGTERM or SIGHUP. Each later
+// signal prints what the command still waits for. The caller must call stop.
+func (a *app) handleInterrupts(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
+	a.waitingFor.Store("the command to end")
 	signals := make(chan os.Signal, 1)
-	caught := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup it stays ignored
-		caught = append(caught, syscall.SIGHUP)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP stays ignored
+		signal.Notify(signals, syscall.SIGHUP)
 	}
-	signal.Notify(signals, caught...)
 	var listener sync.WaitGroup
 	listener.Go(func() {
-		first := true
 		for range signals {
-			a.meter.clear()
-			if first {
-				fmt.Fprintln(a.errOut, "outboxtest: stopping and cleaning up")
+			a.meter.Clear()
+			if ctx.Err() == nil {
+				fmt.Fprintln(a.stderr, "outboxtest: stopping and cleaning up")
 				cancel()
 			} else {
-				fmt.Fprintf(a.errOut, "outboxtest: still waiting for %s; kill -9 %d is safe too, the guard cleans up\n", a.waits.get(), os.Getpid())
+				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.waitingFor.Load(), os.Getpid())
 			}
-			first = false
 		}
 	})
 	return ctx, func() {

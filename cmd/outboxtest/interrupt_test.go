@@ -12,72 +12,71 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/cli/progress"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// TestAnInterruptedRunEndsCleanly interrupts a run in the middle of its trials.
-// What it has found by then is printed, and written wherever a result goes.
-func TestAnInterruptedRunEndsCleanly(t *testing.T) {
-	for _, c := range []struct {
-		name    string
-		signal  os.Signal
-		run     []string
-		when    string // it is interrupted when it says so, or has written that
-		verdict properties.Verdict
-		printed string
-	}{
-		{"Ctrl-C", os.Interrupt, []string{"polling", "--jobs", "1", "--sweep=false", "--explore", "10m"},
-			": explore ", properties.UnknownResult, "the run was interrupted"},
-		{"SIGTERM", syscall.SIGTERM, []string{"polling", "--jobs", "1", "--sweep=false", "--explore", "10m"},
-			": explore ", properties.UnknownResult, "the run was interrupted"},
-		{"Ctrl-C after a violation", os.Interrupt, []string{"save-then-send", "--jobs", "2", "--replays", "1000"},
-			".outboxtest/failures/save-then-send-no-lost-event-1.yaml", properties.Fail, "replay it: outboxtest replay .outboxtest/failures/save-then-send-no-lost-event-1.yaml"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			// The roles do not get our own variables, OUTBOXTEST_*.
-			mark := "LEFTOVER_OF=" + t.TempDir()
-			cmd := command(t, append(append([]string{"run"}, c.run...), "--json", "result.json")...)
-			cmd.Env = append(cmd.Env, mark)
-			var said lockedBuffer
-			var printed bytes.Buffer
-			cmd.Stderr, cmd.Stdout = &said, &printed
-			if err := cmd.Start(); err != nil {
-				t.Fatal(err)
-			}
-			for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-				if written, err := os.ReadFile(filepath.Join(cmd.Dir, c.when)); err == nil && len(written) > 0 || strings.Contains(said.get(), c.when) {
-					break
-				}
-				if time.Now().After(deadline) {
-					t.Errorf("it never came to %q", c.when)
-					break
-				}
-			}
-			if err := cmd.Process.Signal(c.signal); err != nil {
-				t.Fatal(err)
-			}
-			var exit *exec.ExitError
-			if err := cmd.Wait(); !errors.As(err, &exit) || exit.ExitCode() != statusInterrupted {
-				t.Errorf("it ended with %v, want the exit status %d; it said:\n%s", err, statusInterrupted, said.get())
-			}
-			if !strings.Contains(said.get(), "outboxtest: stopping and cleaning up\n") || !strings.HasSuffix(said.get(), "outboxtest: interrupted\n") {
-				t.Errorf("it said:\n%s", said.get())
-			}
-			if head := c.run[0] + ": " + string(c.verdict) + ", "; !strings.HasPrefix(printed.String(), head) || !strings.Contains(printed.String(), c.printed) {
-				t.Errorf("it printed:\n%s", &printed)
-			}
-			if left, err := filepath.Glob(filepath.Join(cmd.Dir, "*")); err != nil || len(left) != 2 {
-				t.Errorf("it left %v (%v), want its folder and what --json names", left, err)
-			}
-			for _, path := range []string{"result.json", filepath.Join(".outboxtest", report.ResultFile)} {
-				if r, err := report.ReadFile(filepath.Join(cmd.Dir, path)); err != nil || r.Verdict != c.verdict {
-					t.Errorf("%s says %s (%v), want %s", path, r.Verdict, err, c.verdict)
-				}
-			}
-			goneSoon(t, mark)
-		})
+// interruption is a signal to a run in the middle of its trials. What the run has found until
+// then must be printed, and written wherever a result goes.
+type interruption struct {
+	signal  os.Signal
+	run     []string
+	when    string // the signal is sent when the run prints this text, or has written this file
+	verdict properties.Verdict
+	printed string
+}
+
+func TestCtrlCAfterAViolation(t *testing.T) {
+	needsServers(t)
+	const scenario = ".outboxtest/failures/save-then-send-no-lost-event-1.yaml"
+	interruption{os.Interrupt, []string{"save-then-send", "--jobs", "2", "--replays", "1000"}, scenario, properties.Fail, "replay it: outboxtest replay " + scenario}.test(t)
+}
+
+func (c interruption) test(t *testing.T) {
+	// The roles do not get our own variables, OUTBOXTEST_*.
+	mark := "LEFTOVER_OF=" + t.TempDir()
+	cmd := command(t, append(append([]string{"run"}, c.run...), "--json", "result.json")...)
+	cmd.Env = append(cmd.Env, mark)
+	var said lockedBuffer
+	var printed bytes.Buffer
+	cmd.Stderr, cmd.Stdout = &said, &printed
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
 	}
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		if written, err := os.ReadFile(filepath.Join(cmd.Dir, c.when)); err == nil && len(written) > 0 || strings.Contains(said.get(), c.when) {
+			break
+		}
+		if time.Now().After(deadline) {
+			t.Errorf("it never came to %q", c.when)
+			break
+		}
+	}
+	if err := cmd.Process.Signal(c.signal); err != nil {
+		t.Fatal(err)
+	}
+	var exitErr *exec.ExitError
+	if err := cmd.Wait(); !errors.As(err, &exitErr) || exitErr.ExitCode() != exit.StatusInterrupted {
+		t.Errorf("it ended with %v, want the exit status %d; it said:\n%s", err, exit.StatusInterrupted, said.get())
+	}
+	if !strings.Contains(said.get(), "outboxtest: stopping and cleaning up\n") || !strings.HasSuffix(said.get(), "outboxtest: interrupted\n") {
+		t.Errorf("it said:\n%s", said.get())
+	}
+	if head := c.run[0] + ": " + string(c.verdict) + ", "; !strings.HasPrefix(printed.String(), head) || !strings.Contains(printed.String(), c.printed) {
+		t.Errorf("it printed:\n%s", &printed)
+	}
+	if left, err := filepath.Glob(filepath.Join(cmd.Dir, "*")); err != nil || len(left) != 2 {
+		t.Errorf("it left %v (%v), want its folder and what --json names", left, err)
+	}
+	for _, path := range []string{"result.json", filepath.Join(".outboxtest", report.ResultFile)} {
+		if r, err := report.ReadFile(filepath.Join(cmd.Dir, path)); err != nil || r.Verdict != c.verdict {
+			t.Errorf("%s says %s (%v), want %s", path, r.Verdict, err, c.verdict)
+		}
+	}
+	goneSoon(t, mark)
 }
 
 // goneSoon fails when a process that inherited the variable outlives the
@@ -121,8 +120,8 @@ func withVariable(t *testing.T, mark string) []string {
 
 func TestFurtherInterruptsSayWhatIsWaitedFor(t *testing.T) {
 	var said lockedBuffer
-	a := &app{errOut: &said, meter: newMeter(&said, false), waits: &waiting{}}
-	ctx, stop := a.interruptible(t.Context())
+	a := &app{stderr: output.Stream{Writer: &said}, meter: progress.NewMeter(&said, false)}
+	ctx, stop := a.handleInterrupts(t.Context())
 	interrupt := func(until string) {
 		t.Helper()
 		if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
@@ -135,7 +134,7 @@ func TestFurtherInterruptsSayWhatIsWaitedFor(t *testing.T) {
 		t.Error("the context goes on")
 	}
 	interrupt("still waiting for the command to end; kill -9 ")
-	a.waits.set("the servers")
+	a.waitingFor.Store("the servers")
 	interrupt("still waiting for the servers; kill -9 ")
 	stop()
 }

@@ -10,11 +10,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// listing is what list --json writes.
+// listing is the JSON object of list --json.
 type listing struct {
 	Version    int              `json:"version"`
 	Targets    []listedTarget   `json:"targets"`
@@ -38,42 +39,38 @@ type listedFault struct {
 type listedProperty struct {
 	Name  string `json:"name"`
 	About string `json:"about"`
-	// Always: every outbox must keep it; the others count when they are claimed.
+	// Always is true if every outbox must have the property. Other properties count only if the manifest claims them.
 	Always bool `json:"always"`
 }
 
-func (a *app) list() *cobra.Command {
-	var f flags
+func newListCommand(a *app) *cobra.Command {
+	var flags output.Flags
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "The built-in targets, the faults, and the properties",
+		Short: "List the built-in targets, the faults and the properties",
 		Example: `  outboxtest list
   outboxtest list --json -`,
-		Args: args(cobra.NoArgs),
+		Args: withUsage(cobra.NoArgs),
+		RunE: func(*cobra.Command, []string) error {
+			out, err := flags.Open(a.stdout, a.stderr)
+			if err != nil {
+				return err
+			}
+			l := newListing()
+			if err := l.write(out.Text); err != nil {
+				return err
+			}
+			return out.WriteJSON(l)
+		},
 	}
-	f.machine(cmd)
-	cmd.RunE = a.does(func(*cobra.Command, []string) (properties.Verdict, error) {
-		out, err := a.output(f.json)
-		if err != nil {
-			return "", err
-		}
-		l := everything()
-		if err := l.write(out.text); err != nil {
-			return "", err
-		}
-		return properties.Pass, out.object(l)
-	})
+	flags.AddJSON(cmd)
 	return cmd
 }
 
-func everything() listing {
+func newListing() listing {
 	l := listing{Version: report.Version}
 	for _, b := range builtin.All() {
-		t := listedTarget{Name: b.Name, About: b.About, Expected: properties.Pass, Brokers: b.Brokers}
-		if b.Expected != "" {
-			t.Expected, t.ExpectedProperty = properties.Fail, b.Expected
-		}
-		l.Targets = append(l.Targets, t)
+		l.Targets = append(l.Targets, listedTarget{b.Name, b.About, expectedVerdict(b), b.Expected, b.Brokers})
 	}
 	for _, k := range faults.Kinds() {
 		l.Faults = append(l.Faults, listedFault{string(k.Kind), k.About})
@@ -95,11 +92,11 @@ func (l listing) write(w io.Writer) error {
 		if t.Brokers != nil {
 			expected += ", on " + strings.Join(t.Brokers, ", ")
 		}
-		item(&b, fmt.Sprintf("%s (%s)", t.Name, expected), t.About)
+		writeListItem(&b, fmt.Sprintf("%s (%s)", t.Name, expected), t.About)
 	}
 	b.WriteString("\nFaults\n")
 	for _, f := range l.Faults {
-		item(&b, f.Name, f.About)
+		writeListItem(&b, f.Name, f.About)
 	}
 	b.WriteString("\nProperties\n")
 	for _, p := range l.Properties {
@@ -107,7 +104,7 @@ func (l listing) write(w io.Writer) error {
 		if p.Always {
 			kind = "always judged"
 		}
-		item(&b, fmt.Sprintf("%s (%s)", p.Name, kind), p.About)
+		writeListItem(&b, fmt.Sprintf("%s (%s)", p.Name, kind), p.About)
 	}
 	if _, err := w.Write(b.Bytes()); err != nil {
 		return fmt.Errorf("write the list: %w", err)
@@ -115,7 +112,7 @@ func (l listing) write(w io.Writer) error {
 	return nil
 }
 
-func item(b *bytes.Buffer, name, about string) {
+func writeListItem(b *bytes.Buffer, name, about string) {
 	b.WriteString("  " + name + "\n")
-	printLines(b, report.Fold("      ", about))
+	output.PrintLines(b, report.Fold("      ", about))
 }

@@ -1,10 +1,10 @@
 // Command outboxtest finds out what a transactional outbox does to its events
-// when processes die and connections break. `outboxtest --help` says how to use
-// it; docs/json.md says what --json writes.
+// when processes die and connections break. `outboxtest --help` explains how to
+// use it, and docs/json.md describes what --json writes.
 //
-// The command parses, calls harness, and prints. Its exit status is 0 for a
-// pass, 1 for a violation, 2 for unknown, 3 for bad input, 4 when the
-// environment lacks something, and 130 when it was interrupted.
+// Each subcommand parses its flags, calls package harness, and prints the result.
+// The packages below internal/cli hold what the subcommands share: exit statuses,
+// progress, output files, GitHub Actions, and the questions of init.
 package main
 
 import (
@@ -16,12 +16,44 @@ import (
 )
 
 func main() {
-	// The harness starts this binary again for its own roles and for those of
-	// the built-in targets: nothing may happen before this.
+	// The harness starts this binary again as a child process, for its own roles and for the
+	// roles of the built-in targets. So this call must come first.
 	harness.Child(builtin.Roles()...)
 	if os.Getenv("GOGC") == "" {
-		// The heap is small and the histories come and go: the collector took 7% of the harness's time.
+		// The heap is small and histories are short-lived. With the default, garbage collection took 7% of the harness's time.
 		debug.SetGCPercent(250)
 	}
-	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).run(os.Args[1:]))
+	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).execute(os.Args[1:]))
+}
+
+// noVersion is what the go command reports for a module without a version.
+const noVersion = "(devel)"
+
+// version returns the release or the commit that this binary was built from.
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return noVersion
+	}
+	return versionOf(info)
+}
+
+func versionOf(info *debug.BuildInfo) string {
+	if v := info.Main.Version; v != "" && v != noVersion {
+		return v
+	}
+	// In a shallow clone the go command knows the commit, but no version.
+	var commit, dirtySuffix string
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			commit = s.Value
+		case s.Key == "vcs.modified" && s.Value == "true":
+			dirtySuffix = "+dirty"
+		}
+	}
+	if commit == "" {
+		return noVersion
+	}
+	return commit + dirtySuffix
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,7 +23,7 @@ func TestMain(m *testing.M) {
 	// The scripts' command is this test binary under another name, and the
 	// harness starts it again for the roles.
 	harness.Child(builtin.Roles()...)
-	commands := played()
+	commands := roleCommands()
 	commands["outboxtest"] = main
 	testscript.Main(withCommands{m, slices.Collect(maps.Keys(commands))}, commands)
 }
@@ -71,10 +72,29 @@ func (m withCommands) replace(dir string) error {
 	return nil
 }
 
-// TestScripts runs testdata/*.txtar. In them `exits N outboxtest ...` runs the
-// command and checks its exit status; what it printed is there for stdout and
-// stderr.
-func TestScripts(t *testing.T) {
+// needsServers skips a test that starts PostgreSQL or a broker when go test has -short.
+func needsServers(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
+}
+
+func TestScripts(t *testing.T) { runScripts(t, "testdata") }
+
+func TestScriptsWithServers(t *testing.T) {
+	needsServers(t)
+	runScripts(t, "testdata/servers")
+}
+
+// runScripts runs the .txtar files of a folder. In a script, `exits N outboxtest ...` runs the
+// command and checks its exit status. After that, stdout and stderr check what it printed.
+func runScripts(t *testing.T, dir string) {
+	shop, err := filepath.Abs("testdata/shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	deadServer := startDeadServer(t)
 	histories, err := filepath.Abs("../../properties/testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -85,12 +105,14 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata",
+		Dir: dir,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits,
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HISTORIES", histories)
+			e.Setenv("SHOP", shop)
+			e.Setenv("DEAD_SERVER", deadServer)
 			e.Setenv("SCHEMA", schema)
 			e.Setenv("MANIFEST_SCHEMA", manifestSchema)
 			// The folder of a script is closed to other users, and the servers'
@@ -102,6 +124,27 @@ func TestScripts(t *testing.T) {
 	})
 }
 
+// startDeadServer returns the address of a server that closes every connection at once. Scripts
+// use it in URLs, so that they never reach a real service of this machine.
+func startDeadServer(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			_ = conn.Close()
+		}
+	}()
+	return listener.Addr().String()
+}
+
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits STATUS COMMAND...")
@@ -110,9 +153,9 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	err = ts.Exec(args[1], args[2:]...)
 	got := 0
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
-		got = exit.ExitCode()
+	var exitErr *exec.ExitError
+	if errors.As(err, &exitErr) {
+		got = exitErr.ExitCode()
 	} else {
 		ts.Check(err)
 	}

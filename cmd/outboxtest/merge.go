@@ -3,75 +3,81 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func (a *app) merge() *cobra.Command {
-	var f flags
+// mergeCommand is outboxtest merge.
+type mergeCommand struct {
+	app    *app
+	output output.Flags
+	outDir string
+}
+
+func newMergeCommand(a *app) *cobra.Command {
+	c := &mergeCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "merge PATH...",
 		Short: "Join the results of shards",
-		Long: `merge joins what the shards of one run found (run --shard I/N) into one result:
-every cell, every violation, one verdict, one exit status. It needs no server.
+		Long: `merge joins the results of the shards of one run (run --shard I/N). The joined
+result has every cell, every violation, one verdict and one exit status. merge
+needs no server.
 
-All N shards must be there, each once, of the same target, flags and version of
-outboxtest: else a cell may be in none of them, and the verdict is unknown and
-says why. A violation in any shard is one of the whole.
+Give each of the N shards exactly once. All shards must have the same target, flags
+and version of outboxtest. Otherwise a cell may be missing, so the verdict is
+unknown and the report says why. A violation in any shard fails the joined result.
 
-PATH is the folder of a shard (its --out), or the file of its --json.`,
+PATH is the --out folder of a shard, or its --json file.`,
 		Example: `  outboxtest run my-outbox.yaml --shard 1/2 --out shard-1    on one machine
   outboxtest run my-outbox.yaml --shard 2/2 --out shard-2    on another
   outboxtest merge shard-1 shard-2
   outboxtest merge shard-* --json whole.json --out whole`,
-		Args: args(cobra.MinimumNArgs(1)),
+		Args: withUsage(cobra.MinimumNArgs(1)),
+		RunE: a.recordVerdict(c.run),
 	}
-	f.machine(cmd)
-	f.pipeline(cmd)
-	cmd.Flags().StringVar(&f.given.Out, "out", "", "put the joined "+report.ResultFile+" and "+report.CoverageFile+" into `DIR` (default: nowhere)")
-	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-		// Reading a pipe that nobody writes to cannot be ended from here.
-		type merged struct {
-			verdict properties.Verdict
-			err     error
-		}
-		done := make(chan merged, 1)
-		go func() {
-			verdict, err := a.mergeAll(args, f)
-			done <- merged{verdict, err}
-		}()
-		select {
-		case m := <-done:
-			return m.verdict, m.err
-		case <-cmd.Context().Done():
-			return "", cmd.Context().Err()
-		}
-	})
+	c.output.AddPipeline(cmd)
+	cmd.Flags().StringVar(&c.outDir, "out", "", "write the joined "+report.ResultFile+" and "+report.CoverageFile+" to `DIR` (default: do not write them)")
 	return cmd
 }
 
-func (a *app) mergeAll(paths []string, f flags) (properties.Verdict, error) {
-	if f.given.Out != "" {
-		if err := canTake(f.given.Out); err != nil {
-			return "", badInput("--out %s: %w; name another folder", f.given.Out, err)
+// run merges in a goroutine, so that Ctrl-C works even while a read from a pipe blocks.
+func (c *mergeCommand) run(cmd *cobra.Command, paths []string) (properties.Verdict, error) {
+	var verdict properties.Verdict
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		verdict, err = c.merge(paths)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return verdict, err
+	case <-cmd.Context().Done():
+		return "", cmd.Context().Err()
+	}
+}
+
+func (c *mergeCommand) merge(paths []string) (properties.Verdict, error) {
+	if c.outDir != "" {
+		if err := output.CheckOutFolder(c.outDir); err != nil {
+			return "", err
 		}
 	}
-	out, err := a.results(f)
+	out, err := c.output.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
-	var parts []harness.Result
-	for _, path := range paths {
-		part, err := report.ReadFile(path)
-		if err != nil {
-			return "", &inputError{err}
+	shards := make([]report.Result, len(paths))
+	for i, path := range paths {
+		if shards[i], err = report.ReadFile(path); err != nil {
+			return "", exit.BadInput("%v", err)
 		}
-		parts = append(parts, part)
 	}
-	result, err := report.Merge(parts, paths)
+	result, err := report.Merge(shards, paths)
 	if err != nil {
-		return "", &inputError{err}
+		return "", exit.BadInput("%v", err)
 	}
-	return tell(f.given.Out, out, result)
+	return out.WriteResult(c.outDir, result)
 }

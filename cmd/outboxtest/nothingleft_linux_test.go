@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -34,21 +35,24 @@ consumer:
   applied: SELECT event_id, consumer, count(*) FROM effects GROUP BY event_id, consumer
 `
 
-// ends are the ways in which a run comes to its end.
-var ends = []struct {
+// ending is one way in which a run ends.
+type ending struct {
 	name   string
 	args   []string
-	end    syscall.Signal // 0 waits
+	end    syscall.Signal // 0 waits until the run is finished
 	status int
-}{
-	{"kill -9", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGKILL, -1},
-	{"Ctrl-C", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGINT, statusInterrupted},
-	{"by itself", []string{"--sweep=false", "--explore-trials", "10"}, 0, statusPass},
 }
 
-// TestNothingIsLeft ends runs in every way, in the middle of a trial, and looks
-// for what they made: on this machine, and on servers given by URL.
-func TestNothingIsLeft(t *testing.T) {
+func TestNothingIsLeftAfterASignal(t *testing.T) {
+	needsServers(t)
+	checkNothingIsLeft(t,
+		ending{"kill -9", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGKILL, -1},
+		ending{"Ctrl-C", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGINT, exit.StatusInterrupted})
+}
+
+// checkNothingIsLeft ends a run in each of the given ways. Then it looks for what the run created:
+// on this machine, and on servers given by URL.
+func checkNothingIsLeft(t *testing.T, ends ...ending) {
 	given := startServers(t)
 	for _, servers := range []string{"own servers", "servers by URL"} {
 		for _, e := range ends {

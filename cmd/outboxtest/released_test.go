@@ -64,7 +64,7 @@ func TestReleasedHistoriesHaveTheirVerdicts(t *testing.T) {
 			t.Fatalf("%s names no history: %v", path, err)
 		}
 		for name, want := range files {
-			h, err := (&app{}).history(filepath.Join(filepath.Dir(path), name))
+			h, err := readHistory(filepath.Join(filepath.Dir(path), name), nil)
 			if err != nil {
 				t.Error(err)
 				continue

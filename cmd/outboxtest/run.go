@@ -3,37 +3,43 @@ package main
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// runFlags are those flags of run alone that are no option as they are written.
-type runFlags struct {
-	flags
-	faults []string
-	shard  string
-	sweep  bool
+// runCommand is outboxtest run.
+type runCommand struct {
+	app        *app
+	servers    serverFlags
+	output     output.Flags
+	faultNames []string
+	shard      string
+	sweep      bool
 }
 
-func (a *app) runTarget() *cobra.Command {
-	var f runFlags
+func newRunCommand(a *app) *cobra.Command {
+	c := &runCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "run TARGET",
-		Short: "Sweep a target: a manifest file, or a built-in's name",
-		Long: `run records fault-free runs of a target, then repeats them with a fault at every
-point that they show, and judges each trial. A violation is replayed before it
-is reported, and comes with its evidence and the file that replays it.
+		Short: "Test a target with a fault at every point",
+		Long: `run first records fault-free runs of a target. Then it repeats those runs, injects
+a fault at every point that they show, and judges each trial. This is the sweep,
+and one fault at one point is a cell. run replays a violation before it reports
+it. The report has the evidence and names a file that replays the violation.
 
-A fault that did not strike, and a cell that had no turn within --budget, leave
-the verdict unknown: coverage is part of the result. With --partial-ok the latter
-alone does not fail a pipeline. DIR/coverage.txt (--out) shows every cell, and
-docs/coverage.md says what they are. --shard I/N takes one part of them, the same on
-every machine; outboxtest merge joins the parts.
+The verdict is unknown if a fault did not fire, or if --budget ran out before all
+cells were tried. With --partial-ok, the second reason alone does not fail a
+pipeline. DIR/coverage.txt (see --out) shows every cell, and docs/coverage.md
+explains the cells. --shard I/N runs one part of the cells, which is the same part
+on every machine. outboxtest merge joins the parts.
 
 TARGET is the path of a manifest (docs/manifest.md), or the name of a built-in
 target (outboxtest list).`,
@@ -44,126 +50,151 @@ target (outboxtest list).`,
   outboxtest run my-outbox.yaml --shard 1/4 --out shard-1
   outboxtest run my-outbox.yaml --explore 5m
   outboxtest run polling --sweep=false --explore-trials 1000 --seed 1`,
-		Args: args(cobra.ExactArgs(1)),
+		Args: withUsage(cobra.ExactArgs(1)),
+		RunE: a.recordVerdict(c.run),
 	}
-	f.servers(cmd)
-	f.machine(cmd)
-	f.pipeline(cmd)
-	set := cmd.Flags()
-	set.IntVar(&f.given.Orders, "orders", 3, "place `N` orders in a recorded run, at most 1000")
-	set.StringSliceVar(&f.faults, "faults", []string{"kill", "cut", "hold", "silence", "pause", "stop"}, "sweep these `KINDS` of fault: kill, cut, hang, hold, silence, pause, stop")
-	set.StringVar(&f.given.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults come to them with --depth 2 alone")
-	set.IntVar(&f.given.Depth, "depth", harness.DepthLikely, "strike at depth `N`: 1 is once in a trial, 2 once more while the target recovers from every kind of fault, 0 the latter only where it is likeliest to show something")
-	set.IntVar(&f.given.Chain, "chain", 0, "let at most `N` cells share a trial, one after another on the same processes (default 32); 1 starts everything anew for each cell")
-	set.DurationVar(&f.given.Budget, "budget", 0, "end the sweep after this long (`DURATION`, such as 10m); the likeliest cells come first, and what had no turn makes the verdict unknown")
-	set.StringVar(&f.shard, "shard", "", "take the `I/N`-th part of the cells, such as 1/4; outboxtest merge joins the parts")
-	set.DurationVar(&f.given.Explore, "explore", 0, "then try random scenarios for this long (`DURATION`, such as 5m)")
-	set.IntVar(&f.given.ExploreTrials, "explore-trials", 0, "try `N` random scenarios at most; alone, exactly so many")
-	set.Uint64Var(&f.given.Seed, "seed", 0, "draw the random scenarios from seed `N` (default: a new one, which the report tells)")
-	set.BoolVar(&f.given.StopAtFirst, "stop-at-first", false, "end the run at the first violation that comes back in a replay; others that were found by then are not shrunk")
-	set.IntVar(&f.given.Replays, "replays", 0, "replay a violation `N` times, at most 1000, before it is reported; 0: three times, and once when one of its property came back every time")
-	set.BoolVar(&f.sweep, "sweep", true, "sweep the points; --sweep=false leaves the fault-free runs and what explores: give --explore or --explore-trials")
-	cmd.RunE = a.does(func(cmd *cobra.Command, args []string) (properties.Verdict, error) { return a.runOne(cmd, args[0], f) })
+	c.servers.addTo(cmd)
+	c.output.AddPipeline(cmd)
+	set, o := cmd.Flags(), &c.servers.unchecked
+	allFaults := faultNames(func(faults.Traits) bool { return true })
+	defaultFaults := faultNames(func(t faults.Traits) bool { return t.Default })
+	set.IntVar(&o.Orders, "orders", 3, "place `N` orders in each recorded run, at most 1000")
+	set.StringSliceVar(&c.faultNames, "faults", defaultFaults, "inject these `KINDS` of fault: "+strings.Join(allFaults, ", "))
+	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
+	set.IntVar(&o.Depth, "depth", harness.DepthLikely, "inject faults to depth `N`: 1 is one fault per trial; 2 adds a second fault while the target recovers from any first fault; 0 adds a second fault only where it is most likely to find a bug")
+	set.IntVar(&o.Chain, "chain", 0, "run up to `N` cells in one trial, one after another on the same processes (default 32); 1 restarts everything for each cell")
+	set.DurationVar(&o.Budget, "budget", 0, "end the sweep after `DURATION`, such as 10m; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
+	set.StringVar(&c.shard, "shard", "", "run only part `I/N` of the cells, such as 1/4; outboxtest merge joins the parts")
+	set.DurationVar(&o.Explore, "explore", 0, "after the sweep, try random scenarios for `DURATION`, such as 5m")
+	set.IntVar(&o.ExploreTrials, "explore-trials", 0, "try at most `N` random scenarios; without --explore, try exactly N")
+	set.Uint64Var(&o.Seed, "seed", 0, "generate the random scenarios from seed `N` (default: a new seed, which the report shows)")
+	set.BoolVar(&o.StopAtFirst, "stop-at-first", false, "end the run at the first violation that a replay reproduces; other violations found until then are not shrunk")
+	set.IntVar(&o.Replays, "replays", 0, "replay a violation `N` times before reporting it, at most 1000 (default: 3 times, or once if another violation of the same property was reproduced every time)")
+	set.BoolVar(&c.sweep, "sweep", true, "sweep the points; --sweep=false runs only the fault-free runs and random scenarios, and needs --explore or --explore-trials")
 	return cmd
 }
 
-func (a *app) runOne(cmd *cobra.Command, name string, f runFlags) (properties.Verdict, error) {
-	o, err := f.runOptions(a, cmd)
+// faultNames returns the names of the kinds of fault that match.
+func faultNames(matches func(faults.Traits) bool) (names []string) {
+	for _, kind := range faults.KindsWhere(matches) {
+		names = append(names, string(kind))
+	}
+	return names
+}
+
+func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
+	o, err := c.options(cmd)
 	if err != nil {
 		return "", err
 	}
-	target, err := findTarget(name)
+	target, err := findTarget(args[0])
 	if err != nil {
 		return "", err
 	}
-	out, err := a.results(f.flags)
+	out, err := c.output.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
-	if err := forget(o.Out); err != nil {
+	if err := output.RemoveOldResult(o.Out); err != nil {
 		return "", err
 	}
-	o.Progress, o.ProveOverdue = a.meter.of(target.Ref), out.known.list != nil
+	o.Progress, o.ProveOverdue = c.app.meter.ForTarget(target.Ref), c.output.Known.File != ""
 	var result harness.Result
-	err = a.session(cmd.Context(), o, func(s *harness.Session) error {
+	err = c.app.withSession(cmd.Context(), o, func(s *harness.Session) error {
 		result, err = s.Run(cmd.Context(), target, o)
 		return err
 	})
-	a.meter.clear()
-	if err != nil && !worthTelling(result, err) {
+	if err != nil && !hasPartialResult(result, err) {
 		return "", err
 	}
-	// What was found before an interruption, or an error, is not lost.
-	verdict, told := tell(o.Out, out, result)
+	// What was found before an interruption or an error is still reported.
+	verdict, writeErr := out.WriteResult(o.Out, result)
 	if err == nil {
-		return verdict, told
+		return verdict, writeErr
 	}
-	return result.Verdict, errors.Join(err, told)
+	return result.Verdict, errors.Join(err, writeErr)
 }
 
-// worthTelling reports whether a run that ended with an error has judged
-// anything before. A command line that makes no sense has not begun one.
-func worthTelling(r harness.Result, err error) bool {
-	var input *harness.InputError
-	return len(r.Properties) > 0 && (r.Verdict == properties.Fail || !errors.As(err, &input))
+// hasPartialResult reports whether a run judged anything before it ended with err. After bad
+// input, only a violation is worth reporting.
+func hasPartialResult(r harness.Result, err error) bool {
+	return len(r.Properties) > 0 && (r.Verdict == properties.Fail || !errors.As(err, new(*harness.InputError)))
 }
 
-func (f *runFlags) runOptions(a *app, cmd *cobra.Command) (harness.Options, error) {
-	o, err := f.options(a, cmd)
+// options checks the flags and turns them into options for the harness.
+func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
+	o, err := c.servers.options(c.app, cmd)
 	if err != nil {
 		return o, err
 	}
 	if err := errors.Join(
-		within("--orders", o.Orders, 1, mostOrders, whyOrders),
-		within("--replays", o.Replays, 0, mostReplays, whyTimes),
-		within("--explore-trials", o.ExploreTrials, 0, math.MaxInt, ""),
+		checkOrderCount(o.Orders),
+		checkCount("--replays", o.Replays, 0, maxReplays, replayCostHint),
+		checkCount("--explore-trials", o.ExploreTrials, 0, math.MaxInt, ""),
 	); err != nil {
 		return o, err
 	}
-	if o.Chain < 0 || cmd.Flags().Changed("chain") && o.Chain == 0 {
-		return o, badInput("--chain %d: give a number from 1", o.Chain)
-	}
-	if o.Depth < harness.DepthLikely || o.Depth > harness.DepthPairs {
-		return o, badInput("--depth %d: give 0, 1 or 2", o.Depth)
-	}
-	if o.Budget < 0 || o.Budget == 0 && cmd.Flags().Changed("budget") {
-		return o, badInput("--budget %v: give a time, such as 10m, or leave it out for no bound", o.Budget)
-	}
-	if f.shard != "" || cmd.Flags().Changed("shard") {
-		if o.Shard, err = harness.ParseShard(f.shard); err != nil {
-			return o, badInput("--shard: %w", err)
+	isSet := cmd.Flags().Changed
+	switch {
+	case o.Chain < 0 || o.Chain == 0 && isSet("chain"):
+		return o, exit.BadInput("--chain %d: give a number of at least 1", o.Chain)
+	case o.Depth < harness.DepthLikely || o.Depth > harness.DepthPairs:
+		return o, exit.BadInput("--depth %d: give 0, 1 or 2", o.Depth)
+	case o.Budget < 0 || o.Budget == 0 && isSet("budget"):
+		return o, exit.BadInput("--budget %v: give a duration, such as 10m, or leave the flag out for no limit", o.Budget)
+	case isSet("shard"):
+		if o.Shard, err = harness.ParseShard(c.shard); err != nil {
+			return o, exit.BadInput("--shard: %v", err)
 		}
 	}
-	if o.StopAtFirst && f.known.file != "" {
-		return o, badInput("--stop-at-first would end the run at a violation that is --known: leave one of them out")
+	switch {
+	case o.StopAtFirst && c.output.Known.File != "":
+		return o, exit.BadInput("--stop-at-first could end the run at a violation that --known lists: leave one of them out")
+	case o.Explore < 0:
+		return o, exit.BadInput("--explore %v: give a duration that is not negative, such as 5m", o.Explore)
+	case len(c.faultNames) == 0:
+		return o, exit.BadInput("--faults names no fault: use the faults that outboxtest list shows, with commas between them")
 	}
-	if o.Explore < 0 {
-		return o, badInput("--explore %v: give a time that is not negative, such as 5m", o.Explore)
-	}
-	if len(f.faults) == 0 {
-		return o, badInput("--faults names no fault: use those of outboxtest list, with commas between them")
-	}
-	for _, name := range f.faults {
+	for _, name := range c.faultNames {
 		kind := faults.Kind(strings.TrimSpace(name))
 		if err := kind.Validate(); err != nil {
-			return o, badInput("--faults %s: %v, with commas between them", strings.Join(f.faults, ","), err)
+			return o, exit.BadInput("--faults %s: %v, with commas between them", strings.Join(c.faultNames, ","), err)
 		}
 		o.Faults = append(o.Faults, kind)
 	}
-	if !f.sweep {
-		for _, flag := range []string{"faults", "points", "depth", "chain", "budget"} {
-			if cmd.Flags().Changed(flag) {
-				what := "chooses what is swept"
-				if flag == "budget" {
-					what = "is of the sweep"
-				}
-				return o, badInput("--%s %s, and --sweep=false sweeps nothing: leave one of them out", flag, what)
-			}
-		}
+	if o.SkipSweep = !c.sweep; c.sweep {
+		return o, nil
 	}
-	if !f.sweep && o.Explore == 0 && o.ExploreTrials == 0 {
-		return o, badInput("--sweep=false leaves nothing to do: add --explore 5m or --explore-trials 1000, or leave it out")
+	sweepFlags := []string{"faults", "points", "depth", "chain", "budget"}
+	if i := slices.IndexFunc(sweepFlags, isSet); i >= 0 {
+		return o, exit.BadInput("--%s applies to the sweep, but --sweep=false turns the sweep off: leave one of them out", sweepFlags[i])
 	}
-	o.SkipSweep = !f.sweep
+	if o.Explore == 0 && o.ExploreTrials == 0 {
+		return o, exit.BadInput("--sweep=false leaves nothing to do: add --explore 5m or --explore-trials 1000, or leave the flag out")
+	}
 	return o, nil
+}
+
+// A count above these limits is probably a typo.
+const (
+	maxOrders  = 1000
+	maxReplays = 1000
+	maxTimes   = 10000
+
+	replayCostHint = "each replay is a separate trial and takes about a second"
+)
+
+func checkOrderCount(n int) error {
+	return checkCount("--orders", n, 1, maxOrders, "each order adds cells to the sweep, and three orders find as much as more would")
+}
+
+// checkCount checks that a flag's value is within its limits. The hint explains the upper limit.
+func checkCount(flag string, value, minimum, maximum int, hint string) error {
+	switch {
+	case value < minimum:
+		return exit.BadInput("%s %d: give a number of at least %d", flag, value, minimum)
+	case value > maximum:
+		return exit.BadInput("%s %d: at most %d: %s", flag, value, maximum, hint)
+	}
+	return nil
 }

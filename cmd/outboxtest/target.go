@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// findTarget reads what a user calls a target: the name of a built-in, or the
-// path of a manifest.
+// findTarget returns the built-in target with this name, or else loads the manifest at this path.
 func findTarget(name string) (targets.Target, error) {
 	if b, ok := builtin.Find(name); ok {
 		return b.Target, nil
@@ -20,36 +21,45 @@ func findTarget(name string) (targets.Target, error) {
 	info, err := os.Stat(name)
 	switch {
 	case err == nil && info.IsDir():
-		return targets.Target{}, badInput("%s is a folder: name the manifest in it, such as %s/outbox.yaml", name, strings.TrimRight(name, "/"))
+		return targets.Target{}, exit.BadInput("%s is a folder: name the manifest in it, such as %s/outbox.yaml", name, strings.TrimRight(name, "/"))
 	case err == nil:
-		return load(name)
-	case strings.ContainsAny(name, `./\`):
-		return targets.Target{}, badInput("there is no manifest %s; docs/manifest.md says what one looks like", name)
+		return loadManifest(name)
+	case looksLikePath(name):
+		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/manifest.md explains how to write one", name)
 	}
-	return targets.Target{}, badInput("%q is neither a built-in target nor a manifest\n%s\n  a manifest is named by its path: ./%s.yaml",
-		name, strings.Join(report.Fold("  ", "built in: "+strings.Join(builtinNames(), ", ")), "\n"), name)
+	return targets.Target{}, exit.BadInput("%q is neither a built-in target nor a manifest\n%s\n  for a manifest, give its path: ./%s.yaml",
+		name, strings.Join(report.Fold("  ", "built in: "+joinBuiltinNames()), "\n"), name)
 }
 
-func load(path string) (targets.Target, error) {
+func looksLikePath(name string) bool { return strings.ContainsAny(name, `./\`) }
+
+func loadManifest(path string) (targets.Target, error) {
 	t, err := targets.Load(path)
-	if _, unsound := errors.AsType[targets.Problems](err); unsound {
-		return t, fmt.Errorf("the manifest is not sound:\n%w", err)
+	if errors.As(err, new(targets.Problems)) {
+		return t, fmt.Errorf("the manifest is not valid:\n%w", err)
 	}
 	if err != nil {
-		return t, &inputError{err}
+		return t, exit.BadInput("%v", err)
 	}
-	// A scenario file tells a path from a built-in's name by its dots and
-	// slashes.
-	if !strings.ContainsAny(t.Ref, `./\`) {
+	// In a scenario file, only a dot or a slash distinguishes a path from the name of a built-in target.
+	if !looksLikePath(t.Ref) {
 		t.Ref = "./" + t.Ref
 	}
 	return t, nil
 }
 
-func builtinNames() []string {
+func joinBuiltinNames() string {
 	var names []string
 	for _, b := range builtin.All() {
 		names = append(names, b.Name)
 	}
-	return names
+	return strings.Join(names, ", ")
+}
+
+// expectedVerdict returns fail for a mutant and pass for a reference.
+func expectedVerdict(b builtin.Builtin) properties.Verdict {
+	if b.Expected != "" {
+		return properties.Fail
+	}
+	return properties.Pass
 }

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/stack"
+)
+
+// cleanLeftovers removes what dead runs left on this machine and in a container engine, and
+// prints each item. It also lists what belongs to running runs, but does not touch that.
+func cleanLeftovers(ctx context.Context, notes notePrinter) error {
+	localCount, localErr := cleanFoldersAndProcesses(notes)
+	containerCount, containerErr := cleanContainers(ctx, notes)
+	err := errors.Join(localErr, containerErr)
+	if err == nil && localCount+containerCount == 0 {
+		notes.print("clean", "no dead run left anything behind")
+	}
+	return err
+}
+
+func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
+	leftovers, err := stack.Clean()
+	for _, l := range leftovers {
+		if l.Kept != "" {
+			for _, path := range l.Paths {
+				notes.print("kept", "folder %s: %s", path, l.Kept)
+			}
+			continue
+		}
+		removedRuns++
+		for _, path := range l.Paths {
+			notes.print("removed", "folder %s of a dead run", path)
+		}
+		if l.Running {
+			notes.print("killed", "the processes that a dead run had left")
+		}
+	}
+	return removedRuns, err
+}
+
+// cleanContainers removes containers, networks and images. A missing container engine is not an error.
+func cleanContainers(ctx context.Context, notes notePrinter) (removedItems int, err error) {
+	leftovers, err := engine.Clean(ctx)
+	if missing, ok := errors.AsType[*engine.MissingError](err); ok {
+		notes.print("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Tried)
+		return 0, nil
+	}
+	for _, l := range leftovers {
+		if l.Kept != "" {
+			notes.print("kept", "%s %s of the run %s: %s", l.Kind, l.Name, l.Run, l.Kept)
+			continue
+		}
+		removedItems++
+		notes.print("removed", "%s %s of the run %s", l.Kind, l.Name, l.Run)
+	}
+	return removedItems, err
+}

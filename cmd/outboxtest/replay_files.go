@@ -1,0 +1,63 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// savedReplay is the outcome of a replay, with the paths of its saved histories. It is also the
+// JSON object of replay --json.
+type savedReplay struct {
+	harness.Replayed
+	// HistoryFile holds the history of the trial with the worst verdict.
+	HistoryFile string `json:"history"`
+	// UnknownHistoryFile holds the history of the first unknown trial, if that is a different trial.
+	UnknownHistoryFile string `json:"unknown_history,omitempty"`
+}
+
+// saveReplay writes the histories of a replay below outDir. They replace the histories of the
+// previous replay of the same source. After an error, the result names the files that were written.
+func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, err error) {
+	saved.Replayed = r
+	if saved.HistoryFile, err = saveHistory(replayPath(outDir, source, ".jsonl"), r.History); err != nil {
+		return saved, err
+	}
+	unknownPath := replayPath(outDir, source, "-unknown.jsonl")
+	if r.Unknown > 0 && r.Judgement.Verdict != properties.UnknownResult {
+		saved.UnknownHistoryFile, err = saveHistory(unknownPath, r.FirstUnknown)
+		return saved, err
+	}
+	if err := os.Remove(unknownPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return saved, fmt.Errorf("remove the history of an earlier replay: %w", err)
+	}
+	return saved, nil
+}
+
+// replayPath returns the path of a file or a folder that a replay of source writes.
+func replayPath(outDir, source, suffix string) string {
+	name := strings.TrimSuffix(filepath.Base(source), filepath.Ext(source))
+	if isFaultLine(source) {
+		name = "one-line"
+	}
+	return filepath.Join(outDir, "replays", name+suffix)
+}
+
+// saveHistory writes a history. It returns the path, or "" after an error.
+func saveHistory(path string, history []properties.Event) (string, error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return "", fmt.Errorf("make the folder for histories of replays: %w", err)
+	}
+	if err := whole.File(path, func(w io.Writer) error { return properties.Write(w, history) }); err != nil {
+		return "", fmt.Errorf("save the history of a replay: %w", err)
+	}
+	return path, nil
+}

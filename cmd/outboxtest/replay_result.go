@@ -1,0 +1,102 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// formatVerdictCounts says how many trials of a replay had each verdict, such as "failed 20 of 20".
+func formatVerdictCounts(r harness.Replayed) string {
+	var parts []string
+	for _, n := range []struct {
+		verdict string
+		count   int
+	}{{"failed", r.Failed}, {"unknown", r.Unknown}, {"passed", r.Passed}} {
+		if n.count > 0 {
+			parts = append(parts, fmt.Sprintf("%s %d of %d", n.verdict, n.count, r.Runs))
+		}
+	}
+	if r.Unclaimed > 0 {
+		parts = append(parts, fmt.Sprintf("%d of them with a violation of a property that the target does not claim", r.Unclaimed))
+	}
+	if r.WithoutFaults {
+		parts = append(parts, "and it fails without its faults")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// print prints the worst judgement, the reasons for the other unknown trials, and the paths of the histories.
+func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
+	evidence.PrintJudgement(w, r.Judgement, r.History)
+	passed := r.Judgement.Verdict == properties.Pass
+	for _, event := range r.History {
+		if f := event.Fault; passed && f != nil && f.What == "fired" {
+			fmt.Fprintf(w, "survived: %s\n", f.Text)
+		}
+	}
+	if passed && r.Runs == 1 {
+		fmt.Fprintln(w, "a race may pass once by luck: --times 10 tries it more often")
+	}
+	if r.Unknown > 1 || r.UnknownHistoryFile != "" {
+		output.PrintLines(w, report.Unknown(r.Unknown, r.Runs, r.Why))
+	}
+	if r.HistoryFile != "" {
+		fmt.Fprintf(w, "judge this history again: outboxtest check %s\n", r.HistoryFile)
+	}
+	if !passed && r.Logs != "" {
+		fmt.Fprintf(w, "logs of the processes: %s\n", r.Logs)
+	}
+	if r.UnknownHistoryFile != "" {
+		fmt.Fprintf(w, "judge the first unknown trial again: outboxtest check %s\n", r.UnknownHistoryFile)
+	}
+}
+
+// toResult converts a replay to the result of a run, for the JUnit, HTML and GitHub reports. Each
+// trial counts as a cell. The violations are those of the worst trial, and command replays them.
+func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elapsed time.Duration) report.Result {
+	j := r.Judgement
+	out := report.Result{
+		Version: report.Version, Target: target, Verdict: j.Verdict, Seconds: elapsed.Seconds(), Trials: r.Runs, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat,
+		Points: report.Points{Total: r.Runs, Exercised: r.Failed + r.Passed},
+	}
+	text, _ := scenario.Format(sc) // the scenario has just run, so it is valid
+	faultLine := faults.FormatFaults(sc.AllFaults())
+	if r.WithoutFaults {
+		faultLine = ""
+	}
+	for _, p := range j.Results {
+		property := report.Property{Name: p.Property, Claimed: p.Claimed, Verdict: p.Verdict, Why: p.Why}
+		for _, v := range p.Violations {
+			property.Violations = append(property.Violations, report.Violation{
+				Summary: v.Summary, Order: v.Order, Evidence: v.Evidence, Fault: faultLine, Command: command,
+				Story: story.Tell(r.History, p.Property, v), ScenarioText: string(text),
+				History: r.HistoryFile, Logs: r.Logs, Reproduced: report.Reproduced{Failed: r.Failed, Runs: r.Runs}, Cells: 1,
+			})
+		}
+		out.Properties = append(out.Properties, property)
+	}
+	return out
+}
+
+// commandLine returns the command that repeats this replay.
+func (c *replayCommand) commandLine(source string) string {
+	words := []string{"replay", source}
+	if c.target != "" {
+		words = append(words, "--target", c.target)
+	}
+	if isFaultLine(source) {
+		words = append(words, "--run", c.runName, "--orders", strconv.Itoa(c.orders))
+	}
+	return report.Command(words...)
+}

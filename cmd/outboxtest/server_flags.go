@@ -1,0 +1,141 @@
+package main
+
+import (
+	"fmt"
+	"log/slog"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/spf13/cobra"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+)
+
+// Values of --postgres and --broker.
+const (
+	sourceAuto      = "auto"
+	sourceLocal     = "local"
+	sourceContainer = "container"
+)
+
+// serverFlags are the flags of every command that starts servers and runs trials.
+type serverFlags struct {
+	// unchecked holds the options exactly as the flags set them.
+	unchecked harness.Options
+	verbose   bool
+}
+
+func (f *serverFlags) addTo(cmd *cobra.Command) {
+	set, o := cmd.Flags(), &f.unchecked
+	set.IntVar(&o.Jobs, "jobs", 0, "run `N` trials in parallel, each with its own servers (default: as many as this machine can handle; 1 if a server is given by URL)")
+	set.StringVar(&o.Postgres, "postgres", sourceAuto, "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
+	set.StringVar(&o.PostgresBin, "postgres-bin", "", "use the PostgreSQL binaries in `DIR` (default: those on the PATH, then the newest in the usual places)")
+	set.StringVar(&o.Broker, "broker", sourceAuto, "`WHERE` the broker comes from: auto, local or container start the kind that the manifest names; "+
+		strings.Join(brokers.Kinds(), ", ")+" or container:KIND start that kind instead; or give a URL: "+strings.Join(brokers.Schemes(), "://, ")+"://")
+	set.StringVar(&o.PostgresImage, "postgres-image", "", "run PostgreSQL in a container from `IMAGE`, such as postgres:17 (default with --postgres container: postgres:16)")
+	set.StringVar(&o.BrokerImage, "broker-image", "", "run the broker in a container from `IMAGE`, such as rabbitmq:4 (default with --broker container: the official image)")
+	set.StringVar(&o.Registry, "registry", "", "pull from `HOST/PATH` every image whose name has no registry")
+	set.StringVar(&o.Pull, "pull", "missing", "`WHEN` to pull images: missing, always or never")
+	set.StringVar(&o.Out, "out", harness.DefaultOut, "write the scenarios, histories and logs of the run to `DIR`")
+	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does to standard error")
+}
+
+// options checks the flags and turns them into options for the harness.
+func (f *serverFlags) options(a *app, cmd *cobra.Command) (o harness.Options, err error) {
+	o = f.unchecked
+	if o.Jobs < 0 || o.Jobs == 0 && cmd.Flags().Changed("jobs") {
+		return o, exit.BadInput("--jobs %d: give a number of at least 1, or leave the flag out for as many jobs as this machine can handle", o.Jobs)
+	}
+	if err := checkServerSource("--postgres", o.Postgres, []string{sourceAuto, sourceLocal, sourceContainer, "embedded"}, []string{"postgres", "postgresql"}); err != nil {
+		return o, err
+	}
+	if err := checkBrokerSource(o.Broker); err != nil {
+		return o, err
+	}
+	if strings.Contains(o.Postgres, "://") {
+		if _, err := pgx.ParseConfig(o.Postgres); err != nil {
+			return o, exit.BadInput("--postgres: the URL cannot be read: write postgres://USER:PASSWORD@HOST:PORT/DATABASE")
+		}
+	}
+	if o.PostgresBin != "" {
+		if o.Postgres != sourceAuto && o.Postgres != sourceLocal {
+			return o, exit.BadInput("--postgres-bin and --postgres choose different servers: leave one of them out")
+		}
+		if o.PostgresBin, err = filepath.Abs(o.PostgresBin); err != nil {
+			return o, fmt.Errorf("--postgres-bin: %w", err)
+		}
+	}
+	if o.Out == "" {
+		return o, exit.BadInput("--out needs a folder, such as --out %s", harness.DefaultOut)
+	}
+	if err := output.CheckOutFolder(o.Out); err != nil {
+		return o, err
+	}
+	if f.verbose {
+		a.meter.DisableStatusLine()
+		o.Log = slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	}
+	return applyImageFlags(o)
+}
+
+// applyImageFlags checks the flags about images. A server whose image is named runs in a container.
+func applyImageFlags(o harness.Options) (harness.Options, error) {
+	if !slices.Contains([]string{"missing", "always", "never"}, o.Pull) {
+		return o, exit.BadInput("--pull %q: use missing, always or never", o.Pull)
+	}
+	if o.PostgresImage != "" {
+		if o.Postgres != sourceAuto && o.Postgres != sourceContainer || o.PostgresBin != "" {
+			return o, exit.BadInput("--postgres-image runs PostgreSQL in a container, but another flag chooses a different server: leave one of them out")
+		}
+		o.Postgres = sourceContainer
+	}
+	switch {
+	case o.BrokerImage == "":
+	case o.Broker == sourceAuto:
+		o.Broker = sourceContainer
+	case slices.Contains(brokers.Kinds(), o.Broker):
+		o.Broker = sourceContainer + ":" + o.Broker
+	case !strings.HasPrefix(o.Broker, sourceContainer):
+		return o, exit.BadInput("--broker-image runs the broker in a container, but --broker chooses a different broker: leave one of them out")
+	}
+	return o, nil
+}
+
+func checkBrokerSource(value string) error {
+	kinds := brokers.Kinds()
+	kind, inContainer := strings.CutPrefix(value, sourceContainer+":")
+	if !inContainer {
+		return checkServerSource("--broker", value, append([]string{sourceAuto, sourceLocal, sourceContainer}, kinds...), brokers.Schemes())
+	}
+	if !slices.Contains(kinds, kind) {
+		return exit.BadInput("--broker %s: %q is not a broker: use %s", value, kind, strings.Join(kinds, ", "))
+	}
+	return nil
+}
+
+// checkServerSource checks that a flag's value is one of the words, or a URL with one of the
+// schemes. The error never repeats a URL, because a URL may contain a password.
+func checkServerSource(flag, value string, words, schemes []string) error {
+	if slices.Contains(words, value) {
+		return nil
+	}
+	fix := "use " + strings.Join(words, ", ") + " or a URL that begins with " + strings.Join(schemes, ":// or ") + "://"
+	u, err := url.Parse(value)
+	switch {
+	case !strings.Contains(value, "://"):
+		return exit.BadInput("%s %q is not a valid value: %s", flag, value, fix)
+	case err != nil:
+		return exit.BadInput("%s: the URL cannot be read: %s", flag, fix)
+	case !slices.Contains(schemes, u.Scheme):
+		return exit.BadInput("%s: the URL begins with %s://: %s", flag, u.Scheme, fix)
+	case u.Host == "":
+		return exit.BadInput("%s: the URL names no host: write %s://HOST:PORT", flag, u.Scheme)
+	}
+	return nil
+}

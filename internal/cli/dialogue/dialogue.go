@@ -1,0 +1,150 @@
+// Package dialogue asks the questions of outboxtest init on a terminal, and puts the answers into
+// a proposed manifest.
+package dialogue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/propose"
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+// question is one numbered question. It has a prompt for each part of the manifest that it covers.
+type question struct {
+	text, explanation string
+	prompts           []prompt
+}
+
+// prompt asks for one part of the manifest.
+type prompt struct {
+	part propose.Part
+	// text is empty if the text of the question already asks for this part.
+	text string
+	// format describes what the user can type.
+	format string
+	// optional is true if the user may type a dash to leave the part out.
+	optional bool
+}
+
+func questions() []question {
+	return []question{
+		{"How does an order get in?", "The harness places orders in the same way as your callers. One field must carry the order's name, {{.Order}} or {{.UUID}}, and the order's row must store it.",
+			[]prompt{
+				{part: propose.Order, format: `a request: POST /orders {"ref":"{{.Order}}"}; or: sql STATEMENT; STATEMENT; or: stdio`},
+				{part: propose.Start, text: "Which command starts the service?", format: "a command that stays in the foreground. Avoid a wrapper such as npm start: the harness would kill the wrapper instead of the service"},
+			}},
+		{"How are the tables made?", "The harness creates the tables once. Every trial gets a copy of that database.",
+			[]prompt{{part: propose.Schema, format: "SQL files; or a migration command; or: by app; or: none"}}},
+		{"What publishes the events?", "A relay in its own process is killed separately. If a thread of the service publishes, both are killed together.",
+			[]prompt{
+				{part: propose.Relay, format: "a command; or: app"},
+				{part: propose.Broker, text: "Which broker do the events go to?", format: strings.Join(brokers.Kinds(), " or ")},
+				{part: propose.Topic, text: "What does the relay publish to?", format: "NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues; - if the relay reads OUTBOXTEST_TOPIC", optional: true},
+			}},
+		{"Which query shows the committed orders?", "The harness compares all events with the result of this query. Select the column with the order's name, and the row's own id.",
+			[]prompt{
+				{part: propose.Committed, format: "a query"},
+				{part: propose.Pending, text: "Which query counts the events that are still to be published?", format: "a query that returns one number; - for none. This query makes trials shorter", optional: true},
+			}},
+		{"How is an event read?", "An event refers to its order by the order's name or by the row's id. The event's own id must be the same in every duplicate.",
+			[]prompt{
+				{part: propose.EventOrder, text: "Where does the event name its order?", format: "body:$.path, header:NAME, subject"},
+				{part: propose.EventID, text: "Where is the event's own id?", format: "header:NAME, body:$.path"},
+			}},
+	}
+}
+
+// dialogue is the state of one call to [Ask].
+type dialogue struct {
+	in       *lineReader
+	out      io.Writer
+	proposal *propose.Proposal
+}
+
+// Ask completes a proposal with the user's answers. It skips each part for which setByFlag is true.
+func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Proposal, setByFlag func(propose.Part) bool) error {
+	d := dialogue{&lineReader{file: terminal}, out, p}
+	list := questions()
+	for i, q := range list {
+		fmt.Fprintf(out, "\n%d/%d  %s\n", i+1, len(list), q.text)
+		d.print(q.explanation)
+		for _, prompt := range q.prompts {
+			if setByFlag(prompt.part) || d.needsNoAnswer(prompt.part) {
+				continue
+			}
+			if err := d.askUntilValid(ctx, prompt); err != nil {
+				return err
+			}
+		}
+	}
+	fmt.Fprintln(out)
+	if missing := p.Missing(); len(missing) > 0 {
+		return exit.BadInput("nothing was written: still missing: %s (--%s)", missing[0].Text, missing[0].Part)
+	}
+	return nil
+}
+
+func (d dialogue) print(text string) { output.PrintLines(d.out, report.Fold("     ", text)) }
+
+// needsNoAnswer reports whether the service's folder or an earlier answer has made a part unnecessary.
+func (d dialogue) needsNoAnswer(part propose.Part) bool {
+	switch part {
+	case propose.Start: // the harness runs the SQL statements itself
+		return strings.HasPrefix(d.proposal.Value(propose.Order), "sql ")
+	case propose.Broker:
+		return d.proposal.Seen(part)
+	case propose.Topic: // the service reads the topic from its environment
+		return d.proposal.Value(part) == "" && len(d.proposal.Why(part)) == 0
+	}
+	return false
+}
+
+func (d dialogue) askUntilValid(ctx context.Context, p prompt) error {
+	if p.text != "" {
+		fmt.Fprintln(d.out)
+		d.print(p.text)
+	}
+	for _, why := range d.proposal.Why(p.part) {
+		d.print("- " + why)
+	}
+	d.print("Type " + p.format)
+	for {
+		isMissing := slices.ContainsFunc(d.proposal.Missing(), func(lack propose.Lack) bool { return lack.Part == p.part })
+		if proposed := d.proposal.Value(p.part); proposed != "" && !isMissing {
+			fmt.Fprintf(d.out, "     Press Enter for: %s\n", proposed)
+		}
+		fmt.Fprint(d.out, "     > ")
+		answer, err := d.in.readLine(ctx)
+		if errors.Is(err, io.EOF) {
+			return exit.BadInput("the input ended before the last question: nothing was written")
+		}
+		if err != nil {
+			return err
+		}
+		switch answer = strings.TrimSpace(answer); {
+		case answer == "" && !isMissing:
+			return nil
+		case answer == "":
+			d.print("There is nothing to propose here: type an answer, or press Ctrl-C.")
+			continue
+		case answer == "-" && p.optional:
+			answer = ""
+		}
+		if err = d.proposal.Set(p.part, answer); err == nil {
+			err = d.proposal.Check(p.part)
+		}
+		if err == nil {
+			return nil
+		}
+		d.print(err.Error())
+	}
+}

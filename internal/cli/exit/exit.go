@@ -1,0 +1,50 @@
+// Package exit defines the exit statuses of the command, and which verdict or error leads to each.
+package exit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// The exit statuses. Pipelines depend on these numbers.
+const (
+	StatusPass        = 0
+	StatusViolated    = 1
+	StatusUnknown     = 2
+	StatusBadInput    = 3
+	StatusEnvironment = 4
+	StatusInterrupted = 130
+)
+
+// ForVerdict returns the exit status of a command that ended without an error.
+func ForVerdict(v properties.Verdict) int {
+	switch v {
+	case properties.Pass:
+		return StatusPass
+	case properties.Fail:
+		return StatusViolated
+	}
+	return StatusUnknown
+}
+
+// ForError returns the exit status of a command that ended with an error. An error that is
+// neither bad input nor an interruption is blamed on the environment.
+func ForError(ctx context.Context, err error) int {
+	switch {
+	case ctx.Err() != nil:
+		return StatusInterrupted
+	case errors.As(err, new(*harness.InputError)), errors.As(err, new(*harness.TargetError)), errors.As(err, new(targets.Problems)):
+		return StatusBadInput
+	}
+	return StatusEnvironment
+}
+
+// BadInput returns an error about a mistake in the command line, or in a file that the command line names.
+func BadInput(format string, args ...any) error {
+	return &harness.InputError{What: fmt.Sprintf(format, args...)}
+}

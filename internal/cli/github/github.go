@@ -1,0 +1,134 @@
+// Package github writes to the log and the summary page of a GitHub Actions job.
+//
+// GitHub's runner executes some log lines as workflow commands. A target's output can end up in
+// our reports, so everything except our own annotations is escaped.
+package github
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Log writes to the log of a job. It inserts a space into any text that the runner would
+// execute as a workflow command.
+type Log struct {
+	mu sync.Mutex
+	w  io.Writer
+	// visibleCount counts the visible characters of the current line.
+	visibleCount int
+	lastTwo      [2]rune
+}
+
+// Wrap returns a [*Log] around w when this process runs in GitHub Actions, and w itself otherwise.
+func Wrap(w io.Writer) io.Writer {
+	if os.Getenv("GITHUB_ACTIONS") != "true" {
+		return w
+	}
+	return &Log{w: w}
+}
+
+func (l *Log) Write(text []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	out := make([]byte, 0, len(text))
+	for rest := text; len(rest) > 0; {
+		r, n := utf8.DecodeRune(rest)
+		if l.completesCommand(r) {
+			out = append(out, ' ')
+		}
+		out = append(out, rest[:n]...)
+		rest = rest[n:]
+	}
+	if _, err := l.w.Write(out); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// completesCommand takes the next character, and reports whether it turns the line into a
+// command. A command starts with "::" or contains "##[". The runner ignores invisible characters.
+func (l *Log) completesCommand(r rune) bool {
+	if r == '\n' || r == '\r' {
+		l.visibleCount, l.lastTwo = 0, [2]rune{}
+		return false
+	}
+	if !unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) {
+		return false
+	}
+	isCommand := r == ':' && l.visibleCount == 1 && l.lastTwo[1] == ':' || r == '[' && l.lastTwo == [2]rune{'#', '#'}
+	l.visibleCount++
+	l.lastTwo = [2]rune{l.lastTwo[1], r}
+	return isCommand
+}
+
+// WriteCommands prints workflow commands, such as annotations, without escaping them.
+func (l *Log) WriteCommands(lines ...string) error {
+	for _, line := range lines {
+		if _, err := fmt.Fprintln(l.w, line); err != nil {
+			return fmt.Errorf("print the annotations: %w", err)
+		}
+	}
+	return nil
+}
+
+// jsonLog writes JSON to the log of a job, where an inserted space would change the data. No
+// line of JSON starts with a colon, and "##[" can only be in a string, where JSON has an escape for it.
+type jsonLog struct{ w io.Writer }
+
+func (j jsonLog) Write(text []byte) (int, error) {
+	if _, err := j.w.Write(bytes.ReplaceAll(text, []byte("##["), []byte(`##\u005b`))); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// ForJSON takes a result of [Wrap], and returns a writer to the same stream that keeps JSON intact.
+func ForJSON(w io.Writer) io.Writer {
+	if log, ok := w.(*Log); ok {
+		return jsonLog{log.w}
+	}
+	return w
+}
+
+// AppendSummary calls write to add Markdown to the summary page of the job. The runner creates
+// the summary file. If the file is missing, as it is inside a container, nothing is written.
+func AppendSummary(write func(io.Writer) error) error {
+	f, err := os.OpenFile(os.Getenv("GITHUB_STEP_SUMMARY"), os.O_APPEND|os.O_WRONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("open the job's summary: %w", err)
+	}
+	defer f.Close()
+	if err := write(f); err != nil {
+		return fmt.Errorf("write the job's summary: %w", err)
+	}
+	return nil
+}
+
+// PathInRepository returns the path of a manifest relative to the root of the job's repository.
+// It returns "" if the target is not a file in that repository.
+func PathInRepository(target string) string {
+	path, err := filepath.Abs(target)
+	if err != nil {
+		return ""
+	}
+	if info, err := os.Stat(path); err != nil || info.IsDir() {
+		return ""
+	}
+	root := os.Getenv("GITHUB_WORKSPACE")
+	if relative, err := filepath.Rel(root, path); err == nil && root != "" && !strings.HasPrefix(relative, "..") {
+		return filepath.ToSlash(relative)
+	}
+	return ""
+}

@@ -1,0 +1,49 @@
+package output
+
+import (
+	"errors"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Evidence is the value of --evidence. It decides whether the proxies' log is printed below the
+// story of each violation. Type, String and Set make it a flag value.
+type Evidence struct{ full bool }
+
+// AddFlag adds --evidence to a command.
+func (e *Evidence) AddFlag(cmd *cobra.Command) {
+	cmd.Flags().Var(e, "evidence", "print each violation at this `LEVEL` of detail: story, or full to add the log of the proxies")
+}
+
+func (e *Evidence) Type() string { return "string" }
+
+func (e *Evidence) String() string {
+	if e.full {
+		return "full"
+	}
+	return "story"
+}
+
+func (e *Evidence) Set(text string) error {
+	if e.full = text == "full"; text != e.String() {
+		return errors.New("give story or full")
+	}
+	return nil
+}
+
+// trim removes from a result the evidence that the user did not ask for.
+func (e *Evidence) trim(r report.Result) report.Result {
+	if e.full {
+		return r
+	}
+	return report.Brief(r)
+}
+
+// PrintJudgement prints the verdict of each property on one history.
+func (e *Evidence) PrintJudgement(w io.Writer, j properties.Judgement, history []properties.Event) {
+	PrintLines(w, report.Judgement(j, history, !e.full))
+}

@@ -1,0 +1,142 @@
+// Package output writes the result of a command to every place that the flags ask for: the
+// terminal, JSON, JUnit and HTML files, the list of known failures, and a GitHub Actions job.
+package output
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/outboxtest/outboxtest/internal/cli/github"
+)
+
+// Flags are the flags that say where a result goes, and how much of it is shown.
+type Flags struct {
+	Evidence                      Evidence
+	Known                         KnownFailures
+	jsonFile, junitFile, htmlFile string
+	partialOK                     bool
+}
+
+// AddJSON adds --json to a command.
+func (f *Flags) AddJSON(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.jsonFile, "json", "", "write the result as JSON to `FILE`; with - the JSON goes to standard output and the report to standard error")
+}
+
+// AddReports adds the flags of a command that reports violations.
+func (f *Flags) AddReports(cmd *cobra.Command) {
+	f.AddJSON(cmd)
+	f.Evidence.AddFlag(cmd)
+	cmd.Flags().StringVar(&f.htmlFile, "html", "", "write the result to `FILE` as one HTML page that works offline")
+	cmd.Flags().StringVar(&f.junitFile, "junit", "", "write the result as JUnit XML to `FILE`, for the test reports of Jenkins, GitLab and others")
+}
+
+// AddPipeline adds the flags of a command whose exit status passes or fails a CI pipeline.
+func (f *Flags) AddPipeline(cmd *cobra.Command) {
+	f.AddReports(cmd)
+	f.Known.addFlags(cmd)
+	cmd.Flags().BoolVar(&f.partialOK, "partial-ok", false, "exit with 0 if no violation was found and the only untried cells are those that did not fit into --budget; any other unknown still exits with 2")
+}
+
+// Stream is standard output or standard error.
+type Stream struct {
+	io.Writer
+	// Color is true if the text may be coloured.
+	Color bool
+}
+
+// Output is where the text and the files of one command go.
+type Output struct {
+	// Text receives the report for people.
+	Text        Stream
+	jsonStream  io.Writer // nil unless the JSON goes to standard output
+	reportFiles []reportFile
+	flags       Flags
+}
+
+// Open checks the files that the flags name, so that a mistake shows before a long run. The
+// files are written later, when there is a result.
+func (f Flags) Open(stdout, stderr Stream) (o Output, err error) {
+	o = Output{Text: stdout, flags: f}
+	if f.jsonFile == "-" {
+		o.Text, o.jsonStream = stderr, github.ForJSON(stdout.Writer)
+	} else if f.jsonFile != "" {
+		if err := checkFilePath("--json", f.jsonFile); err != nil {
+			return o, err
+		}
+	}
+	if o.reportFiles, err = prepareReportFiles(f); err != nil {
+		return o, err
+	}
+	err = o.flags.Known.load()
+	return o, err
+}
+
+// PrintLines prints each line with a newline.
+func PrintLines(w io.Writer, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(w, line)
+	}
+}
+
+// WriteJSON writes v to the place that --json names. Without that flag it does nothing.
+func (o Output) WriteJSON(v any) error {
+	if o.flags.jsonFile == "" {
+		return nil
+	}
+	text, err := marshal(v)
+	if err != nil {
+		return err
+	}
+	if o.jsonStream == nil {
+		return wrap("write the result as JSON", os.WriteFile(o.flags.jsonFile, text, 0o644))
+	}
+	_, err = o.jsonStream.Write(text)
+	return wrap("write the result as JSON to standard output", err)
+}
+
+// wrap adds to an error what was being done. It returns nil for a nil error.
+func wrap(action string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", action, err)
+}
+
+func marshal(v any) ([]byte, error) {
+	text, err := json.MarshalIndent(v, "", "  ")
+	if err != nil {
+		return nil, fmt.Errorf("write the result as JSON: %w", err)
+	}
+	return append(cellsOnOneLine(text), '\n'), nil
+}
+
+// cellsOnOneLine puts each cell of the coverage matrix on one line of the JSON text. A matrix has
+// hundreds of cells, and people compare them line by line.
+func cellsOnOneLine(text []byte) []byte {
+	var out []byte
+	inCell := false
+	lines := bytes.Split(text, []byte("\n"))
+	for i, line := range lines {
+		trimmed := bytes.TrimLeft(line, " ")
+		startsCell := string(trimmed) == "{" && i+1 < len(lines) && bytes.HasPrefix(bytes.TrimLeft(lines[i+1], " "), []byte(`"moment":`))
+		switch {
+		case inCell && bytes.HasPrefix(trimmed, []byte("}")):
+			out, inCell = append(out, trimmed...), false
+		case inCell && out[len(out)-1] == ',':
+			out = append(append(out, ' '), trimmed...)
+		case inCell:
+			out = append(out, trimmed...)
+		default:
+			if i > 0 {
+				out = append(out, '\n')
+			}
+			out, inCell = append(out, line...), startsCell
+		}
+	}
+	return out
+}

@@ -1,0 +1,113 @@
+package output
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/cli/github"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// WriteError means that the command reached a verdict, but could not write all of its output.
+type WriteError struct{ error }
+
+// JoinWriteErrors combines errors into a [*WriteError]. It returns nil if all of them are nil.
+func JoinWriteErrors(errs ...error) error {
+	if err := errors.Join(errs...); err != nil {
+		return &WriteError{err}
+	}
+	return nil
+}
+
+// WriteResult saves the result of a run in dir, unless dir is empty. Then it prints the report
+// and writes the files that the flags ask for. If one write fails, the others still happen. It
+// returns the verdict for the exit status.
+func (o Output) WriteResult(dir string, result report.Result) (properties.Verdict, error) {
+	lastLines, knownErr := o.flags.Known.apply(&result)
+	var coverageErr, resultErr error
+	if dir != "" {
+		coverageErr, resultErr = saveResult(dir, result)
+	}
+	if len(result.Matrix) > 0 && dir != "" && coverageErr == nil {
+		lastLines = append([]string{"cell by cell: " + report.Path(filepath.Join(dir, report.CoverageFile))}, lastLines...)
+	}
+	withoutKnown := report.Excuse(result)
+	if o.flags.partialOK && withoutKnown.Verdict == properties.UnknownResult {
+		lastLines = append(lastLines, report.Partial(withoutKnown))
+	}
+	printErr := report.Write(o.Text, o.flags.Evidence.trim(result), o.Text.Color)
+	if len(lastLines) > 0 && printErr == nil {
+		_, printErr = fmt.Fprintln(o.Text, strings.Join(lastLines, "\n"))
+	}
+	return o.exitVerdict(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, wrap("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
+}
+
+// exitVerdict returns the verdict of a result after --partial-ok is applied.
+func (o Output) exitVerdict(r report.Result) properties.Verdict {
+	if o.flags.partialOK && report.EndedByBudget(r) {
+		return properties.Pass
+	}
+	return r.Verdict
+}
+
+// saveResult writes the two files that every run leaves: the coverage matrix for people, and the
+// result for the merge command.
+func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("make the folder for the result: %w", err), nil
+	}
+	coverageErr = whole.File(filepath.Join(dir, report.CoverageFile), func(w io.Writer) error { return report.WriteCoverage(w, r) })
+	text, resultErr := marshal(r)
+	if resultErr == nil {
+		resultErr = whole.Bytes(filepath.Join(dir, report.ResultFile), text)
+	}
+	return wrap("write the coverage", coverageErr), wrap("write the result", resultErr)
+}
+
+// RemoveOldResult deletes the result of an earlier run from dir. Otherwise, if this run ends
+// without a result, a reader would take the old result for the new one.
+func RemoveOldResult(dir string) error {
+	for _, name := range []string{report.ResultFile, report.CoverageFile} {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !os.IsNotExist(err) {
+			return fmt.Errorf("remove the result of an earlier run: %w", err)
+		}
+	}
+	return nil
+}
+
+// WriteReports writes the JUnit and HTML files that the flags ask for. In GitHub Actions it also
+// writes the annotations and the summary of the job.
+func (o Output) WriteReports(r report.Result) error {
+	var errs []error
+	for _, f := range o.reportFiles {
+		errs = append(errs, wrap("write the "+f.format+" file", whole.File(f.path, func(w io.Writer) error { return f.write(w, r) })))
+	}
+	if log, ok := o.Text.Writer.(*github.Log); ok {
+		errs = append(errs, o.writeToGitHub(log, r))
+	}
+	return errors.Join(errs...)
+}
+
+// writeToGitHub shows each violation as an annotation on the manifest, and adds the result to the job's summary.
+func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
+	lines := report.Annotations(r, github.PathInRepository(r.Target))
+	if withoutKnown := report.Excuse(r); o.exitVerdict(withoutKnown) == properties.UnknownResult {
+		lines = append(lines, report.Annotation("", "no verdict", strings.Join(report.Reasons(withoutKnown), "\n")))
+	}
+	if err := log.WriteCommands(lines...); err != nil {
+		return err
+	}
+	return github.AppendSummary(func(w io.Writer) error {
+		err := report.WriteMarkdown(w, o.flags.Evidence.trim(r))
+		if err == nil && o.flags.partialOK && r.Verdict == properties.UnknownResult {
+			_, err = fmt.Fprintf(w, "The result %s.\n\n", report.Partial(r))
+		}
+		return err
+	})
+}

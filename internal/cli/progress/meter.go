@@ -1,0 +1,137 @@
+// Package progress shows on standard error how far a run is.
+package progress
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+const (
+	// redrawInterval is how often the status line of a terminal is redrawn.
+	redrawInterval = 100 * time.Millisecond
+	// Without a terminal, the interval between two lines doubles from minLogInterval to maxLogInterval.
+	minLogInterval = 5 * time.Second
+	maxLogInterval = time.Minute
+	// statusWidth keeps the status line from wrapping.
+	statusWidth = 79
+	// eraseLine moves a terminal's cursor to the start of the line and erases the line.
+	eraseLine = "\r\x1b[2K"
+)
+
+// Meter prints progress. On a terminal it redraws one status line. Elsewhere it prints a new
+// line from time to time.
+type Meter struct {
+	mu              sync.Mutex
+	w               io.Writer
+	now             func() time.Time
+	useStatusLine   bool
+	statusOnScreen  bool
+	lastPrint       time.Time
+	lastInterval    time.Duration
+	slowReasonShown bool
+
+	target, phase     string
+	phaseStart        time.Time
+	trialsBeforePhase int
+}
+
+// NewMeter returns a meter that prints to w.
+func NewMeter(w io.Writer, useStatusLine bool) *Meter {
+	return &Meter{w: w, useStatusLine: useStatusLine, now: time.Now, lastPrint: time.Now()}
+}
+
+// DisableStatusLine makes the meter print whole lines. Call it when a log writes to the same terminal.
+func (m *Meter) DisableStatusLine() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.useStatusLine = false
+}
+
+// ForTarget returns the callback that shows the progress of one target.
+func (m *Meter) ForTarget(target string) func(harness.Progress) {
+	return func(p harness.Progress) { m.show(target, p) }
+}
+
+func (m *Meter) show(target string, p harness.Progress) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.now()
+	if m.target != target || m.phase != p.Phase {
+		m.target, m.phase, m.phaseStart, m.trialsBeforePhase = target, p.Phase, now, p.Trials
+	}
+	interval := min(max(minLogInterval, 2*m.lastInterval), maxLogInterval)
+	if m.useStatusLine {
+		interval = redrawInterval
+	}
+	if now.Sub(m.lastPrint) < interval {
+		return
+	}
+	m.lastPrint, m.lastInterval = now, interval
+	text := formatProgress(target, p, p.Trials-m.trialsBeforePhase, now.Sub(m.phaseStart))
+	if !m.useStatusLine {
+		fmt.Fprintln(m.w, strings.TrimSuffix(text+"; "+p.Slow, "; "))
+		return
+	}
+	if p.Slow != "" && !m.slowReasonShown { // the reason is too long for the status line
+		fmt.Fprintf(m.w, eraseLine+"%s: %s\n", target, p.Slow)
+		m.slowReasonShown = true
+	}
+	fmt.Fprint(m.w, eraseLine+text[:min(len(text), statusWidth)])
+	m.statusOnScreen = true
+}
+
+// Clear erases the status line, so that other text can be printed.
+func (m *Meter) Clear() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.statusOnScreen {
+		fmt.Fprint(m.w, eraseLine)
+		m.statusOnScreen = false
+	}
+}
+
+// formatProgress returns one line of progress. Both trials and elapsed count from the start of the current phase.
+func formatProgress(target string, p harness.Progress, trials int, elapsed time.Duration) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s %d", target, p.Phase, p.Done)
+	if p.Total > 0 {
+		fmt.Fprintf(&b, "/%d", p.Total)
+	}
+	b.WriteString(formatTimeLeft(p, elapsed))
+	switch p.Violations {
+	case 0:
+	case 1:
+		b.WriteString(", 1 violation")
+	default:
+		fmt.Fprintf(&b, ", %d violations", p.Violations)
+	}
+	if p.Undecided > 0 {
+		fmt.Fprintf(&b, ", %d without a verdict", p.Undecided)
+	}
+	if elapsed >= time.Second && trials > 0 {
+		b.WriteString(", " + report.Pace(float64(trials)/elapsed.Seconds()))
+	}
+	return b.String()
+}
+
+// formatTimeLeft estimates the remaining time from the speed of the phase so far. There is no
+// estimate at the start of a phase, or near its end, where the slowest cells are.
+func formatTimeLeft(p harness.Progress, elapsed time.Duration) string {
+	if elapsed < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
+		return ""
+	}
+	left, qualifier := elapsed/time.Duration(p.Done)*time.Duration(p.Total-p.Done), "about"
+	if p.Violations > 0 { // replays of violations do not count as cells, and may take longer than all cells
+		qualifier = "over"
+	}
+	if left > 90*time.Second {
+		return fmt.Sprintf(", %s %.0f min left", qualifier, left.Minutes())
+	}
+	return fmt.Sprintf(", %s %.0f s left", qualifier, max(5, left.Round(5*time.Second).Seconds()))
+}
