@@ -67,9 +67,9 @@ func newOutput(s Spec) (*output, error) {
 // writers returns the writers for the two output streams. Only one goroutine may use them.
 func (o *output) writers() (stdout, stderr *proc.Splitter) {
 	keep := func(l proc.Line) { o.keep(l.Text) }
-	stdout, stderr = &proc.Splitter{Tell: keep}, &proc.Splitter{Tell: keep}
+	stdout, stderr = &proc.Splitter{OnLine: keep}, &proc.Splitter{OnLine: keep}
 	if o.lines != nil {
-		stdout.Tell = o.queue
+		stdout.OnLine = o.queue
 	}
 	return stdout, stderr
 }

@@ -18,6 +18,6 @@ func BenchmarkStartAndKill(b *testing.B) {
 
 func BenchmarkSweep(b *testing.B) {
 	for b.Loop() {
-		sweep(hunt{groups: map[int]uint64{1 << 30: 0}, marker: "OUTBOXTEST_PROCESS=nobody"})
+		killMatching(selector{groups: map[int]uint64{1 << 30: 0}, marker: "OUTBOXTEST_PROCESS=nobody"})
 	}
 }

@@ -11,7 +11,7 @@ func TestTimesOf(t *testing.T) {
 	for line, want := range map[string][2]time.Duration{
 		"1443390 2333209 7\n": {1443390, 2333209}, "0 0 0\n": {}, "": {}, "1": {}, "1 x 2": {}, "x 1 2": {},
 	} {
-		if ran, waited := timesOf([]byte(line)); ran != want[0] || waited != want[1] {
+		if ran, waited := parseSchedstat([]byte(line)); ran != want[0] || waited != want[1] {
 			t.Errorf("%q: got %v and %v, want %v", line, ran, waited, want)
 		}
 	}

@@ -16,10 +16,10 @@ import (
 )
 
 // guardStartTimeout limits the start of the guard.
-const guardPatience = 20 * time.Second
+const guardStartTimeout = 20 * time.Second
 
 // guardCommand is one line from the harness to its guard.
-type order struct {
+type guardCommand struct {
 	Do   string `json:"do"` // begin, group, forget, undo, release
 	PID  int    `json:"pid,omitempty"`
 	Born uint64 `json:"born,omitempty"`
@@ -29,7 +29,7 @@ type order struct {
 }
 
 // guardReply is one line from the guard to the harness.
-type answer struct {
+type guardReply struct {
 	Ready bool     `json:"ready,omitempty"`
 	Kinds []string `json:"kinds,omitempty"`
 	Error string   `json:"error,omitempty"`
@@ -46,11 +46,11 @@ type Guard struct {
 	// record is the file that Clean reads if the guard is killed together with the harness. It may be nil.
 	record *os.File
 
-	mu       sync.Mutex
-	pipe     *os.File
-	closing  bool
-	next     int
-	problems []error
+	mu         sync.Mutex
+	pipe       *os.File
+	closing    bool
+	lastTaskID int
+	problems   []error
 }
 
 // StartGuard starts the harness's own binary as the guard. The variables in env are added to the environment, and
@@ -92,15 +92,15 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	err = g.cmd.Start()
 	_, _ = in.Close(), out.Close()
 	if err != nil {
-		g.dropRecord()
+		g.removeRecord()
 		return nil, errors.Join(err, pipe.Close(), answers.Close())
 	}
 	ready := make(chan error, 1)
-	go g.follow(answers, ready)
+	go g.monitor(answers, ready)
 
-	ctx, cancel := context.WithTimeout(ctx, guardPatience)
+	ctx, cancel := context.WithTimeout(ctx, guardStartTimeout)
 	defer cancel()
-	if err = g.send(order{Do: "begin", Arg: g.token}); err == nil {
+	if err = g.send(guardCommand{Do: "begin", Arg: g.token}); err == nil {
 		select {
 		case err = <-ready:
 		case <-ctx.Done():
@@ -115,12 +115,12 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 }
 
 // monitor reads the guard's replies and waits for its exit.
-func (g *Guard) follow(answers *os.File, ready chan<- error) {
+func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 	in := bufio.NewScanner(answers)
 	in.Buffer(nil, MaxLine)
 	first := true
 	for in.Scan() {
-		var a answer
+		var a guardReply
 		err := json.Unmarshal(in.Bytes(), &a)
 		switch {
 		case first && (err != nil || !a.Ready):
@@ -157,14 +157,14 @@ func (g *Guard) follow(answers *os.File, ready chan<- error) {
 
 // abandon kills a guard that failed to start.
 func (g *Guard) abandon() {
-	g.shut()
+	g.closePipe()
 	_ = g.cmd.Process.Kill()
 	<-g.ended
-	g.dropRecord()
+	g.removeRecord()
 }
 
 // removeRecord removes the run's record. It is safe to call it again.
-func (g *Guard) dropRecord() {
+func (g *Guard) removeRecord() {
 	if g.record != nil {
 		_ = os.Remove(g.record.Name()) // the guard may have removed it already
 		_ = g.record.Close()
@@ -172,7 +172,7 @@ func (g *Guard) dropRecord() {
 }
 
 // closePipe tells the guard to clean up and exit. It is safe to call it again.
-func (g *Guard) shut() {
+func (g *Guard) closePipe() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closing = true
@@ -180,7 +180,7 @@ func (g *Guard) shut() {
 }
 
 // send writes one command to the guard. The guard can still read it after the harness has died.
-func (g *Guard) send(o order) error {
+func (g *Guard) send(o guardCommand) error {
 	line, err := json.Marshal(o)
 	if err != nil {
 		return fmt.Errorf("tell the guard to %s: %w", o.Do, err)
@@ -191,7 +191,7 @@ func (g *Guard) send(o order) error {
 		return fmt.Errorf("tell the guard to %s: it is closed", o.Do)
 	}
 	line = append(line, '\n')
-	if g.record != nil && o.lasting() {
+	if g.record != nil && o.belongsInRecord() {
 		_, _ = g.record.Write(line) // a full disk must not end the run
 	}
 	if _, err := g.pipe.Write(line); err != nil {
@@ -200,13 +200,13 @@ func (g *Guard) send(o order) error {
 	return nil
 }
 
-func (g *Guard) register(pid int, born uint64) error {
-	return g.send(order{Do: "group", PID: pid, Born: born})
+func (g *Guard) register(pid int, started uint64) error {
+	return g.send(guardCommand{Do: "group", PID: pid, Born: started})
 }
 
 func (g *Guard) forget(pid int) {
 	// The error is ignored: a guard that is gone or closing will not act on the group later.
-	_ = g.send(order{Do: "forget", PID: pid})
+	_ = g.send(guardCommand{Do: "forget", PID: pid})
 }
 
 // Undo registers a cleanup task that the guard runs when the harness ends. The kind names a function in the
@@ -217,13 +217,13 @@ func (g *Guard) Undo(kind, arg string) (release func(), err error) {
 		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.kinds)
 	}
 	g.mu.Lock()
-	g.next++
-	id := g.next
+	g.lastTaskID++
+	id := g.lastTaskID
 	g.mu.Unlock()
-	if err := g.send(order{Do: "undo", ID: id, Kind: kind, Arg: arg}); err != nil {
+	if err := g.send(guardCommand{Do: "undo", ID: id, Kind: kind, Arg: arg}); err != nil {
 		return nil, err
 	}
-	return sync.OnceFunc(func() { _ = g.send(order{Do: "release", ID: id}) }), nil
+	return sync.OnceFunc(func() { _ = g.send(guardCommand{Do: "release", ID: id}) }), nil
 }
 
 // Token returns this run's random token. Every process started with this guard has it in its environment, as
@@ -236,9 +236,9 @@ func (g *Guard) Done() <-chan struct{} { return g.died }
 // Close makes the guard kill and undo whatever is still registered, and waits for it to exit. It returns the
 // errors of that cleanup. A second call returns the same result.
 func (g *Guard) Close() error {
-	g.shut()
+	g.closePipe()
 	<-g.ended
-	g.dropRecord()
+	g.removeRecord()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return errors.Join(g.problems...)

@@ -17,7 +17,7 @@ import (
 )
 
 // undoTimeout limits one cleanup task.
-const undoPatience = 30 * time.Second
+const undoTimeout = 30 * time.Second
 
 // Undoer cleans up one kind of resource. The argument may contain secrets, but the error must not.
 type Undoer func(ctx context.Context, arg string) error
@@ -28,51 +28,51 @@ type Undoer func(ctx context.Context, arg string) error
 // processes: only the end of in stops the guard.
 func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
-	w := &watch{groups: map[int]uint64{}, since: startTime(os.Getpid()), undo: undo, say: json.NewEncoder(out)}
-	if err := w.say.Encode(answer{Ready: true, Kinds: slices.Sorted(maps.Keys(undo))}); err != nil {
-		w.problem(fmt.Errorf("the guard's answer: %w", err))
+	w := &guardState{groups: map[int]uint64{}, since: startTime(os.Getpid()), undo: undo, replies: json.NewEncoder(out)}
+	if err := w.replies.Encode(guardReply{Ready: true, Kinds: slices.Sorted(maps.Keys(undo))}); err != nil {
+		w.report(fmt.Errorf("the guard's answer: %w", err))
 	}
 	lines := bufio.NewReader(in)
 	for {
 		line, err := lines.ReadBytes('\n')
 		if err == nil {
-			err = w.obey(line)
+			err = w.apply(line)
 		}
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
-			w.problem(fmt.Errorf("the guard's orders: %w", err))
+			w.report(fmt.Errorf("the guard's orders: %w", err))
 			break
 		}
 	}
-	w.kill()
+	w.killAll()
 	w.undoAll()
 	if len(w.problems) == 0 { // otherwise the record stays, so that Clean can try again
-		_ = os.Remove(recordOf(w.token))
+		_ = os.Remove(recordPath(w.token))
 	}
 	return errors.Join(w.problems...)
 }
 
 // guardState holds what the guard must clean up.
-type watch struct {
+type guardState struct {
 	token    string
 	groups   map[int]uint64
 	since    uint64 // no process of the run started before this time
-	things   []order
+	tasks    []guardCommand
 	undo     map[string]Undoer
-	say      *json.Encoder
+	replies  *json.Encoder
 	problems []error
 }
 
-func (w *watch) problem(err error) {
+func (w *guardState) report(err error) {
 	w.problems = append(w.problems, err)
 	slog.Error("guard", "err", err)
-	_ = w.say.Encode(answer{Error: err.Error()}) // the harness may no longer be reading
+	_ = w.replies.Encode(guardReply{Error: err.Error()}) // the harness may no longer be reading
 }
 
-func (w *watch) obey(line []byte) error {
-	var o order
+func (w *guardState) apply(line []byte) error {
+	var o guardCommand
 	if err := json.Unmarshal(line, &o); err != nil {
 		// The error does not quote the line, which may contain a secret.
 		return fmt.Errorf("read a line of %d bytes: %w", len(line), err)
@@ -85,9 +85,9 @@ func (w *watch) obey(line []byte) error {
 	case "forget":
 		delete(w.groups, o.PID)
 	case "undo":
-		w.things = append(w.things, o)
+		w.tasks = append(w.tasks, o)
 	case "release":
-		w.things = slices.DeleteFunc(w.things, func(t order) bool { return t.ID == o.ID })
+		w.tasks = slices.DeleteFunc(w.tasks, func(t guardCommand) bool { return t.ID == o.ID })
 	default:
 		return fmt.Errorf("an unknown order %q", o.Do)
 	}
@@ -95,10 +95,10 @@ func (w *watch) obey(line []byte) error {
 }
 
 // killAll kills the registered groups, their descendants, and every process that has the run's token.
-func (w *watch) kill() {
-	for group, born := range w.groups {
+func (w *guardState) killAll() {
+	for group, started := range w.groups {
 		// The leader was reaped, and its pid now belongs to another process.
-		if now := startTime(group); now != 0 && now != born {
+		if now := startTime(group); now != 0 && now != started {
 			delete(w.groups, group)
 		}
 	}
@@ -108,29 +108,29 @@ func (w *watch) kill() {
 	for group := range w.groups {
 		_ = syscall.Kill(-group, syscall.SIGKILL) // it is fine if the group is already gone
 	}
-	h := hunt{groups: w.groups, family: family, since: w.since}
+	h := selector{groups: w.groups, descendants: family, since: w.since}
 	if w.token != "" {
 		h.marker = runVariable + "=" + w.token
 	}
-	if left := sweep(h); len(left) > 0 {
-		w.problem(fmt.Errorf("the processes %v do not die", left))
+	if left := killMatching(h); len(left) > 0 {
+		w.report(fmt.Errorf("the processes %v do not die", left))
 	}
 }
 
-func (w *watch) undoAll() {
-	for _, thing := range slices.Backward(w.things) {
-		if err := w.undoOne(thing); err != nil {
-			w.problem(fmt.Errorf("undo by %s: %w", thing.Kind, err))
+func (w *guardState) undoAll() {
+	for _, task := range slices.Backward(w.tasks) {
+		if err := w.undoOne(task); err != nil {
+			w.report(fmt.Errorf("undo by %s: %w", task.Kind, err))
 		}
 	}
 }
 
-func (w *watch) undoOne(thing order) (err error) {
-	undo, ok := w.undo[thing.Kind]
+func (w *guardState) undoOne(task guardCommand) (err error) {
+	undo, ok := w.undo[task.Kind]
 	if !ok {
 		return errors.New("the guard does not know how")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), undoPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), undoTimeout)
 	defer cancel()
 	defer func() {
 		// A panic in one task must not prevent the other tasks.
@@ -138,5 +138,5 @@ func (w *watch) undoOne(thing order) (err error) {
 			err = fmt.Errorf("it panicked: %v", r)
 		}
 	}()
-	return undo(ctx, thing.Arg)
+	return undo(ctx, task.Arg)
 }

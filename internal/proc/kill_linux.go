@@ -16,7 +16,7 @@ import (
 // awaitExit waits until a child process has exited, without reaping it.
 func awaitExit(pid int) bool {
 	var info unix.Siginfo
-	_, err := retry(func() (int, error) { return 0, unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil) })
+	_, err := retryOnEINTR(func() (int, error) { return 0, unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil) })
 	return err == nil
 }
 
@@ -27,7 +27,7 @@ type status struct {
 	dead          bool
 	// noEnvironment is set while the process has no environment: in the middle of an exec, or in the middle of its
 	// exit.
-	blank bool
+	noEnvironment bool
 }
 
 // parseStatus parses a line of /proc/PID/stat (see proc(5)). The name in parentheses may itself contain spaces and
@@ -52,24 +52,24 @@ func parseStatus(pid int, line []byte) (status, bool) {
 		}
 		return n
 	}
-	s := status{identity: identity{pid: pid, born: number(22)}, parent: int(number(4)), group: int(number(5))}
+	s := status{identity: identity{pid: pid, started: number(22)}, parent: int(number(4)), group: int(number(5))}
 	// The state is also Z if the main thread has exited and other threads are still running.
 	s.dead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
-	s.blank = number(51) == 0 && number(9)&kernelThread == 0
+	s.noEnvironment = number(51) == 0 && number(9)&kernelThread == 0
 	return s, true
 }
 
 // procReader reads small files in /proc into one reused buffer.
-type reader struct{ buf []byte }
+type procReader struct{ buf []byte }
 
 // read returns the content of a file. The result is valid until the next call.
-func (r *reader) read(name string) ([]byte, error) {
+func (r *procReader) read(name string) ([]byte, error) {
 	if r.buf == nil {
 		r.buf = make([]byte, 16<<10)
 	}
 	// Raw system calls are cheaper here: os.Open would try to register each file with the poller.
-	fd, err := retry(func() (int, error) { return syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0) })
+	fd, err := retryOnEINTR(func() (int, error) { return syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0) })
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (r *reader) read(name string) ([]byte, error) {
 		if size == len(r.buf) {
 			r.buf = append(r.buf, make([]byte, len(r.buf))...)
 		}
-		n, err := retry(func() (int, error) { return syscall.Read(fd, r.buf[size:]) })
+		n, err := retryOnEINTR(func() (int, error) { return syscall.Read(fd, r.buf[size:]) })
 		if err != nil {
 			return nil, err
 		}
@@ -90,7 +90,7 @@ func (r *reader) read(name string) ([]byte, error) {
 	}
 }
 
-func retry(call func() (int, error)) (int, error) {
+func retryOnEINTR(call func() (int, error)) (int, error) {
 	for {
 		n, err := call()
 		if !errors.Is(err, syscall.EINTR) {
@@ -99,7 +99,7 @@ func retry(call func() (int, error)) (int, error) {
 	}
 }
 
-func (r *reader) status(pid int) (status, bool) {
+func (r *procReader) status(pid int) (status, bool) {
 	line, err := r.read("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return status{}, false
@@ -109,27 +109,27 @@ func (r *reader) status(pid int) (status, bool) {
 
 // hasMarker reports whether the process was started with the marker in its environment. The result unsure means
 // that this cannot be decided right now.
-func (r *reader) marked(pid int, marker string) (yes, unsure bool) {
-	const looks = 3 // an empty environment is read again, because it may have appeared between two reads
-	for range looks {
+func (r *procReader) hasMarker(pid int, marker string) (yes, unsure bool) {
+	const maxReads = 3 // an empty environment is read again, because it may have appeared between two reads
+	for range maxReads {
 		// For a process without its own memory, some kernels return an error and others an empty file.
 		env, err := r.read("/proc/" + strconv.Itoa(pid) + "/environ")
 		if errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EPERM) {
 			return false, false // the process belongs to another user
 		}
 		if len(env) > 0 {
-			return holds(env, marker), false
+			return containsEntry(env, marker), false
 		}
 		if now, ok := r.status(pid); !ok || now.dead {
 			return false, false
-		} else if now.blank {
+		} else if now.noEnvironment {
 			return false, true
 		}
 	}
 	return false, false // the process was started with an empty environment
 }
 
-func holds(env []byte, entry string) bool {
+func containsEntry(env []byte, entry string) bool {
 	for one := range bytes.SplitSeq(env, []byte{0}) {
 		if string(one) == entry {
 			return true
@@ -139,15 +139,15 @@ func holds(env []byte, entry string) bool {
 }
 
 // livingProcesses lists the living processes whose pid is at least minPID, except the current process.
-func (r *reader) living(least int) []status {
+func (r *procReader) livingProcesses(minPID int) []status {
 	self := os.Getpid()
 	var all []status
-	pids := numbersIn("/proc", least)
-	if least > 0 && !slices.Contains(pids, least) { // this /proc may use other directory offsets
-		pids = numbersIn("/proc", 0)
+	pids := listPIDs("/proc", minPID)
+	if minPID > 0 && !slices.Contains(pids, minPID) { // this /proc may use other directory offsets
+		pids = listPIDs("/proc", 0)
 	}
 	for _, pid := range pids {
-		if pid == self || pid < least {
+		if pid == self || pid < minPID {
 			continue
 		}
 		if s, ok := r.status(pid); ok && !s.dead {
@@ -159,7 +159,7 @@ func (r *reader) living(least int) []status {
 
 // listPIDs lists the numbered entries in a folder of /proc, starting at a directory offset. A process's offset is
 // slightly above its pid, so seeking skips the older servers of all jobs at no cost.
-func numbersIn(folder string, from int) []int {
+func listPIDs(folder string, from int) []int {
 	dir, err := os.Open(folder)
 	if err != nil {
 		return nil
@@ -177,28 +177,28 @@ func numbersIn(folder string, from int) []int {
 }
 
 // findMarked returns the start time of each process that has the entry in its environment, by pid.
-func marked(entry string) (map[int]uint64, error) {
-	var r reader
+func findMarked(entry string) (map[int]uint64, error) {
+	var r procReader
 	found := map[int]uint64{}
-	all, _ := r.find(hunt{marker: entry})
+	all, _ := r.findMatching(selector{marker: entry})
 	for _, p := range all {
-		found[p.pid] = p.born
+		found[p.pid] = p.started
 	}
 	return found, nil
 }
 
 // startTime returns when a process started, in ticks since boot. It returns zero if the process does not exist.
 func startTime(pid int) uint64 {
-	var r reader
+	var r procReader
 	s, _ := r.status(pid)
-	return s.born
+	return s.started
 }
 
 // descendants lists the children of a process, their children, and so on.
 func descendants(of ...int) []identity {
-	var r reader
+	var r procReader
 	children := map[int][]identity{}
-	for _, s := range r.living(0) {
+	for _, s := range r.livingProcesses(0) {
 		children[s.parent] = append(children[s.parent], s.identity)
 	}
 	var family []identity
@@ -213,29 +213,29 @@ func descendants(of ...int) []identity {
 
 // noEnvironmentTimeout limits the wait for processes that currently have no environment. The full time passes only
 // if a process hangs in that state.
-const blankPatience = time.Second
+const noEnvironmentTimeout = time.Second
 
 // killMatching kills the selected processes until a scan finds none alive. It returns the pids that are still
 // alive after killAllTimeout.
-func sweep(h hunt) []int {
-	var r reader
+func killMatching(h selector) []int {
+	var r procReader
 	began := time.Now()
 	for pause := 200 * time.Microsecond; ; pause = min(pause*2, 20*time.Millisecond) {
-		prey, unsure := r.find(h)
-		if len(prey) == 0 && (!unsure || time.Since(began) > blankPatience) {
+		matches, unsure := r.findMatching(h)
+		if len(matches) == 0 && (!unsure || time.Since(began) > noEnvironmentTimeout) {
 			return nil
 		}
 		var left []int
-		for _, victim := range prey {
-			r.kill(victim)
-			left = append(left, victim.pid)
+		for _, target := range matches {
+			r.kill(target)
+			left = append(left, target.pid)
 			// A dying process loses its environment before it is dead, so it is tracked by its identity from now
 			// on.
-			if !slices.Contains(h.family, victim) {
-				h.family = append(slices.Clip(h.family), victim)
+			if !slices.Contains(h.descendants, target) {
+				h.descendants = append(slices.Clip(h.descendants), target)
 			}
 		}
-		if time.Since(began) > sweepPatience {
+		if time.Since(began) > killAllTimeout {
 			return left
 		}
 		time.Sleep(pause) // give the kernel time to end them
@@ -243,19 +243,19 @@ func sweep(h hunt) []int {
 }
 
 // findMatching scans the processes once. The result unsure means that some process cannot be classified yet.
-func (r *reader) find(h hunt) (prey []identity, unsure bool) {
-	for _, s := range r.living(h.least) {
+func (r *procReader) findMatching(h selector) (matches []identity, unsure bool) {
+	for _, s := range r.livingProcesses(h.minPID) {
 		_, grouped := h.groups[s.group]
 		switch {
 		case grouped:
-		case slices.Contains(h.family, s.identity):
+		case slices.Contains(h.descendants, s.identity):
 			// A guard among the descendants belongs to a harness that is itself under test. It must survive to do
 			// its own cleanup.
-			if guard, _ := r.marked(s.pid, guardVariable+"=1"); guard {
+			if guard, _ := r.hasMarker(s.pid, guardVariable+"=1"); guard {
 				continue
 			}
-		case h.marker != "" && s.born >= h.since:
-			yes, blank := r.marked(s.pid, h.marker)
+		case h.marker != "" && s.started >= h.since:
+			yes, blank := r.hasMarker(s.pid, h.marker)
 			unsure = unsure || blank
 			if !yes {
 				continue
@@ -263,20 +263,20 @@ func (r *reader) find(h hunt) (prey []identity, unsure bool) {
 		default:
 			continue
 		}
-		prey = append(prey, s.identity)
+		matches = append(matches, s.identity)
 	}
-	return prey, unsure
+	return matches, unsure
 }
 
 // kill sends SIGKILL to exactly the process that the scan saw. Go uses a pidfd where the kernel supports it, so a
 // pid that is reused between the check and the signal harms no other process.
-func (r *reader) kill(victim identity) {
-	held, err := os.FindProcess(victim.pid)
+func (r *procReader) kill(target identity) {
+	held, err := os.FindProcess(target.pid)
 	if err != nil {
 		return
 	}
 	defer func() { _ = held.Release() }()
-	if now, ok := r.status(victim.pid); !ok || now.born != victim.born {
+	if now, ok := r.status(target.pid); !ok || now.started != target.started {
 		return
 	}
 	_ = held.Signal(syscall.SIGKILL) // it is fine if the process is already gone

@@ -19,7 +19,7 @@ func FuzzParseStatus(f *testing.F) {
 func TestParseStatus(t *testing.T) {
 	line := "12 (a) b) S 3 4 12 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 777 9 10"
 	got, ok := parseStatus(12, []byte(line))
-	if want := (status{identity: identity{12, 777}, parent: 3, group: 4, blank: true}); !ok || got != want {
+	if want := (status{identity: identity{12, 777}, parent: 3, group: 4, noEnvironment: true}); !ok || got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for text, dead := range map[string]bool{
@@ -50,7 +50,7 @@ func TestSweepFindsWhoIsExecuting(t *testing.T) {
 }
 
 func TestOwnEnvironmentIsNotBlank(t *testing.T) {
-	var r reader
+	var r procReader
 	p := begin(t, Spec{Name: "bare", Argv: []string{"env", "-i", "sleep", "1000"}})
 	eventually(t, "the end of its start", func() bool {
 		name, err := r.read("/proc/" + itoa(p.Pid()) + "/comm")
@@ -58,9 +58,9 @@ func TestOwnEnvironmentIsNotBlank(t *testing.T) {
 			return false
 		}
 		s, ok := r.status(p.Pid())
-		return ok && !s.blank // or it would be waited for
+		return ok && !s.noEnvironment // or it would be waited for
 	})
-	if s, ok := r.status(2); ok && s.parent == 0 && s.blank {
+	if s, ok := r.status(2); ok && s.parent == 0 && s.noEnvironment {
 		t.Errorf("a thread of the kernel is waited for: %+v", s)
 	}
 }

@@ -16,13 +16,13 @@ func awaitExit(int) bool { return false }
 func startTime(int) uint64 { return 0 }
 
 // forkCount is not known without /proc.
-func forks() int { return 0 }
+func forkCount() int { return 0 }
 
 // pidsStillAscending is not known without /proc.
-func stillRising(int, int) bool { return false }
+func pidsStillAscending(int, int) bool { return false }
 
 // findMarked cannot work without /proc.
-func marked(string) (map[int]uint64, error) {
+func findMarked(string) (map[int]uint64, error) {
 	return nil, fmt.Errorf("find the processes of a dead run: %w on this system", errors.ErrUnsupported)
 }
 
@@ -30,16 +30,16 @@ func marked(string) (map[int]uint64, error) {
 func descendants(...int) []identity { return nil }
 
 // killMatching kills only the groups. Markers and descendants cannot be found without /proc.
-func sweep(h hunt) []int {
+func killMatching(h selector) []int {
 	var left []int
 	for group := range h.groups {
-		left = append(left, sweepGroup(group)...)
+		left = append(left, killGroup(group)...)
 	}
 	return left
 }
 
-func sweepGroup(group int) []int {
-	deadline := time.Now().Add(sweepPatience)
+func killGroup(group int) []int {
+	deadline := time.Now().Add(killAllTimeout)
 	for pause := time.Millisecond; ; pause = min(pause*2, 20*time.Millisecond) {
 		// EPERM means that only zombies are left in the group.
 		if err := syscall.Kill(-group, syscall.SIGKILL); err != nil {
@@ -52,8 +52,8 @@ func sweepGroup(group int) []int {
 	}
 }
 
-// CPUWait is not known without /proc.
+// Starved is not known without /proc.
 func (p *Process) Starved() time.Duration { return 0 }
 
-// BusyTime is not known without /proc.
+// Toil is not known without /proc.
 func (p *Process) Toil() (time.Duration, bool) { return 0, false }

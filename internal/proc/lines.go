@@ -35,12 +35,12 @@ func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 // process lives. After the exit the limit is lifted, so that the goroutine always finishes. At most one pipe
 // buffer is left to read by then.
 type lineQueue struct {
-	mu      sync.Mutex
-	waiting []Line
-	bytes   int
-	free    bool // the size limit is lifted
-	closed  bool
-	changed chan struct{} // closed and replaced on every change
+	mu        sync.Mutex
+	waiting   []Line
+	bytes     int
+	unlimited bool // the size limit is lifted
+	closed    bool
+	changed   chan struct{} // closed and replaced on every change
 }
 
 func newLineQueue() *lineQueue {
@@ -55,7 +55,7 @@ func (q *lineQueue) signal() {
 
 // fill reads lines until the pipe ends. It calls watch, if set, with each line.
 func (q *lineQueue) fill(r io.Reader, watch func(string)) {
-	lines := &Splitter{Tell: func(line Line) {
+	lines := &Splitter{OnLine: func(line Line) {
 		if watch != nil {
 			watch(line.Text)
 		}
@@ -71,7 +71,7 @@ func (q *lineQueue) fill(r io.Reader, watch func(string)) {
 
 func (q *lineQueue) put(line Line) {
 	q.mu.Lock()
-	for !q.free && len(q.waiting) > 0 && (len(q.waiting) >= maxWaitingLines || q.bytes+len(line.Text) > maxWaitingBytes) {
+	for !q.unlimited && len(q.waiting) > 0 && (len(q.waiting) >= maxWaitingLines || q.bytes+len(line.Text) > maxWaitingBytes) {
 		changed := q.changed
 		q.mu.Unlock()
 		<-changed
@@ -83,10 +83,10 @@ func (q *lineQueue) put(line Line) {
 	q.signal()
 }
 
-func (q *lineQueue) unbound() {
+func (q *lineQueue) liftLimit() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.free = true
+	q.unlimited = true
 	q.signal()
 }
 

@@ -11,17 +11,17 @@ import (
 // boundedLog keeps the first and the last part of an output. The first part goes to the file at once, so that it
 // survives if the harness is killed. The last part is kept in a ring buffer and written on Close.
 type boundedLog struct {
-	mu      sync.Mutex
-	file    *os.File // if nil, only the tail is kept
-	redact  redactor
-	head    int64 // how many more bytes go straight to the file
-	midline bool  // the file does not end with a newline
-	ring    []byte
-	max     int
-	start   int // the index of the oldest byte, once the ring is full
-	lost    int64
-	err     error
-	recent  []byte // the end of what went to the file, for Tail
+	mu       sync.Mutex
+	file     *os.File // if nil, only the tail is kept
+	redact   redactor
+	headRoom int64 // how many more bytes go straight to the file
+	midline  bool  // the file does not end with a newline
+	ring     []byte
+	tailSize int
+	start    int // the index of the oldest byte, once the ring is full
+	lost     int64
+	err      error
+	recent   []byte // the end of what went to the file, for Tail
 }
 
 func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
@@ -29,9 +29,9 @@ func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 		size = DefaultMaxLog
 	}
 	half := max(size/2, 1)
-	l := &boundedLog{head: size - half, max: int(half), redact: newRedactor(secrets)}
+	l := &boundedLog{headRoom: size - half, tailSize: int(half), redact: newRedactor(secrets)}
 	if path == "" {
-		l.head = 0
+		l.headRoom = 0
 		return l, nil
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -51,25 +51,25 @@ func (l *boundedLog) Write(p []byte) (int, error) {
 }
 
 func (l *boundedLog) keep(p []byte) {
-	if n := min(l.head, int64(len(p))); n > 0 {
+	if n := min(l.headRoom, int64(len(p))); n > 0 {
 		l.toFile(p[:n])
-		l.recent = lastOf(append(l.recent, p[:n]...), l.max)
-		l.head -= n
+		l.recent = lastOf(append(l.recent, p[:n]...), l.tailSize)
+		l.headRoom -= n
 		p = p[n:]
 	}
 	if len(p) == 0 {
 		return
 	}
-	if over := len(p) - l.max; over > 0 {
+	if over := len(p) - l.tailSize; over > 0 {
 		l.lost += int64(len(l.ring) + over)
 		l.ring, l.start = append(l.ring[:0], p[over:]...), 0
 		return
 	}
-	grow := min(l.max-len(l.ring), len(p))
+	grow := min(l.tailSize-len(l.ring), len(p))
 	l.ring = append(l.ring, p[:grow]...)
 	for p = p[grow:]; len(p) > 0; {
 		n := copy(l.ring[l.start:], p)
-		l.start = (l.start + n) % l.max
+		l.start = (l.start + n) % l.tailSize
 		l.lost += int64(n)
 		p = p[n:]
 	}
@@ -96,7 +96,7 @@ func (l *boundedLog) Tail() string {
 	if l.lost > 0 {
 		return string(l.tail())
 	}
-	return string(lastOf(slices.Concat(l.recent, l.tail()), l.max))
+	return string(lastOf(slices.Concat(l.recent, l.tail()), l.tailSize))
 }
 
 // Close writes the buffered end of the output to the file.

@@ -141,16 +141,16 @@ func members(t *testing.T, dir string, names ...string) []int {
 }
 
 func alive(pid int) bool {
-	var r reader
+	var r procReader
 	s, ok := r.status(pid)
 	return ok && !s.dead
 }
 
 // livingIn lists the processes that work in a folder.
 func livingIn(dir string) []int {
-	var r reader
+	var r procReader
 	var pids []int
-	for _, s := range r.living(0) {
+	for _, s := range r.livingProcesses(0) {
 		if cwd, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(s.pid), "cwd")); err == nil && cwd == dir {
 			pids = append(pids, s.pid)
 		}

@@ -96,7 +96,7 @@ func TestEverythingIsReadWithoutABound(t *testing.T) {
 func TestReadLine(t *testing.T) {
 	long := strings.Repeat("x", MaxLine)
 	q := newLineQueue()
-	q.unbound()
+	q.liftLimit()
 	// The wrapper hides WriteTo, so that the text comes in pieces.
 	q.fill(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
 	for _, want := range []struct {

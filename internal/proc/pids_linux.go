@@ -7,11 +7,11 @@ import (
 
 // minForksToWrap is a safe lower bound for the number of forks before pids wrap around. By default Linux has at
 // least 32,768 pids, and it skips those in use.
-const roundLeast = 10_000
+const minForksToWrap = 10_000
 
 // forkCount returns how many processes and threads the machine has created since boot, or 0 if that is unknown.
-func forks() int {
-	var r reader
+func forkCount() int {
+	var r procReader
 	text, _ := r.read("/proc/stat")
 	_, text, _ = bytes.Cut(text, []byte("\nprocesses "))
 	text, _, _ = bytes.Cut(text, []byte("\n"))
@@ -21,9 +21,9 @@ func forks() int {
 
 // pidsStillAscending reports whether every process younger than this one has a higher pid. forksBefore is the
 // result of [forkCount] from before the process started.
-func stillRising(pid, before int) bool {
-	var r reader
+func pidsStillAscending(pid, forksBefore int) bool {
+	var r procReader
 	text, _ := r.read("/proc/loadavg") // the last field is the most recently assigned pid
 	last, _ := strconv.Atoi(string(bytes.TrimSpace(text[bytes.LastIndexByte(text, ' ')+1:])))
-	return before > 0 && last >= pid && forks()-before < roundLeast
+	return forksBefore > 0 && last >= pid && forkCount()-forksBefore < minForksToWrap
 }

@@ -15,7 +15,7 @@ type pipes struct {
 }
 
 // connectPipes creates the pipes that the spec asks for and attaches them to the command.
-func (p *Process) connect(s Spec) (*pipes, error) {
+func (p *Process) connectPipes(s Spec) (*pipes, error) {
 	all := &pipes{}
 	var err error
 	pipe := func() (r, w *os.File) {
@@ -43,11 +43,11 @@ func (p *Process) connect(s Spec) (*pipes, error) {
 
 // closeChildEnds and closeParentEnds also work if some pipes were not created, because closing a nil file does
 // nothing.
-func (a *pipes) closeTheirs() { _, _, _ = a.stdin.Close(), a.stdout.Close(), a.stderr.Close() }
+func (a *pipes) closeChildEnds() { _, _, _ = a.stdin.Close(), a.stdout.Close(), a.stderr.Close() }
 
-func (a *pipes) closeOurs() { _, _, _ = a.input.Close(), a.lines.Close(), a.output.Close() }
+func (a *pipes) closeParentEnds() { _, _, _ = a.input.Close(), a.lines.Close(), a.output.Close() }
 
 func (a *pipes) close() {
-	a.closeTheirs()
-	a.closeOurs()
+	a.closeChildEnds()
+	a.closeParentEnds()
 }

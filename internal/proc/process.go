@@ -16,10 +16,10 @@ import (
 
 const (
 	// killTimeout is how long Kill waits before it reports that the process is stuck in the kernel.
-	killPatience = 20 * time.Second
+	killTimeout = 20 * time.Second
 	// drainTimeout limits reading the output after all known writers are dead. The full time passes only if a
 	// descendant has escaped.
-	drainPatience = 500 * time.Millisecond
+	drainTimeout = 500 * time.Millisecond
 )
 
 // State says whether a process is running, or how it ended.
@@ -50,24 +50,24 @@ func (s State) String() string {
 
 // Process is a started process together with its process group. Its methods are safe for concurrent use.
 type Process struct {
-	name  string
-	token string
-	pid   int
-	born  uint64 // start time in kernel ticks, or zero if unknown
-	forks int    // the machine's fork count before the start
-	guard *Guard
-	tree  bool
-	cmd   *exec.Cmd
-	log   *boundedLog
-	stdin *os.File
-	lines *lineQueue
-	watch func(line string) // may be nil
-	done  chan struct{}
+	name        string
+	token       string
+	pid         int
+	started     uint64 // start time in kernel ticks, or zero if unknown
+	forksBefore int    // the machine's fork count before the start
+	guard       *Guard
+	tree        bool
+	cmd         *exec.Cmd
+	log         *boundedLog
+	stdin       *os.File
+	lines       *lineQueue
+	watch       func(line string) // may be nil
+	done        chan struct{}
 
-	mu     sync.Mutex
-	ended  bool // the leader is dead, so its pid must not be signaled any more
-	family []identity
-	state  State
+	mu          sync.Mutex
+	ended       bool // the leader is dead, so its pid must not be signaled any more
+	descendants []identity
+	state       State
 }
 
 // Start starts a process in a new process group. The context limits only the start. The process runs until it
@@ -88,7 +88,7 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 		name: s.Name, token: rand.Text(), guard: s.Guard, tree: s.Tree, watch: s.Watch, done: make(chan struct{}),
 	}
 	env := s.environment(p.token)
-	program, err := s.resolve(env)
+	program, err := s.findProgram(env)
 	if err != nil {
 		return nil, err
 	}
@@ -100,69 +100,69 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	if s.User != nil {
 		p.cmd.SysProcAttr.Credential = &syscall.Credential{Uid: s.User.UID, Gid: s.User.GID}
 	}
-	pipes, err := p.connect(s)
+	pipes, err := p.connectPipes(s)
 	if err != nil {
 		return nil, errors.Join(err, p.log.Close())
 	}
-	p.forks = forks()
+	p.forksBefore = forkCount()
 	if err := p.cmd.Start(); err != nil {
 		pipes.close()
 		return nil, errors.Join(err, p.log.Close())
 	}
-	pipes.closeTheirs()
+	pipes.closeChildEnds()
 	p.pid = p.cmd.Process.Pid
-	p.born = startTime(p.pid)
+	p.started = startTime(p.pid)
 
-	var registered error
+	var registerErr error
 	if p.guard != nil {
-		registered = p.guard.register(p.pid, p.born)
+		registerErr = p.guard.register(p.pid, p.started)
 	}
-	go p.follow(pipes)
-	if registered != nil {
-		return nil, errors.Join(registered, p.Kill())
+	go p.monitor(pipes)
+	if registerErr != nil {
+		return nil, errors.Join(registerErr, p.Kill())
 	}
 	return p, nil
 }
 
 // monitor waits for the leader to exit and kills the remaining descendants. Only then does it reap the leader,
 // because until then the kernel cannot reuse the leader's pid.
-func (p *Process) follow(pipes *pipes) {
+func (p *Process) monitor(pipes *pipes) {
 	var readers sync.WaitGroup
-	readers.Go(func() { p.keep(pipes.output) })
+	readers.Go(func() { p.copyToLog(pipes.output) })
 	if p.lines != nil {
 		readers.Go(func() { p.lines.fill(pipes.lines, p.watch) })
 	}
 
-	held := awaitExit(p.pid)
+	unreaped := awaitExit(p.pid)
 	p.mu.Lock()
 	p.ended = true
-	family := p.family
+	family := p.descendants
 	p.mu.Unlock()
-	if !held {
+	if !unreaped {
 		_ = p.cmd.Wait()
 	}
 	_ = syscall.Kill(-p.pid, syscall.SIGKILL)
-	h := hunt{groups: map[int]uint64{p.pid: p.born}, marker: processVariable + "=" + p.token, since: p.born, family: family}
-	if stillRising(p.pid, p.forks) { // lower pids need not be scanned
-		h.least = p.pid
+	h := selector{groups: map[int]uint64{p.pid: p.started}, marker: processVariable + "=" + p.token, since: p.started, descendants: family}
+	if pidsStillAscending(p.pid, p.forksBefore) { // lower pids need not be scanned
+		h.minPID = p.pid
 	}
-	sweep(h)
+	killMatching(h)
 	if p.guard != nil {
 		p.guard.forget(p.pid)
 	}
-	if held {
+	if unreaped {
 		_ = p.cmd.Wait()
 	}
 	if p.lines != nil {
-		p.lines.unbound()
+		p.lines.liftLimit()
 	}
-	deadline := time.Now().Add(drainPatience)
+	deadline := time.Now().Add(drainTimeout)
 	_ = pipes.output.SetReadDeadline(deadline)
 	if pipes.lines != nil {
 		_ = pipes.lines.SetReadDeadline(deadline)
 	}
 	readers.Wait()
-	pipes.closeOurs()
+	pipes.closeParentEnds()
 
 	state := stateOf(p.cmd.ProcessState)
 	if err := p.log.Close(); err != nil {
@@ -175,12 +175,12 @@ func (p *Process) follow(pipes *pipes) {
 }
 
 // copyToLog reads an output into the log until it ends.
-func (p *Process) keep(output io.Reader) {
+func (p *Process) copyToLog(output io.Reader) {
 	if p.watch == nil {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
-	w := &Splitter{Tell: func(line Line) { p.watch(line.Text) }}
+	w := &Splitter{OnLine: func(line Line) { p.watch(line.Text) }}
 	// The log is written first, so a line that Watch has seen is already in the log.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
 	w.Flush()
@@ -221,24 +221,24 @@ func (p *Process) Tail() string { return p.log.Tail() }
 // die in time.
 func (p *Process) Kill() error {
 	p.mu.Lock()
-	var refused error
+	var signalErr error
 	if !p.ended {
-		if p.tree && p.family == nil {
+		if p.tree && p.descendants == nil {
 			// A stopped process cannot fork while its descendants are listed.
 			_ = syscall.Kill(-p.pid, syscall.SIGSTOP)
-			p.family = descendants(p.pid)
+			p.descendants = descendants(p.pid)
 		}
 		// The leader is not reaped yet, so the group id still belongs to it. An error here proves nothing: some
 		// systems refuse to signal a group that contains only a zombie.
-		refused = syscall.Kill(-p.pid, syscall.SIGKILL)
+		signalErr = syscall.Kill(-p.pid, syscall.SIGKILL)
 	}
 	p.mu.Unlock()
 	select {
 	case <-p.done:
 		return nil
-	case <-time.After(killPatience):
-		return fmt.Errorf("kill %s: process %d does not die within %v: %w", p.name, p.pid, killPatience,
-			cmp.Or(refused, os.ErrDeadlineExceeded))
+	case <-time.After(killTimeout):
+		return fmt.Errorf("kill %s: process %d does not die within %v: %w", p.name, p.pid, killTimeout,
+			cmp.Or(signalErr, os.ErrDeadlineExceeded))
 	}
 }
 

@@ -122,7 +122,7 @@ func TestStopAndContinue(t *testing.T) {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	var r reader
+	var r procReader
 	eventually(t, "it to stop", func() bool {
 		line, err := r.read("/proc/" + itoa(p.Pid()) + "/stat")
 		return err == nil && strings.Contains(string(line), ") T ")

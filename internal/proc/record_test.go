@@ -42,7 +42,7 @@ func TestCleanWhenTheGuardIsKilledToo(t *testing.T) {
 	}
 	untouched := func(when string) {
 		t.Helper()
-		living := func(l Left) bool { return slices.Equal(l.Paths, things) && l.Kept == "its run is alive" }
+		living := func(l Leftover) bool { return slices.Equal(l.Paths, things) && l.Kept == "its run is alive" }
 		if list, err := Clean(undoers()); err != nil || len(list) != 1 || !living(list[0]) {
 			t.Errorf("%s it finds %+v, %v", when, list, err)
 		}
@@ -85,7 +85,7 @@ func TestCleanWhenTheGuardIsKilledToo(t *testing.T) {
 func TestCleanKeepsRecords(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	made := t.TempDir()
-	write := func(token string, orders ...order) {
+	write := func(token string, orders ...guardCommand) {
 		t.Helper()
 		f := newRecord(token)
 		for _, o := range orders {
@@ -101,15 +101,15 @@ func TestCleanKeepsRecords(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(made, "within"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	write("old", order{Do: "begin", Arg: "old"}, order{Do: "undo", ID: 1, Kind: "remove", Arg: made},
-		order{Do: "undo", ID: 2, Kind: "remove", Arg: filepath.Join(made, "within")})
+	write("old", guardCommand{Do: "begin", Arg: "old"}, guardCommand{Do: "undo", ID: 1, Kind: "remove", Arg: made},
+		guardCommand{Do: "undo", ID: 2, Kind: "remove", Arg: filepath.Join(made, "within")})
 	records := func() string {
-		all, err := filepath.Glob(recordOf("*"))
+		all, err := filepath.Glob(recordPath("*"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range all {
-			all[i] = strings.TrimPrefix(all[i], recordOf(""))
+			all[i] = strings.TrimPrefix(all[i], recordPath(""))
 		}
 		return strings.Join(all, " ")
 	}
@@ -144,8 +144,8 @@ func TestCleanLeavesOthersAlone(t *testing.T) {
 	if err := os.Lchown(taken, 65534, 65534); err != nil {
 		t.Fatal(err)
 	}
-	w := &watch{things: []order{{ID: 1, Arg: taken}, {ID: 2, Arg: taken + "/within"}, {ID: 3, Arg: precious}}}
-	if ours := w.still(); !slices.Equal(ours, []string{precious}) || len(w.things) != 1 {
-		t.Errorf("it would remove %q: %+v", ours, w.things)
+	w := &guardState{tasks: []guardCommand{{ID: 1, Arg: taken}, {ID: 2, Arg: taken + "/within"}, {ID: 3, Arg: precious}}}
+	if ours := w.keepOwnedPaths(); !slices.Equal(ours, []string{precious}) || len(w.tasks) != 1 {
+		t.Errorf("it would remove %q: %+v", ours, w.tasks)
 	}
 }

@@ -32,7 +32,7 @@ func (r *redactor) push(p []byte) []byte {
 		return p
 	}
 	in := slices.Concat(r.held, p)
-	hold := r.unsure(in)
+	hold := r.partialSecretStart(in)
 	out, rest := r.replace(in, hold)
 	r.held = rest
 	return out
@@ -65,7 +65,7 @@ func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 }
 
 // partialSecretStart returns the start of the longest suffix that could grow into a secret.
-func (r *redactor) unsure(in []byte) int {
+func (r *redactor) partialSecretStart(in []byte) int {
 	earliest := len(in)
 	for _, s := range r.secrets {
 		for n := min(len(s)-1, len(in)); n > 0; n-- {

@@ -65,8 +65,8 @@ type Spec struct {
 	Tree bool
 }
 
-// resolve finds the program, with an error that a user can act on.
-func (s Spec) resolve(env []string) (string, error) {
+// findProgram finds the program, with an error that a user can act on.
+func (s Spec) findProgram(env []string) (string, error) {
 	if len(s.Argv) == 0 || s.Argv[0] == "" {
 		return "", errors.New("no command given")
 	}

@@ -5,22 +5,22 @@ import "bytes"
 // Splitter is a writer that splits its input into lines, each cut to [MaxLine] bytes.
 type Splitter struct {
 	// OnLine is called with each line.
-	Tell func(Line)
+	OnLine func(Line)
 
-	held []byte // the current, unfinished line
-	cut  bool
+	current []byte // the current, unfinished line
+	cut     bool
 }
 
 // Write never fails, so that it cannot stop the reading of an output.
 func (s *Splitter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
 		part, ended := bytes.CutSuffix(part, []byte{'\n'})
-		if room := MaxLine - len(s.held); len(part) > room {
+		if room := MaxLine - len(s.current); len(part) > room {
 			part, s.cut = part[:room], true
 		}
-		s.held = append(s.held, part...)
+		s.current = append(s.current, part...)
 		if ended {
-			s.end()
+			s.emit()
 		}
 	}
 	return len(p), nil
@@ -28,13 +28,13 @@ func (s *Splitter) Write(p []byte) (int, error) {
 
 // Flush emits the last line if it has no line ending.
 func (s *Splitter) Flush() {
-	if len(s.held) > 0 {
-		s.end()
+	if len(s.current) > 0 {
+		s.emit()
 	}
 }
 
 // emit passes the current line to OnLine.
-func (s *Splitter) end() {
-	s.Tell(Line{Text: string(bytes.TrimSuffix(s.held, []byte{'\r'})), Cut: s.cut})
-	s.held, s.cut = s.held[:0], false
+func (s *Splitter) emit() {
+	s.OnLine(Line{Text: string(bytes.TrimSuffix(s.current, []byte{'\r'})), Cut: s.cut})
+	s.current, s.cut = s.current[:0], false
 }

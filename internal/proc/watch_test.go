@@ -27,7 +27,7 @@ func TestLineWatch(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []string
-			w := &Splitter{Tell: func(line Line) { got = append(got, line.Text) }}
+			w := &Splitter{OnLine: func(line Line) { got = append(got, line.Text) }}
 			for _, part := range c.parts {
 				if n, err := w.Write([]byte(part)); n != len(part) || err != nil {
 					t.Fatal(n, err)

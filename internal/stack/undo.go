@@ -20,7 +20,7 @@ const undoRemoveAll = "remove-all"
 
 // Clean removes what this user's runs have left on this machine because they were killed together with their
 // guard. It also reports runs that are still alive. See [proc.Clean].
-func Clean() ([]proc.Left, error) { return proc.Clean(Undo()) }
+func Clean() ([]proc.Leftover, error) { return proc.Clean(Undo()) }
 
 // Undoers returns the table for [proc.GuardMain]. It removes what a stack creates, and any other path that is
 // registered as remove-all.
