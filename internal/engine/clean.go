@@ -26,14 +26,14 @@ type Leftover struct {
 }
 
 // removeRetryInterval is the pause between two searches for what is left of a run.
-const lookPause = 50 * time.Millisecond
+const removeRetryInterval = 50 * time.Millisecond
 
 // UndoRemove is the guard's name for removing everything that a run has created.
 const UndoRemove = "remove-containers"
 
 // Undo is the guard's function for [UndoRemove].
 func Undo(ctx context.Context, run string) error {
-	e, err := find(ctx)
+	e, err := findEngine(ctx)
 	if err != nil {
 		return fmt.Errorf("remove the containers of the run %s: %w", run, err)
 	}
@@ -48,21 +48,21 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 		return nil, err
 	}
 	defer func() { _ = e.client.Close() }()
-	all, err := e.ours(ctx, runLabel)
+	all, err := e.listByLabel(ctx, runLabel)
 	if err != nil {
 		return nil, err
 	}
 	var list []Leftover
 	var errs []error
 	for _, t := range all {
-		found := Leftover{Kind: t.kind, Name: t.name, Run: t.labels[runLabel], Kept: keptFor(t.labels)}
+		found := Leftover{Kind: t.kind, Name: t.name, Run: t.labels[runLabel], Kept: reasonToKeep(t.labels)}
 		if found.Kept == "" {
 			if err := e.remove(ctx, t); err != nil {
 				found.Kept = err.Error()
 				errs = append(errs, err)
 			}
 		}
-		if !t.part {
+		if !t.isParent {
 			list = append(list, found)
 		}
 	}
@@ -72,28 +72,28 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 // removeRun removes everything that a run has created. It searches again until nothing is left, because the engine
 // may still be creating the last thing that was requested.
 func (e *Engine) removeRun(ctx context.Context, run string) error {
-	const looks = 5
-	ctx, cancel := context.WithTimeout(ctx, looks*askPatience)
+	const maxAttempts = 5
+	ctx, cancel := context.WithTimeout(ctx, maxAttempts*requestTimeout)
 	defer cancel()
-	for look := 1; ; look++ {
-		all, err := e.ours(ctx, runLabel+"="+run)
+	for attempt := 1; ; attempt++ {
+		all, err := e.listByLabel(ctx, runLabel+"="+run)
 		if err != nil || len(all) == 0 {
 			return err
 		}
-		if err = e.removeAll(ctx, all); err != nil && look == looks {
+		if err = e.removeAll(ctx, all); err != nil && attempt == maxAttempts {
 			return err
 		}
 		select {
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(lookPause):
+		case <-time.After(removeRetryInterval):
 		}
 	}
 }
 
 // removeAll removes the containers in parallel, because each takes a while. Then it removes their networks and
 // images.
-func (e *Engine) removeAll(ctx context.Context, all []thing) error {
+func (e *Engine) removeAll(ctx context.Context, all []resource) error {
 	errs := make([]error, len(all))
 	for _, kind := range []string{kindContainer, kindNetwork} {
 		var removing sync.WaitGroup
@@ -113,10 +113,10 @@ func (e *Engine) removeAll(ctx context.Context, all []thing) error {
 }
 
 // resource is a container, network or image in the engine.
-type thing struct {
+type resource struct {
 	kind, id, name string
 	labels         map[string]string
-	part           bool // another image of the run is built on this one
+	isParent       bool // another image of the run is built on this one
 }
 
 const (
@@ -126,7 +126,7 @@ const (
 )
 
 // listByLabel lists the resources with a label, in an order in which they can be removed.
-func (e *Engine) ours(ctx context.Context, label string) ([]thing, error) {
+func (e *Engine) listByLabel(ctx context.Context, label string) ([]resource, error) {
 	filters := make(client.Filters).Add("label", label)
 	containers, err := e.client.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
@@ -140,25 +140,25 @@ func (e *Engine) ours(ctx context.Context, label string) ([]thing, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list our images: %w", err)
 	}
-	var all []thing
+	var all []resource
 	for _, c := range containers.Items {
 		name := c.ID
 		if len(c.Names) > 0 {
 			name = strings.TrimPrefix(c.Names[0], "/")
 		}
-		all = append(all, thing{kindContainer, c.ID, name, c.Labels, false})
+		all = append(all, resource{kindContainer, c.ID, name, c.Labels, false})
 	}
 	for _, n := range networks.Items {
-		all = append(all, thing{kindNetwork, n.ID, n.Name, n.Labels, false})
+		all = append(all, resource{kindNetwork, n.ID, n.Name, n.Labels, false})
 	}
-	return append(all, imagesOf(built.Items)...), nil
+	return append(all, imagesInRemovalOrder(built.Items)...), nil
 }
 
 // imagesInRemovalOrder sorts images so that each comes before the image that it is built on.
-func imagesOf(list []images.Summary) []thing {
-	parents, part := map[string]string{}, map[string]bool{}
+func imagesInRemovalOrder(list []images.Summary) []resource {
+	parents, isParent := map[string]string{}, map[string]bool{}
 	for _, i := range list {
-		parents[i.ID], part[i.ParentID] = i.ParentID, true
+		parents[i.ID], isParent[i.ParentID] = i.ParentID, true
 	}
 	depth := func(id string) (n int) {
 		for ; parents[id] != ""; id = parents[id] {
@@ -167,7 +167,7 @@ func imagesOf(list []images.Summary) []thing {
 		return n
 	}
 	slices.SortStableFunc(list, func(a, b images.Summary) int { return depth(b.ID) - depth(a.ID) })
-	var all []thing
+	var all []resource
 	for _, i := range list {
 		_, name, _ := strings.Cut(i.ID, ":")
 		name = name[:min(12, len(name))] // the short id that docker images shows
@@ -176,13 +176,13 @@ func imagesOf(list []images.Summary) []thing {
 				name = tag
 			}
 		}
-		all = append(all, thing{kindImage, i.ID, name, i.Labels, part[i.ID]})
+		all = append(all, resource{kindImage, i.ID, name, i.Labels, isParent[i.ID]})
 	}
 	return all
 }
 
 // remove removes a resource. It is not an error if the resource is gone, or if another process is removing it.
-func (e *Engine) remove(ctx context.Context, t thing) (err error) {
+func (e *Engine) remove(ctx context.Context, t resource) (err error) {
 	switch t.kind {
 	case kindContainer:
 		_, err = e.client.ContainerRemove(ctx, t.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
@@ -192,7 +192,7 @@ func (e *Engine) remove(ctx context.Context, t thing) (err error) {
 		// The parent images either have the run's labels and are removed separately, or do not belong to the run.
 		_, err = e.client.ImageRemove(ctx, t.id, client.ImageRemoveOptions{Force: true})
 		if err != nil { // when two processes remove an image at once, the error is not "not found"
-			if _, look := e.client.ImageInspect(ctx, t.id); errdefs.IsNotFound(look) {
+			if _, inspectErr := e.client.ImageInspect(ctx, t.id); errdefs.IsNotFound(inspectErr) {
 				return nil
 			}
 		}

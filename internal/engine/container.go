@@ -21,41 +21,41 @@ import (
 
 const (
 	// maxPortAttempts limits how often Start chooses new ports because another program took one first.
-	portTries = 8
+	maxPortAttempts = 8
 	// killTimeout limits the wait for a killed container to exit.
-	killPatience = 30 * time.Second
+	killTimeout = 30 * time.Second
 )
 
 // Container is a started container. Its methods are safe for concurrent use.
 type Container struct {
-	e     *Engine
-	spec  Spec
-	id    string
-	ports map[int]int
+	engine *Engine
+	spec   Spec
+	id     string
+	ports  map[int]int
 
-	starting sync.Mutex // held during Restart and Remove
-	mu       sync.Mutex
-	life     *life
+	starting  sync.Mutex // held during Restart and Remove
+	mu        sync.Mutex
+	execution *execution
 }
 
 // Start creates a container and starts it. The context limits only the start. The container runs until it exits,
 // is killed, or the engine is closed.
 func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
-	image, err := e.image(ctx, s.Image)
+	image, err := e.ensureImage(ctx, s.Image)
 	if err != nil {
 		return nil, fmt.Errorf("start %s in a container: %w", s.Name, err)
 	}
 	for try := 1; ; try++ {
-		ports, chose, err := choose(s.Ports)
+		ports, chose, err := assignPorts(s.Ports)
 		if err != nil {
 			return nil, fmt.Errorf("start %s in a container: %w", s.Name, err)
 		}
-		c := &Container{e: e, spec: s, ports: ports}
-		if err = c.launch(ctx, image); err == nil {
+		c := &Container{engine: e, spec: s, ports: ports}
+		if err = c.createAndStart(ctx, image); err == nil {
 			return c, nil
 		}
 		err = errors.Join(fmt.Errorf("start %s in a container of %s: %w", s.Name, image, err), c.Remove())
-		if !chose || !errors.Is(err, ErrPortTaken) || try == portTries {
+		if !chose || !errors.Is(err, ErrPortTaken) || try == maxPortAttempts {
 			return nil, err
 		}
 	}
@@ -64,22 +64,22 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 // StartRole is [Engine.Start] for a role of a manifest. It publishes no port on this machine. The role's files may
 // be in folders that the image does not have.
 func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
-	image, err := e.image(ctx, s.Image)
+	image, err := e.ensureImage(ctx, s.Image)
 	if err != nil {
 		return nil, err
 	}
-	c := &Container{e: e, spec: s}
-	if err := c.launch(ctx, image); err != nil {
+	c := &Container{engine: e, spec: s}
+	if err := c.createAndStart(ctx, image); err != nil {
 		return nil, errors.Join(fmt.Errorf("a container of %s: %w", image, err), c.Remove())
 	}
 	return c, nil
 }
 
 // createAndStart creates the container, writes its files and starts it.
-func (c *Container) launch(ctx context.Context, image string) error {
-	made, err := c.e.provider.CreateContainer(ctx, c.e.request(c.spec, image, c.ports))
-	if made != nil {
-		c.id = made.GetContainerID()
+func (c *Container) createAndStart(ctx context.Context, image string) error {
+	created, err := c.engine.provider.CreateContainer(ctx, c.engine.containerRequest(c.spec, image, c.ports))
+	if created != nil {
+		c.id = created.GetContainerID()
 	}
 	if err != nil {
 		return err
@@ -92,27 +92,27 @@ func (c *Container) launch(ctx context.Context, image string) error {
 
 // start begins a new execution of the container.
 func (c *Container) start(ctx context.Context) error {
-	l, err := c.e.follow(ctx, c.id, c.spec)
+	l, err := c.engine.attach(ctx, c.id, c.spec)
 	if err != nil {
 		return err
 	}
-	if _, err := c.e.client.ContainerStart(ctx, c.id, client.ContainerStartOptions{}); err != nil {
+	if _, err := c.engine.client.ContainerStart(ctx, c.id, client.ContainerStartOptions{}); err != nil {
 		l.abandon()
-		if portTaken(err) {
+		if isPortTaken(err) {
 			return fmt.Errorf("%w: %w", ErrPortTaken, err)
 		}
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.life = l
+	c.execution = l
 	return nil
 }
 
-func (c *Container) now() *life {
+func (c *Container) current() *execution {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.life
+	return c.execution
 }
 
 // Name returns the name in the container's Spec.
@@ -123,52 +123,52 @@ func (c *Container) ID() string { return c.id }
 
 // Addr returns the host:port at which this machine reaches one of Spec.Ports.
 func (c *Container) Addr(port int) string {
-	return net.JoinHostPort(c.e.host, strconv.Itoa(c.ports[port]))
+	return net.JoinHostPort(c.engine.host, strconv.Itoa(c.ports[port]))
 }
 
 // Kill sends SIGKILL to all processes in the container and waits until it has exited. It does nothing if the
 // container is already dead.
 func (c *Container) Kill() error {
-	l := c.now()
+	l := c.current()
 	if l.state().Exited {
 		<-l.done
 		return nil
 	}
-	ctx, cancel := ask()
+	ctx, cancel := requestContext()
 	defer cancel()
-	_, err := c.e.client.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: "SIGKILL"})
-	if err != nil && !gone(err) {
+	_, err := c.engine.client.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: "SIGKILL"})
+	if err != nil && !isNotRunning(err) {
 		return fmt.Errorf("kill the container of %s: %w", c.spec.Name, err)
 	}
 	select {
 	case <-l.done:
 		return nil
-	case <-time.After(killPatience):
-		return fmt.Errorf("the container of %s was killed and is not dead after %v", c.spec.Name, killPatience)
+	case <-time.After(killTimeout):
+		return fmt.Errorf("the container of %s was killed and is not dead after %v", c.spec.Name, killTimeout)
 	}
 }
 
 // isNotRunning reports whether the engine refused a request because the container is not running.
-func gone(err error) bool { return errdefs.IsNotFound(err) || errdefs.IsConflict(err) }
+func isNotRunning(err error) bool { return errdefs.IsNotFound(err) || errdefs.IsConflict(err) }
 
 // Signal sends a signal such as SIGTERM to the container's first process. SIGSTOP pauses the whole container, and
 // SIGCONT resumes it. Signal returns os.ErrProcessDone if the container has exited.
 func (c *Container) Signal(signal syscall.Signal) error {
-	if c.now().state().Exited {
+	if c.current().state().Exited {
 		return os.ErrProcessDone
 	}
-	ctx, cancel := ask()
+	ctx, cancel := requestContext()
 	defer cancel()
 	var err error
 	switch signal {
 	case syscall.SIGSTOP:
-		_, err = c.e.client.ContainerPause(ctx, c.id, client.ContainerPauseOptions{})
+		_, err = c.engine.client.ContainerPause(ctx, c.id, client.ContainerPauseOptions{})
 	case syscall.SIGCONT:
-		_, err = c.e.client.ContainerUnpause(ctx, c.id, client.ContainerUnpauseOptions{})
+		_, err = c.engine.client.ContainerUnpause(ctx, c.id, client.ContainerUnpauseOptions{})
 	default:
-		_, err = c.e.client.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: unix.SignalName(signal)})
+		_, err = c.engine.client.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: unix.SignalName(signal)})
 	}
-	if err != nil && c.now().state().Exited {
+	if err != nil && c.current().state().Exited {
 		return os.ErrProcessDone
 	}
 	if err != nil {
@@ -192,17 +192,17 @@ func (c *Container) Restart(ctx context.Context) error {
 }
 
 // Done is closed when the container has exited and its output has been read.
-func (c *Container) Done() <-chan struct{} { return c.now().done }
+func (c *Container) Done() <-chan struct{} { return c.current().done }
 
 // State returns the container's current state, with its exit status. The state is final once Done is closed.
-func (c *Container) State() proc.State { return c.now().state() }
+func (c *Container) State() proc.State { return c.current().state() }
 
 // Tail returns the end of the container's output so far, with secrets masked.
-func (c *Container) Tail() string { return c.now().output.tail() }
+func (c *Container) Tail() string { return c.current().output.tail() }
 
 // Stdin returns the container's standard input, or nil unless Spec.Stdin is set.
 func (c *Container) Stdin() io.WriteCloser {
-	l := c.now()
+	l := c.current()
 	if !c.spec.Stdin {
 		return nil
 	}
@@ -212,7 +212,7 @@ func (c *Container) Stdin() io.WriteCloser {
 // ReadLine waits for the next line of standard output, if Spec.Stdout is set. It returns io.EOF when the container
 // has exited and all lines are read.
 func (c *Container) ReadLine(ctx context.Context) (proc.Line, error) {
-	return c.now().output.next(ctx)
+	return c.current().output.next(ctx)
 }
 
 // Remove kills the container and removes it with its volumes. It is safe to call Remove again.
@@ -222,12 +222,12 @@ func (c *Container) Remove() error {
 	if c.id == "" {
 		return nil
 	}
-	ctx, cancel := ask()
+	ctx, cancel := requestContext()
 	defer cancel()
-	if err := c.e.remove(ctx, thing{kind: kindContainer, id: c.id, name: c.spec.Name}); err != nil {
+	if err := c.engine.remove(ctx, resource{kind: kindContainer, id: c.id, name: c.spec.Name}); err != nil {
 		return err
 	}
-	if l := c.now(); l != nil {
+	if l := c.current(); l != nil {
 		<-l.done
 	}
 	return nil

@@ -34,7 +34,7 @@ func connect(t *testing.T, run string) *Engine {
 		if err := e.Close(); err != nil {
 			t.Error(err)
 		}
-		if left, err := e.ours(context.Background(), runLabel+"="+run); err != nil || len(left) > 0 {
+		if left, err := e.listByLabel(context.Background(), runLabel+"="+run); err != nil || len(left) > 0 {
 			t.Errorf("left after Close: %v, %v", left, err)
 		}
 	})
@@ -88,7 +88,7 @@ func TestContainerLife(t *testing.T) {
 	if s := c.State(); s.Exited {
 		t.Errorf("it %s", s)
 	}
-	if err := c.Put(t.Context(), "/etc/made/given", File{Text: []byte("changed\n"), Mode: 0o600}); err != nil {
+	if err := c.WriteFile(t.Context(), "/etc/made/given", File{Text: []byte("changed\n"), Mode: 0o600}); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Kill(); err != nil {
@@ -184,11 +184,11 @@ func TestContainerPortsStay(t *testing.T) {
 		t.Errorf("a port that is taken: %v", err)
 	}
 	// The image exposes a port, and nobody has asked for it.
-	told, err := e.client.ContainerInspect(t.Context(), start(t, e, Spec{Name: "none", Env: s.Env}).ID(), client.ContainerInspectOptions{})
+	response, err := e.client.ContainerInspect(t.Context(), start(t, e, Spec{Name: "none", Env: s.Env}).ID(), client.ContainerInspectOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for port, bindings := range told.Container.NetworkSettings.Ports {
+	for port, bindings := range response.Container.NetworkSettings.Ports {
 		if len(bindings) > 0 {
 			t.Errorf("port %s is open at %v", port, bindings)
 		}
@@ -283,7 +283,7 @@ func TestContainerClean(t *testing.T) {
 		t.Errorf("the container of the living run is not told as kept: %+v", list)
 	}
 	for run, want := range map[string]int{"cleanalive": 1, "cleandead": 0} {
-		if left, err := alive.ours(t.Context(), runLabel+"="+run); err != nil || len(left) != want {
+		if left, err := alive.listByLabel(t.Context(), runLabel+"="+run); err != nil || len(left) != want {
 			t.Errorf("%d things of %s are left, %v, want %d", len(left), run, err, want)
 		}
 	}
@@ -296,7 +296,7 @@ func TestContainerUndo(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-c.Done()
-	if left, err := e.ours(t.Context(), runLabel+"=undo"); err != nil || len(left) > 0 {
+	if left, err := e.listByLabel(t.Context(), runLabel+"=undo"); err != nil || len(left) > 0 {
 		t.Errorf("left are %v, %v", left, err)
 	}
 }

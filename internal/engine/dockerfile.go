@@ -17,26 +17,26 @@ import (
 )
 
 // buildRequest is an image build whose Dockerfile is replaced on its way to the engine.
-type build struct {
+type buildRequest struct {
 	*testcontainers.ContainerRequest
 	text string // the replacement Dockerfile
 }
 
 // BuildOptions returns the request's options, with the replacement Dockerfile in the build context.
-func (b build) BuildOptions() (client.ImageBuildOptions, error) {
+func (b buildRequest) BuildOptions() (client.ImageBuildOptions, error) {
 	o, err := b.ContainerRequest.BuildOptions()
 	if err == nil {
-		o.Context = replaced(o.Context, filepath.ToSlash(o.Dockerfile), b.text)
+		o.Context = replaceInTar(o.Context, filepath.ToSlash(o.Dockerfile), b.text)
 	}
 	return o, err
 }
 
 // replaceInTar returns a copy of a tar archive in which one file has a new text. The original archive is closed
 // when it has been read, or when the copy is closed.
-func replaced(archive io.Reader, name, text string) io.ReadCloser {
+func replaceInTar(archive io.Reader, name, text string) io.ReadCloser {
 	from, to := io.Pipe()
 	go func() {
-		err := replace(tar.NewWriter(to), tar.NewReader(archive), path.Clean(name), text)
+		err := copyTarReplacing(tar.NewWriter(to), tar.NewReader(archive), path.Clean(name), text)
 		if c, ok := archive.(io.Closer); ok {
 			err = errors.Join(err, c.Close())
 		}
@@ -45,7 +45,7 @@ func replaced(archive io.Reader, name, text string) io.ReadCloser {
 	return from
 }
 
-func replace(to *tar.Writer, from *tar.Reader, name, text string) error {
+func copyTarReplacing(to *tar.Writer, from *tar.Reader, name, text string) error {
 	for {
 		entry, err := from.Next()
 		if errors.Is(err, io.EOF) {
@@ -70,7 +70,7 @@ func replace(to *tar.Writer, from *tar.Reader, name, text string) error {
 }
 
 // hereDocumentPattern matches the start of a here-document, and captures the word that ends it.
-var hereDocument = regexp.MustCompile(`<<-?["']?([A-Za-z_]\w*)`)
+var hereDocumentPattern = regexp.MustCompile(`<<-?["']?([A-Za-z_]\w*)`)
 
 // withLabels adds a LABEL instruction after each FROM, so that all later layers inherit the labels. Labels in the
 // build options would apply only to the last layer, and the cleanup could not find the earlier layers.
@@ -91,7 +91,7 @@ func withLabels(dockerfile string, labels map[string]string) string {
 		if instruction == "" {
 			instruction = strings.ToUpper(strings.Fields(line)[0])
 		}
-		if word := hereDocument.FindStringSubmatch(line); word != nil && instruction != "FROM" {
+		if word := hereDocumentPattern.FindStringSubmatch(line); word != nil && instruction != "FROM" {
 			if end := slices.IndexFunc(lines[i+1:], func(l string) bool { return strings.TrimSpace(l) == word[1] }); end >= 0 {
 				all = append(all, lines[i+1:i+end+2]...)
 				i += end + 1

@@ -50,7 +50,7 @@ func TestReplaced(t *testing.T) {
 	}
 	whole := archive.Bytes()
 	var got []string
-	r := tar.NewReader(replaced(bytes.NewReader(whole), "./sub/Dockerfile", "new text"))
+	r := tar.NewReader(replaceInTar(bytes.NewReader(whole), "./sub/Dockerfile", "new text"))
 	for {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -68,7 +68,7 @@ func TestReplaced(t *testing.T) {
 	if want := "sub/= sub/Dockerfile=new text x=old"; strings.Join(got, " ") != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if _, err := io.ReadAll(replaced(bytes.NewReader(whole[:600]), "x", "")); err == nil {
+	if _, err := io.ReadAll(replaceInTar(bytes.NewReader(whole[:600]), "x", "")); err == nil {
 		t.Error("an archive without its end was taken")
 	}
 }

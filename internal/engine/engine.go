@@ -27,9 +27,9 @@ const (
 
 const (
 	// connectTimeout limits the whole search for an engine.
-	connectPatience = 30 * time.Second
+	connectTimeout = 30 * time.Second
 	// requestTimeout limits one request to the engine, except a start or a pull.
-	askPatience = 30 * time.Second
+	requestTimeout = 30 * time.Second
 	// ryukVariable tells testcontainers not to start its cleanup container. See findEngine.
 	ryukVariable = "TESTCONTAINERS_RYUK_DISABLED"
 )
@@ -65,8 +65,8 @@ type Engine struct {
 	pulling sync.Mutex // images are pulled one at a time, because all jobs want the same ones
 	pulled  map[string]bool
 
-	close  sync.Once
-	closed error
+	closeOnce sync.Once
+	closeErr  error
 }
 
 // The library would log each container to standard error, where the run shows its progress.
@@ -95,7 +95,7 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	e, err := find(ctx)
+	e, err := findEngine(ctx)
 	if err != nil {
 		host := "DOCKER_HOST, which is not set,"
 		if set := os.Getenv("DOCKER_HOST"); set != "" {
@@ -113,15 +113,15 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 }
 
 // findEngine connects to the engine without setting up a run.
-func find(ctx context.Context) (*Engine, error) {
+func findEngine(ctx context.Context) (*Engine, error) {
 	// The guard removes what a run leaves behind. The library's own cleanup needs one more image and a container
 	// with access to the engine's socket. So it is off unless the user sets the variable.
-	if _, said := os.LookupEnv(ryukVariable); !said {
+	if _, isSet := os.LookupEnv(ryukVariable); !isSet {
 		if err := os.Setenv(ryukVariable, "true"); err != nil {
 			return nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectPatience)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	// The library remembers where this call found the engine. NewDockerProvider would search too, but takes no
 	// context.
@@ -133,18 +133,18 @@ func find(ctx context.Context) (*Engine, error) {
 	if _, err := first.Ping(ctx, client.PingOptions{}); err != nil {
 		return nil, err
 	}
-	e := &Engine{process: self()}
+	e := &Engine{process: processIdentity()}
 	if e.provider, err = testcontainers.NewDockerProvider(); err != nil {
 		return nil, err
 	}
 	e.client = e.provider.Client()
-	told, err := e.client.ServerVersion(ctx, client.ServerVersionOptions{})
+	response, err := e.client.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("ask for its version: %w", err)
 	}
-	e.version = told.Version
-	if told.Platform.Name != "" {
-		e.version += " (" + told.Platform.Name + ")"
+	e.version = response.Version
+	if response.Platform.Name != "" {
+		e.version += " (" + response.Platform.Name + ")"
 	}
 	if e.host, err = e.provider.DaemonHost(ctx); err != nil {
 		return nil, fmt.Errorf("find out where its ports are: %w", err)
@@ -152,7 +152,7 @@ func find(ctx context.Context) (*Engine, error) {
 	if e.host == "localhost" {
 		e.host = loopback // localhost may resolve to ::1, where no port is published
 	}
-	e.bind = bindTo(e.host)
+	e.bind = bindAddress(e.host)
 	return e, nil
 }
 
@@ -166,16 +166,16 @@ func (e *Engine) Host() string { return e.host }
 // Close removes every container, network and image of the run, including running containers, and disconnects. It
 // is safe to call Close again.
 func (e *Engine) Close() error {
-	e.close.Do(func() {
-		if e.closed = e.removeRun(context.Background(), e.options.Run); e.closed == nil {
+	e.closeOnce.Do(func() {
+		if e.closeErr = e.removeRun(context.Background(), e.options.Run); e.closeErr == nil {
 			e.release()
 		}
-		e.closed = errors.Join(e.closed, e.client.Close())
+		e.closeErr = errors.Join(e.closeErr, e.client.Close())
 	})
-	return e.closed
+	return e.closeErr
 }
 
 // requestContext returns a context that limits one request to the engine.
-func ask() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), askPatience)
+func requestContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), requestTimeout)
 }

@@ -52,7 +52,7 @@ func TestStateOf(t *testing.T) {
 }
 
 func TestChoose(t *testing.T) {
-	ports, chose, err := choose(map[int]int{1: 0, 2: 0, 3: 77})
+	ports, chose, err := assignPorts(map[int]int{1: 0, 2: 0, 3: 77})
 	if err != nil || !chose || ports[1] < 15000 || ports[1] == ports[2] || ports[3] != 77 {
 		t.Errorf("got %v, %v, %v", ports, chose, err)
 	}
@@ -61,32 +61,32 @@ func TestChoose(t *testing.T) {
 		t.Fatalf("a port that was free: %v", err)
 	}
 	_ = l.Close()
-	if _, chose, err = choose(map[int]int{3: 77}); chose || err != nil {
+	if _, chose, err = assignPorts(map[int]int{3: 77}); chose || err != nil {
 		t.Errorf("got %v, %v", chose, err)
 	}
-	if !bindTo("127.0.0.1").IsLoopback() || bindTo("docker").IsLoopback() || bindTo("192.0.2.1").IsLoopback() {
+	if !bindAddress("127.0.0.1").IsLoopback() || bindAddress("docker").IsLoopback() || bindAddress("192.0.2.1").IsLoopback() {
 		t.Error("only an engine on this machine opens its ports on the loopback")
 	}
 }
 
 // What outlives a run is told from what belongs to a living one by its maker.
 func TestKeptFor(t *testing.T) {
-	mine := map[string]string{machineLabel: machine(), processLabel: self()}
-	if got := keptFor(mine); !strings.Contains(got, "is alive") {
+	mine := map[string]string{machineLabel: hostname(), processLabel: processIdentity()}
+	if got := reasonToKeep(mine); !strings.Contains(got, "is alive") {
 		t.Errorf("what this process made may go: %q", got)
 	}
 	for process, want := range map[string]string{
 		fmt.Sprint(os.Getpid(), " another time"): "",
-		"0 " + born(os.Getpid()):                 "",
+		"0 " + startTime(os.Getpid()):            "",
 		"somebody":                               "none of ours",
 	} {
-		got := keptFor(map[string]string{machineLabel: machine(), processLabel: process})
+		got := reasonToKeep(map[string]string{machineLabel: hostname(), processLabel: process})
 		if want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("that of process %q is kept for %q, want %q", process, got, want)
 		}
 	}
 	mine[machineLabel] = "elsewhere"
-	if got := keptFor(mine); !strings.Contains(got, `"elsewhere"`) {
+	if got := reasonToKeep(mine); !strings.Contains(got, `"elsewhere"`) {
 		t.Errorf("that of another machine is kept for %q", got)
 	}
 }
@@ -109,7 +109,7 @@ func TestOutput(t *testing.T) {
 	}
 	stdout.Flush()
 	stderr.Flush()
-	o.ended()
+	o.markExited()
 	if err := o.close(); err != nil {
 		t.Fatal(err)
 	}
@@ -143,11 +143,11 @@ func TestUnreadOutput(t *testing.T) {
 	go func() {
 		defer close(written)
 		stdout, _ := o.writers()
-		for range maxWaiting + 10 {
+		for range maxWaitingLines + 10 {
 			fmt.Fprintln(stdout, "line")
 		}
 	}()
-	o.ended()
+	o.markExited()
 	<-written
 	if err := o.close(); err != nil {
 		t.Fatal(err)

@@ -16,22 +16,22 @@ import (
 )
 
 // outputDrainTimeout limits the wait for the remaining output of a container that has exited.
-const lastWords = 10 * time.Second
+const outputDrainTimeout = 10 * time.Second
 
 // execution is one run of a container, from a start to the next exit.
-type life struct {
+type execution struct {
 	output *output
 	conn   client.HijackedResponse
 	cancel context.CancelFunc // stops waiting for the exit
 	done   chan struct{}
 
-	mu  sync.Mutex
-	now proc.State
+	mu           sync.Mutex
+	currentState proc.State
 }
 
 // attach begins to watch a container before it starts, so that neither its first output nor a quick exit is
 // missed.
-func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
+func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, error) {
 	out, err := newOutput(s)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("read its output: %w", err), out.close())
 	}
-	l := &life{output: out, conn: attached.HijackedResponse, done: make(chan struct{})}
+	l := &execution{output: out, conn: attached.HijackedResponse, done: make(chan struct{})}
 	waiting, cancel := context.WithCancel(context.Background())
 	l.cancel = cancel
 	end := e.client.ContainerWait(waiting, id, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
@@ -53,12 +53,12 @@ func (e *Engine) follow(ctx context.Context, id string, s Spec) (*life, error) {
 		stderr.Flush()
 		close(read)
 	}()
-	go l.run(end, read)
+	go l.awaitExit(end, read)
 	return l, nil
 }
 
 // awaitExit waits until the container has exited and its output is read.
-func (l *life) run(end client.ContainerWaitResult, read <-chan struct{}) {
+func (l *execution) awaitExit(end client.ContainerWaitResult, read <-chan struct{}) {
 	defer close(l.done)
 	defer l.cancel()
 	var state proc.State
@@ -68,53 +68,53 @@ func (l *life) run(end client.ContainerWaitResult, read <-chan struct{}) {
 	case err := <-end.Error:
 		state = proc.State{Exited: true, Code: -1, Err: fmt.Errorf("wait for its end: %w", err)}
 	}
-	l.note(state)
-	l.output.ended()
-	timer := time.AfterFunc(lastWords, l.conn.Close)
+	l.setState(state)
+	l.output.markExited()
+	timer := time.AfterFunc(outputDrainTimeout, l.conn.Close)
 	<-read
 	timer.Stop()
 	l.conn.Close()
 	if err := l.output.close(); err != nil && state.Err == nil {
 		state.Err = err
-		l.note(state)
+		l.setState(state)
 	}
 }
 
-func (l *life) note(state proc.State) {
+func (l *execution) setState(state proc.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.now = state
+	l.currentState = state
 }
 
 // stateOf converts an exit status. A status above 128 counts as death by a signal, because a container reports
 // that in no other way.
 func stateOf(answer container.WaitResponse) proc.State {
-	const signals, most = 128, 64
+	const signalBase, maxSignal = 128, 64
 	code := int(answer.StatusCode)
 	switch {
 	case answer.Error != nil:
 		return proc.State{Exited: true, Code: code, Err: errors.New(answer.Error.Message)}
-	case code > signals && code <= signals+most:
-		return proc.State{Exited: true, Code: -1, Signal: syscall.Signal(code - signals).String()}
+	case code > signalBase && code <= signalBase+maxSignal:
+		return proc.State{Exited: true, Code: -1, Signal: syscall.Signal(code - signalBase).String()}
 	}
 	return proc.State{Exited: true, Code: code}
 }
 
-func (l *life) state() proc.State {
+func (l *execution) state() proc.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.now
+	return l.currentState
 }
 
 // abandon stops watching a container that failed to start.
-func (l *life) abandon() {
+func (l *execution) abandon() {
 	l.cancel()
 	l.conn.Close()
 	<-l.done
 }
 
 // stdin is the standard input of an execution.
-type stdin struct{ l *life }
+type stdin struct{ l *execution }
 
 func (s stdin) Write(p []byte) (int, error) { return s.l.conn.Conn.Write(p) }
 

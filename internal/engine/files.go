@@ -33,13 +33,13 @@ func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
 	if err := w.Close(); err != nil {
 		return fmt.Errorf("pack the files: %w", err)
 	}
-	if _, err := c.e.client.CopyToContainer(ctx, c.id, client.CopyToContainerOptions{DestinationPath: "/", Content: archive}); err != nil {
+	if _, err := c.engine.client.CopyToContainer(ctx, c.id, client.CopyToContainerOptions{DestinationPath: "/", Content: archive}); err != nil {
 		return fmt.Errorf("write the files of %s: %w", c.spec.Name, err)
 	}
 	return nil
 }
 
 // WriteFile is WriteFiles for one file.
-func (c *Container) Put(ctx context.Context, path string, f File) error {
+func (c *Container) WriteFile(ctx context.Context, path string, f File) error {
 	return c.PutAll(ctx, map[string]File{path: f})
 }

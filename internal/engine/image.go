@@ -35,16 +35,16 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	if err != nil {
 		return "", fmt.Errorf("build the image of %s: %w", d.Dir, err)
 	}
-	said := &bytes.Buffer{}
-	request := build{text: withLabels(string(text), e.labels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		Context: d.Dir, Dockerfile: d.File, Repo: e.name("image"), Tag: "built", BuildLogWriter: said, BuildArgs: map[string]*string{},
+	buildLog := &bytes.Buffer{}
+	request := buildRequest{text: withLabels(string(text), e.labels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
+		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
 		KeepImage: true, // the library must not remove it; the run's own cleanup does
 	}}}
 	for name, value := range d.Args {
 		request.BuildArgs[name] = &value
 	}
 	if image, err = e.provider.BuildImage(ctx, request); err != nil {
-		return "", fmt.Errorf("build the image of %s: %w: %s", d.Dir, err, lastOf(said.String()))
+		return "", fmt.Errorf("build the image of %s: %w: %s", d.Dir, err, buildOutputTail(buildLog.String()))
 	}
 	e.pulling.Lock()
 	defer e.pulling.Unlock()
@@ -53,14 +53,14 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 }
 
 // buildOutputTail returns the end of a build's output, for an error message.
-func lastOf(text string) string {
+func buildOutputTail(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, runLabel) }) // hide the lines that withLabels added
 	return strings.Join(lines[max(0, len(lines)-10):], "\n")
 }
 
 // ensureImage pulls an image if necessary, and returns its name in the engine.
-func (e *Engine) image(ctx context.Context, name string) (string, error) {
+func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 	e.pulling.Lock()
 	defer e.pulling.Unlock()
 	if e.pulled[name] {
@@ -99,11 +99,11 @@ func (e *Engine) pull(ctx context.Context, name string) error {
 			return fmt.Errorf("use the login for its registry: %w", err)
 		}
 	}
-	told, err := e.client.ImagePull(ctx, name, options)
+	response, err := e.client.ImagePull(ctx, name, options)
 	if err != nil {
 		return err
 	}
-	return errors.Join(told.Wait(ctx), told.Close())
+	return errors.Join(response.Wait(ctx), response.Close())
 }
 
 // withRegistry puts a registry before an image name that has none. The first part of a name is a registry if it

@@ -39,8 +39,8 @@ func marked(t *testing.T, e *Engine, variable string) []string {
 	}
 	var found []string
 	for _, i := range all.Items {
-		told, err := e.client.ImageInspect(context.Background(), i.ID)
-		if err == nil && told.Config != nil && slices.Contains(told.Config.Env, variable) { // another test's may be gone
+		response, err := e.client.ImageInspect(context.Background(), i.ID)
+		if err == nil && response.Config != nil && slices.Contains(response.Config.Env, variable) { // another test's may be gone
 			found = append(found, i.ID)
 		}
 	}
@@ -51,13 +51,13 @@ func marked(t *testing.T, e *Engine, variable string) []string {
 func nameless(t *testing.T, e *Engine) (id string) {
 	t.Helper()
 	empty := strings.NewReader(strings.Repeat("\x00", 1024)) // a tar archive of nothing
-	told, err := e.client.ImageImport(t.Context(), client.ImageImportSource{Source: empty, SourceName: "-"}, "", client.ImageImportOptions{Message: rand.Text()})
+	response, err := e.client.ImageImport(t.Context(), client.ImageImportSource{Source: empty, SourceName: "-"}, "", client.ImageImportOptions{Message: rand.Text()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = told.Close() }()
+	defer func() { _ = response.Close() }()
 	var done struct{ Status string }
-	if err := json.NewDecoder(told).Decode(&done); err != nil {
+	if err := json.NewDecoder(response).Decode(&done); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -99,7 +99,7 @@ func TestContainerBuildLeavesNothing(t *testing.T) {
 			}
 			die := func() { _, _ = maker.Process.Kill(), maker.Wait() }
 			defer die()
-			e.process = fmt.Sprintf("%d %s", maker.Process.Pid, born(maker.Process.Pid))
+			e.process = fmt.Sprintf("%d %s", maker.Process.Pid, startTime(maker.Process.Pid))
 			mark := "MARK=" + rand.Text()
 			if _, err := e.Build(t.Context(), dockerfileIn(t,
 				"FROM "+image()+" AS first", "ENV "+mark, "RUN echo > /made",
@@ -132,7 +132,7 @@ func TestContainerBuildInterrupted(t *testing.T) {
 		built <- err
 	}()
 	for len(marked(t, look, mark)) < 2 && ctx.Err() == nil {
-		time.Sleep(lookPause)
+		time.Sleep(removeRetryInterval)
 	}
 	if ctx.Err() != nil {
 		t.Error("it did not come to its middle")

@@ -16,17 +16,17 @@ const (
 
 // labels returns the labels for a resource of this run.
 func (e *Engine) labels() map[string]string {
-	return map[string]string{runLabel: e.options.Run, machineLabel: machine(), processLabel: e.process}
+	return map[string]string{runLabel: e.options.Run, machineLabel: hostname(), processLabel: e.process}
 }
 
 // processIdentity returns a text that distinguishes this process from all others on this machine.
-func self() string {
+func processIdentity() string {
 	pid := os.Getpid()
-	return fmt.Sprintf("%d %s", pid, born(pid))
+	return fmt.Sprintf("%d %s", pid, startTime(pid))
 }
 
 // hostname names this machine, or the container that the harness runs in. A process id is meaningful only there.
-func machine() string {
+func hostname() string {
 	name, err := os.Hostname()
 	if err != nil {
 		return "unknown"
@@ -36,17 +36,17 @@ func machine() string {
 
 // reasonToKeep says why a resource with these labels must not be removed. It returns "" if the process that
 // created the resource is dead.
-func keptFor(labels map[string]string) string {
-	if where := labels[machineLabel]; where != machine() {
+func reasonToKeep(labels map[string]string) string {
+	if where := labels[machineLabel]; where != hostname() {
 		return fmt.Sprintf("it was made on the machine %q, where outboxtest doctor --clean removes it", where)
 	}
-	number, then, _ := strings.Cut(labels[processLabel], " ")
+	number, startedAt, _ := strings.Cut(labels[processLabel], " ")
 	pid, err := strconv.Atoi(number)
 	if err != nil {
 		return fmt.Sprintf("its label %s is none of ours", processLabel)
 	}
 	// Process ids are reused, so the start time must match too.
-	if now := born(pid); now != "" && now == then {
+	if now := startTime(pid); now != "" && now == startedAt {
 		return fmt.Sprintf("process %d, which made it, is alive", pid)
 	}
 	return ""

@@ -16,23 +16,23 @@ type Network struct {
 	// harness cannot listen on it.
 	Gateway string
 
-	e  *Engine
-	id string
+	engine *Engine
+	id     string
 }
 
 // Network creates a network.
 func (e *Engine) Network(ctx context.Context) (*Network, error) {
-	n := &Network{e: e, Name: e.name("network")}
-	made, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.labels()})
+	n := &Network{engine: e, Name: e.uniqueName("network")}
+	created, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.labels()})
 	if err != nil {
 		return nil, fmt.Errorf("make the network %s: %w", n.Name, err)
 	}
-	n.id = made.ID
-	told, err := e.client.NetworkInspect(ctx, n.id, client.NetworkInspectOptions{})
+	n.id = created.ID
+	response, err := e.client.NetworkInspect(ctx, n.id, client.NetworkInspectOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("look at the network %s: %w", n.Name, err)
 	}
-	for _, part := range told.Network.IPAM.Config {
+	for _, part := range response.Network.IPAM.Config {
 		if part.Gateway.Is4() {
 			n.Gateway = part.Gateway.String()
 		}
@@ -45,25 +45,25 @@ func (e *Engine) Network(ctx context.Context) (*Network, error) {
 
 // Remove removes the network, whose containers must be gone. It is safe to call Remove again.
 func (n *Network) Remove() error {
-	ctx, cancel := ask()
+	ctx, cancel := requestContext()
 	defer cancel()
-	return n.e.remove(ctx, thing{kind: kindNetwork, id: n.id, name: n.Name})
+	return n.engine.remove(ctx, resource{kind: kindNetwork, id: n.id, name: n.Name})
 }
 
 // uniqueName returns a name that nothing else has in this engine.
-func (e *Engine) name(what string) string {
+func (e *Engine) uniqueName(what string) string {
 	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.serial.Add(1), what)
 }
 
 // IP returns the container's address in its network, or in the engine's default network. The address can change
 // with each start, and a container that has exited has none.
 func (c *Container) IP(ctx context.Context) (string, error) {
-	told, err := c.e.client.ContainerInspect(ctx, c.id, client.ContainerInspectOptions{})
+	response, err := c.engine.client.ContainerInspect(ctx, c.id, client.ContainerInspectOptions{})
 	if err != nil {
 		return "", fmt.Errorf("ask for the address of the container of %s: %w", c.spec.Name, err)
 	}
-	if told.Container.NetworkSettings != nil {
-		for _, n := range told.Container.NetworkSettings.Networks {
+	if response.Container.NetworkSettings != nil {
+		for _, n := range response.Container.NetworkSettings.Networks {
 			if n.IPAddress.IsValid() {
 				return n.IPAddress.String(), nil
 			}

@@ -13,71 +13,71 @@ import (
 )
 
 // maxWaitingLines is how many lines may wait unread before the container's writes block.
-const maxWaiting = 4096
+const maxWaitingLines = 4096
 
 // output collects the output of one execution, line by line.
 type output struct {
-	replace *strings.Replacer // masks secrets
-	watch   func(string)
-	lines   chan proc.Line // nil unless Spec.Stdout is set
-	over    chan struct{}  // closed when the container has exited
+	redactor *strings.Replacer // masks secrets
+	watch    func(string)
+	lines    chan proc.Line // nil unless Spec.Stdout is set
+	exited   chan struct{}  // closed when the container has exited
 
-	mu     sync.Mutex
-	file   *os.File // nil without a log
-	head   int64    // how many more bytes go straight to the file
-	half   int64
-	recent []line // the latest lines, at most halfSize bytes
-	length int64  // the size of recent, in bytes
-	lost   int64  // bytes that are neither in the file nor in recent
-	err    error
+	mu         sync.Mutex
+	file       *os.File // nil without a log
+	headRoom   int64    // how many more bytes go straight to the file
+	halfSize   int64
+	recent     []recentLine // the latest lines, at most halfSize bytes
+	recentSize int64        // the size of recent, in bytes
+	lost       int64        // bytes that are neither in the file nor in recent
+	err        error
 }
 
 // recentLine is one of the latest lines of output.
-type line struct {
-	text  string
-	filed bool
+type recentLine struct {
+	text   string
+	inFile bool
 }
 
 func newOutput(s Spec) (*output, error) {
-	most := s.MaxLog
-	if most <= 0 {
-		most = proc.DefaultMaxLog
+	maxSize := s.MaxLog
+	if maxSize <= 0 {
+		maxSize = proc.DefaultMaxLog
 	}
-	o := &output{watch: s.Watch, over: make(chan struct{}), half: most / 2}
+	o := &output{watch: s.Watch, exited: make(chan struct{}), halfSize: maxSize / 2}
 	var pairs []string
 	for _, secret := range s.Secrets {
 		if secret != "" {
 			pairs = append(pairs, secret, "***")
 		}
 	}
-	o.replace = strings.NewReplacer(pairs...)
+	o.redactor = strings.NewReplacer(pairs...)
 	if s.Stdout {
-		o.lines = make(chan proc.Line, maxWaiting)
+		o.lines = make(chan proc.Line, maxWaitingLines)
 	}
 	if s.Log != "" {
 		var err error
 		if o.file, err = os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 			return nil, fmt.Errorf("open its log: %w", err)
 		}
-		o.head = o.half
+		o.headRoom = o.halfSize
 	}
 	return o, nil
 }
 
 // writers returns the writers for the two output streams. Only one goroutine may use them.
 func (o *output) writers() (stdout, stderr *proc.Splitter) {
-	keep := func(l proc.Line) { o.keep(l.Text) }
+	keep := func(l proc.Line) { o.logLine(l.Text) }
 	stdout, stderr = &proc.Splitter{OnLine: keep}, &proc.Splitter{OnLine: keep}
 	if o.lines != nil {
-		stdout.OnLine = o.queue
+		stdout.OnLine = o.enqueue
 	}
 	return stdout, stderr
 }
 
 // enqueue keeps a line of standard output for ReadLine.
-func (o *output) queue(l proc.Line) {
+func (o *output) enqueue(l proc.Line) {
 	if o.watch != nil {
-		o.watch(o.replace.Replace(l.Text))
+		o.watch(o.redactor.Replace(l.Text))
 	}
 	select {
 	case o.lines <- l:
@@ -86,34 +86,34 @@ func (o *output) queue(l proc.Line) {
 	}
 	select {
 	case o.lines <- l:
-	case <-o.over: // the queue is full and the container has exited, so the line is dropped
+	case <-o.exited: // the queue is full and the container has exited, so the line is dropped
 	}
 }
 
 // logLine adds a line to the log.
-func (o *output) keep(text string) {
-	text = o.replace.Replace(text)
+func (o *output) logLine(text string) {
+	text = o.redactor.Replace(text)
 	if o.watch != nil {
 		o.watch(text)
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	l := line{text: text + "\n"}
+	l := recentLine{text: text + "\n"}
 	size := int64(len(l.text))
-	if o.file != nil && o.head >= size {
+	if o.file != nil && o.headRoom >= size {
 		o.write(l.text)
-		o.head -= size
-		l.filed = true
+		o.headRoom -= size
+		l.inFile = true
 	} else {
-		o.head = 0
+		o.headRoom = 0
 	}
 	o.recent = append(o.recent, l)
-	o.length += size
-	for len(o.recent) > 1 && o.length > o.half {
+	o.recentSize += size
+	for len(o.recent) > 1 && o.recentSize > o.halfSize {
 		first := o.recent[0]
 		o.recent = o.recent[1:]
-		o.length -= int64(len(first.text))
-		if !first.filed {
+		o.recentSize -= int64(len(first.text))
+		if !first.inFile {
 			o.lost += int64(len(first.text))
 		}
 	}
@@ -152,7 +152,7 @@ func (o *output) next(ctx context.Context) (proc.Line, error) {
 }
 
 // markExited unblocks a writer that waits for a reader.
-func (o *output) ended() { close(o.over) }
+func (o *output) markExited() { close(o.exited) }
 
 // close writes the end of the log. No output may follow.
 func (o *output) close() error {
@@ -168,7 +168,7 @@ func (o *output) close() error {
 		o.write(fmt.Sprintf("... %d bytes left out ...\n", o.lost))
 	}
 	for _, l := range o.recent {
-		if !l.filed {
+		if !l.inFile {
 			o.write(l.text)
 		}
 	}

@@ -12,7 +12,7 @@ const loopback = "127.0.0.1"
 
 // bindAddress returns the address on which ports are published: the loopback address, unless the engine is on
 // another machine.
-func bindTo(host string) netip.Addr {
+func bindAddress(host string) netip.Addr {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsLoopback() {
 		return addr
 	}
@@ -20,7 +20,7 @@ func bindTo(host string) netip.Addr {
 }
 
 // assignPorts replaces each host port that is 0 with a free port, and reports whether there was any.
-func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
+func assignPorts(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	ports = maps.Clone(asked)
 	var unassigned []int
 	for inside, hostPort := range asked {
@@ -39,7 +39,7 @@ func choose(asked map[int]int) (ports map[int]int, chose bool, err error) {
 }
 
 // isPortTaken recognizes a port conflict by the error's text, because the engine has no code for it.
-func portTaken(err error) bool {
+func isPortTaken(err error) bool {
 	for _, text := range []string{"port is already allocated", "address already in use", "ports are not available"} {
 		if strings.Contains(err.Error(), text) {
 			return true

@@ -63,15 +63,15 @@ type File struct {
 var ErrPortTaken = errors.New("the port is taken")
 
 // containerRequest translates a Spec into a request for testcontainers.
-func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers.ContainerRequest {
-	bindings := e.bindings(ports)
+func (e *Engine) containerRequest(s Spec, image string, ports map[int]int) testcontainers.ContainerRequest {
+	bindings := e.portBindings(ports)
 	env := map[string]string{}
 	for _, entry := range s.Env {
 		name, value, _ := strings.Cut(entry, "=")
 		env[name] = value
 	}
 	r := testcontainers.ContainerRequest{
-		Name: e.name(s.Name), Image: image, Entrypoint: s.Entrypoint, Cmd: s.Command, Env: env, Labels: e.labels(),
+		Name: e.uniqueName(s.Name), Image: image, Entrypoint: s.Entrypoint, Cmd: s.Command, Env: env, Labels: e.labels(),
 		ConfigModifier: func(c *container.Config) {
 			c.WorkingDir, c.User = s.Dir, s.User
 			c.OpenStdin, c.StdinOnce, c.AttachStdin = s.Stdin, s.Stdin, s.Stdin
@@ -85,9 +85,9 @@ func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers
 		r.Networks = []string{s.Network.Name}
 		r.NetworkAliases = map[string][]string{s.Network.Name: {s.Name}}
 	}
-	var made *container.HostConfig
+	var created *container.HostConfig
 	r.HostConfigModifier = func(h *container.HostConfig) {
-		made = h
+		created = h
 		for _, name := range slices.Sorted(maps.Keys(s.Hosts)) {
 			h.ExtraHosts = append(h.ExtraHosts, name+":"+s.Hosts[name])
 		}
@@ -100,7 +100,7 @@ func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers
 	// Without this hook, a container that asks for no port would publish all ports of its image to the network.
 	r.LifecycleHooks = []testcontainers.ContainerLifecycleHooks{{PreCreates: []testcontainers.ContainerRequestHook{
 		func(context.Context, testcontainers.ContainerRequest) error {
-			made.PortBindings = bindings
+			created.PortBindings = bindings
 			return nil
 		},
 	}}}
@@ -108,11 +108,11 @@ func (e *Engine) request(s Spec, image string, ports map[int]int) testcontainers
 }
 
 // portBindings translates the port map into the engine's format.
-func (e *Engine) bindings(ports map[int]int) network.PortMap {
+func (e *Engine) portBindings(ports map[int]int) network.PortMap {
 	all := network.PortMap{}
-	for inside, here := range ports {
+	for inside, hostPort := range ports {
 		port, _ := network.PortFrom(uint16(inside), network.TCP)
-		all[port] = []network.PortBinding{{HostIP: e.bind, HostPort: strconv.Itoa(here)}}
+		all[port] = []network.PortBinding{{HostIP: e.bind, HostPort: strconv.Itoa(hostPort)}}
 	}
 	return all
 }

@@ -9,7 +9,7 @@ import (
 
 // startTime returns when a process started, as ticks since boot plus the boot id. That distinguishes it from other
 // processes with the same pid. The result is empty if the process does not exist or is a zombie.
-func born(pid int) string {
+func startTime(pid int) string {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return ""

@@ -11,7 +11,7 @@ import (
 
 // startTime returns when a process started, which distinguishes it from other processes with the same pid. The
 // result is empty if the process does not exist.
-func born(pid int) string {
+func startTime(pid int) string {
 	command := exec.Command("ps", "-o", "lstart=", "-p", strconv.Itoa(pid))
 	command.Env = append(os.Environ(), "LC_ALL=C", "TZ=UTC")
 	said, err := command.Output()

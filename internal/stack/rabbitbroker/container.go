@@ -57,5 +57,5 @@ func (b box) config(traced []string) engine.File {
 }
 
 func (b box) trace(ctx context.Context, vhosts []string) error {
-	return b.Container().Put(ctx, containedConfig, b.config(vhosts))
+	return b.Container().WriteFile(ctx, containedConfig, b.config(vhosts))
 }
