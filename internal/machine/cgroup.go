@@ -7,7 +7,7 @@ import (
 
 // applyCgroupLimits restricts a sample to the container's control group, of version 2 or 1. Cached files count as
 // used memory, so any error leads to fewer systems.
-func (r *reading) confine(group fs.FS) {
+func (r *sample) applyCgroupLimits(group fs.FS) {
 	number := func(file, format string) (n uint64, ok bool) {
 		text, err := fs.ReadFile(group, file)
 		if err == nil {
@@ -21,9 +21,9 @@ func (r *reading) confine(group fs.FS) {
 		r.used = float64(used) / 1e9
 	}
 	for limit, usage := range map[string]string{"memory.max": "memory.current", "memory/memory.limit_in_bytes": "memory/memory.usage_in_bytes"} {
-		if most, limited := number(limit, "%d"); limited {
+		if limitBytes, limited := number(limit, "%d"); limited {
 			used, _ := number(usage, "%d")
-			r.free = min(r.free, most-min(most, used))
+			r.free = min(r.free, limitBytes-min(limitBytes, used))
 		}
 	}
 }

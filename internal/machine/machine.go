@@ -15,18 +15,18 @@ import (
 const (
 	// minSampleInterval is the shortest time between two samples. The kernel counts processor time in hundredths
 	// of a second.
-	window = 150 * time.Millisecond
+	minSampleInterval = 150 * time.Millisecond
 	// maxSampleAge is the age after which a sample says nothing about the present.
-	stale = 2 * time.Second
+	maxSampleAge = 2 * time.Second
 	// minIdleShare is the share of a processor that must be idle for one more system.
-	idleLeast = 0.15
+	minIdleShare = 0.15
 	// bytesPerSystem is the free memory and disk space that one more system needs. A broker and three roles on
 	// Java fit into it.
-	reserve = 2 << 30
+	bytesPerSystem = 2 << 30
 )
 
 // sample is the state of the machine at one moment.
-type reading struct {
+type sample struct {
 	at time.Time
 	// idle is the total idle time of all processors. used is the processor time that the harness's control group
 	// has consumed. Both are in seconds.
@@ -39,43 +39,43 @@ type reading struct {
 
 // Gauge measures the machine's spare capacity. It is safe for concurrent use.
 type Gauge struct {
-	read func() reading
+	takeSample func() sample
 
-	mu   sync.Mutex
-	last reading
-	room int
+	mu       sync.Mutex
+	last     sample
+	capacity int
 }
 
 // NewGauge returns a gauge for systems that keep their files in dir.
-func NewGauge(dir string) *Gauge { return &Gauge{read: func() reading { return read(dir) }} }
+func NewGauge(dir string) *Gauge { return &Gauge{takeSample: func() sample { return takeSample(dir) }} }
 
 // TryReserve reports whether there is capacity for one more system. That capacity then counts as used until the
 // next sample.
 func (g *Gauge) Take() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.last.at) >= window {
-		now := g.read()
-		g.last, g.room = now, room(g.last, now)
+	if time.Since(g.last.at) >= minSampleInterval {
+		now := g.takeSample()
+		g.last, g.capacity = now, spareCapacity(g.last, now)
 	}
-	g.room--
-	return g.room >= 0
+	g.capacity--
+	return g.capacity >= 0
 }
 
 // spareCapacity returns how many more systems would have fitted between two samples. A container with a quota has
 // no capacity beyond that quota, however idle its host is.
-func room(from, to reading) int {
-	long := to.at.Sub(from.at)
-	if long > stale {
+func spareCapacity(from, to sample) int {
+	elapsed := to.at.Sub(from.at)
+	if elapsed > maxSampleAge {
 		return 0
 	}
-	idle := min((to.idle-from.idle)/long.Seconds(), float64(to.processors)-(to.used-from.used)/long.Seconds())
-	return min(int(idle+1-idleLeast), int(to.free/reserve))
+	idle := min((to.idle-from.idle)/elapsed.Seconds(), float64(to.processors)-(to.used-from.used)/elapsed.Seconds())
+	return min(int(idle+1-minIdleShare), int(to.free/bytesPerSystem))
 }
 
 // takeSample reports no capacity if the system does not provide the numbers.
-func read(dir string) reading {
-	r := reading{at: time.Now(), processors: runtime.GOMAXPROCS(0)}
+func takeSample(dir string) sample {
+	r := sample{at: time.Now(), processors: runtime.GOMAXPROCS(0)}
 	times, errTimes := cpu.Times(false)
 	memory, errMemory := mem.VirtualMemory()
 	var files unix.Statfs_t
@@ -84,6 +84,6 @@ func read(dir string) reading {
 	}
 	r.idle, r.used = times[0].Idle, times[0].User+times[0].System
 	r.free = min(memory.Available, uint64(files.Bsize)*files.Bavail)
-	r.confine(os.DirFS("/sys/fs/cgroup"))
+	r.applyCgroupLimits(os.DirFS("/sys/fs/cgroup"))
 	return r
 }
