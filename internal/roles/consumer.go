@@ -36,7 +36,7 @@ type ConsumerSettings struct {
 // RunConsumer runs the built-in consumer, for a target that has none. The consumer deduplicates: it records (event
 // id, consumer) in the same transaction as the effect.
 func RunConsumer(ctx context.Context) error {
-	s, err := settings[ConsumerSettings]()
+	s, err := readSettings[ConsumerSettings]()
 	if err != nil {
 		return err
 	}

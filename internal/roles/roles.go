@@ -41,7 +41,7 @@ const (
 func Target(target, role string) string { return "target/" + target + "/" + role }
 
 // readSettings reads the role's settings from the environment.
-func settings[T any]() (T, error) {
+func readSettings[T any]() (T, error) {
 	var s T
 	if err := json.Unmarshal([]byte(os.Getenv(SettingsVariable)), &s); err != nil {
 		return s, fmt.Errorf("read %s: %w", SettingsVariable, err)

@@ -18,7 +18,7 @@ type SQLSettings struct {
 // RunSQLApp runs the built-in app. For each order it runs the manifest's statements in one transaction, which it
 // rolls back for an abort. It speaks the stdio protocol and exits when its input ends.
 func RunSQLApp(ctx context.Context) error {
-	s, err := settings[SQLSettings]()
+	s, err := readSettings[SQLSettings]()
 	if err != nil {
 		return err
 	}
