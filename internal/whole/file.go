@@ -11,18 +11,18 @@ import (
 )
 
 // partialSuffix ends the name of a file that is still being written.
-const part = ".part"
+const partialSuffix = ".part"
 
 // File writes a file under a temporary name in the same folder, and then renames it to path. After an error, the
 // old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the same
 // path are not supported.
 func File(path string, write func(io.Writer) error) error {
-	err := file(path+part, write)
+	err := writeBuffered(path+partialSuffix, write)
 	if err == nil {
-		err = os.Rename(path+part, path)
+		err = os.Rename(path+partialSuffix, path)
 	}
 	if err != nil {
-		return errors.Join(failure(path, err), remove(path+part))
+		return errors.Join(pathError(path, err), remove(path+partialSuffix))
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func Bytes(path string, content []byte) error {
 	})
 }
 
-func file(path string, write func(io.Writer) error) error {
+func writeBuffered(path string, write func(io.Writer) error) error {
 	f, err := os.Create(path)
 	if err != nil {
 		return err
@@ -57,25 +57,25 @@ func Folder(path, from string) error {
 	if from == "" {
 		return &Error{path, errors.New("what it is a copy of is not there any more")}
 	}
-	err := remove(path + part)
+	err := remove(path + partialSuffix)
 	if err == nil {
-		err = os.CopyFS(path+part, os.DirFS(from))
+		err = os.CopyFS(path+partialSuffix, os.DirFS(from))
 	}
 	if err == nil {
 		err = remove(path)
 	}
 	if err == nil {
-		err = os.Rename(path+part, path)
+		err = os.Rename(path+partialSuffix, path)
 	}
 	if err != nil {
-		return errors.Join(failure(path, err), remove(path+part))
+		return errors.Join(pathError(path, err), remove(path+partialSuffix))
 	}
 	return nil
 }
 
 func remove(path string) error {
 	if err := os.RemoveAll(path); err != nil {
-		return fmt.Errorf("remove: %w", failure(path, err))
+		return fmt.Errorf("remove: %w", pathError(path, err))
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (e *Error) Error() string { return fmt.Sprintf("%s: %v", e.Path, e.Reason) 
 func (e *Error) Unwrap() error { return e.Reason }
 
 // pathError returns an [*Error] without the temporary name, which means nothing to a user.
-func failure(path string, err error) error {
+func pathError(path string, err error) error {
 	var at *fs.PathError
 	var link *os.LinkError
 	switch {

@@ -58,7 +58,7 @@ func TestAFileIsThereWholeOrNotAtAll(t *testing.T) {
 	holds(t, dir, "a")
 	says(t, path, "second")
 	err := File(filepath.Join(dir, "no", "folder"), saying(""))
-	if !errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), part) {
+	if !errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), partialSuffix) {
 		t.Errorf("got %v", err)
 	}
 }
