@@ -19,10 +19,10 @@ import (
 // and no properties.
 func Of(properties map[string]any, headers amqp.Table) map[string][]string {
 	h := map[string][]string{}
-	table(h, "", headers)
+	addTable(h, "", headers)
 	for name, value := range properties {
 		name = strings.ReplaceAll(name, "_", "-")
-		if text := scalar(value); text != "" && h[name] == nil {
+		if text := formatScalar(value); text != "" && h[name] == nil {
 			h[name] = []string{text}
 		}
 	}
@@ -51,26 +51,26 @@ func OfDelivery(d amqp.Delivery) map[string][]string {
 	return Of(properties, d.Headers)
 }
 
-func table(h map[string][]string, prefix string, fields amqp.Table) {
+func addTable(h map[string][]string, prefix string, fields amqp.Table) {
 	for name, value := range fields {
-		add(h, prefix+name, value)
+		addValue(h, prefix+name, value)
 	}
 }
 
-func add(h map[string][]string, name string, value any) {
+func addValue(h map[string][]string, name string, value any) {
 	switch v := value.(type) {
 	case amqp.Table:
-		table(h, name+".", v)
+		addTable(h, name+".", v)
 	case []any:
-		for _, one := range v {
-			add(h, name, one)
+		for _, element := range v {
+			addValue(h, name, element)
 		}
 	default:
-		h[name] = append(h[name], scalar(value))
+		h[name] = append(h[name], formatScalar(value))
 	}
 }
 
-func scalar(value any) string {
+func formatScalar(value any) string {
 	switch v := value.(type) {
 	case nil:
 		return ""
@@ -85,14 +85,14 @@ func scalar(value any) string {
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case amqp.Decimal:
-		return decimal(v)
+		return formatDecimal(v)
 	default:
 		return fmt.Sprint(v)
 	}
 }
 
 // formatDecimal formats an AMQP decimal. Its scale is the number of digits after the point.
-func decimal(d amqp.Decimal) string {
+func formatDecimal(d amqp.Decimal) string {
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
 	return new(big.Rat).SetFrac(big.NewInt(int64(d.Value)), unit).FloatString(int(d.Scale))
 }
