@@ -21,7 +21,7 @@ func IsBrokerRole(role string) bool { return role == natsbroker.Role }
 
 // BrokerMain runs the broker's server until it ends, if role names one. Otherwise it
 // returns false.
-func BrokerMain(ctx context.Context, role string) (played bool, err error) {
+func BrokerMain(ctx context.Context, role string) (handled bool, err error) {
 	if IsBrokerRole(role) {
 		return true, natsbroker.Main(ctx)
 	}
@@ -36,21 +36,21 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.image = ""
+	s.brokerImage = ""
 	if server.IsURL(o.Broker) {
-		return s.launch(ctx, d, server.Options{URL: o.Broker})
+		return s.launchBroker(ctx, d, server.Options{URL: o.Broker})
 	}
 	missing := &server.MissingError{
 		What: string(d.Kind) + " in a container",
 		Mend: "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
 	if o.Broker != Container {
-		b, err := s.launch(ctx, d, server.Options{})
+		b, err := s.launchBroker(ctx, d, server.Options{})
 		if err == nil || o.Broker == Local || d.Image == "" || !errors.As(err, &missing) {
 			return b, err
 		}
 	}
-	b, err := s.containBroker(ctx, d)
+	b, err := s.startBrokerContainer(ctx, d)
 	if err != nil {
 		missing.Tried = append(missing.Tried, server.Attempt{Way: "a container", Err: err})
 		return nil, missing
@@ -59,7 +59,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 }
 
 // startBrokerContainer starts the broker in a container.
-func (s *Stack) containBroker(ctx context.Context, d brokers.Descriptor) (broker.Broker, error) {
+func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) (broker.Broker, error) {
 	if d.Image == "" {
 		return nil, fmt.Errorf("there is no image of %s that the harness knows how to run", d.Kind)
 	}
@@ -67,13 +67,13 @@ func (s *Stack) containBroker(ctx context.Context, d brokers.Descriptor) (broker
 	if err != nil {
 		return nil, err
 	}
-	return s.launch(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.Image)})
+	return s.launchBroker(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.Image)})
 }
 
 // launchBroker gives the broker a new folder and calls its driver.
-func (s *Stack) launch(ctx context.Context, d brokers.Descriptor, o server.Options) (broker.Broker, error) {
-	s.brokers++
-	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokers))
+func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server.Options) (broker.Broker, error) {
+	s.brokerCount++
+	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokerCount))
 	if err := os.Mkdir(o.Dir, 0o711); err != nil {
 		return nil, fmt.Errorf("make the broker's folder: %w", err)
 	}
@@ -81,7 +81,7 @@ func (s *Stack) launch(ctx context.Context, d brokers.Descriptor, o server.Optio
 	o.MaxLog, o.Guard, o.Role, o.Log, o.RunID = all.MaxLog, all.Guard, all.Role, all.Log, all.RunID
 	b, err := driver.Of(d.Kind).Start(ctx, o)
 	if err == nil {
-		s.image = o.Image
+		s.brokerImage = o.Image
 	}
 	return b, err
 }

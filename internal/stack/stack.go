@@ -75,20 +75,20 @@ type Stack struct {
 	Postgres *postgres.Server
 	Broker   broker.Broker
 
-	options Options
-	image   string // empty unless the broker runs in a container
-	dir     string
-	brokers int    // numbers the brokers' folders
-	release func() // cancels the guard's task to remove dir
-	close   sync.Once
-	closed  error
+	options     Options
+	brokerImage string // empty unless the broker runs in a container
+	dir         string
+	brokerCount int    // numbers the brokers' folders
+	release     func() // cancels the guard's task to remove dir
+	closeOnce   sync.Once
+	closeErr    error
 }
 
 var validRunID = regexp.MustCompile(`^[a-z0-9]{1,24}$`)
 
 // failureGracePeriod is how long one server may keep starting after the other has failed, so that it can report
 // its own error.
-const lastWord = time.Second
+const failureGracePeriod = time.Second
 
 // Start starts both servers in parallel, or connects to them. If one fails, Start soon cancels the other. The
 // context limits only the start. Close stops the servers, even after the context has ended.
@@ -106,19 +106,19 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	if err := s.makeDir(); err != nil {
 		return nil, err
 	}
-	starting, giveUp := context.WithCancel(ctx)
-	defer giveUp()
+	starting, cancelStart := context.WithCancel(ctx)
+	defer cancelStart()
 	var servers sync.WaitGroup
 	var errPostgres, errBroker error
 	servers.Go(func() {
 		if s.Postgres, errPostgres = s.startPostgres(starting); errPostgres != nil {
-			time.AfterFunc(lastWord, giveUp)
+			time.AfterFunc(failureGracePeriod, cancelStart)
 		}
 	})
 	if !o.BrokerLater {
 		servers.Go(func() {
 			if s.Broker, errBroker = startBroker(starting, s); errBroker != nil {
-				time.AfterFunc(lastWord, giveUp)
+				time.AfterFunc(failureGracePeriod, cancelStart)
 			}
 		})
 	}
@@ -188,12 +188,12 @@ func (s *Stack) Use(ctx context.Context, kind string) error {
 func (s *Stack) Dir() string { return s.dir }
 
 // BrokerImage returns the image of the broker's container. It is empty if the harness started no container.
-func (s *Stack) BrokerImage() string { return s.image }
+func (s *Stack) BrokerImage() string { return s.brokerImage }
 
 // Close drops what the stack created, stops the managed servers and removes the stack's folder. A second call
 // returns the same result.
 func (s *Stack) Close() error {
-	s.close.Do(func() {
+	s.closeOnce.Do(func() {
 		var errs []error
 		if s.Broker != nil {
 			errs = append(errs, s.Broker.Close())
@@ -206,9 +206,9 @@ func (s *Stack) Close() error {
 		} else {
 			s.release()
 		}
-		s.closed = errors.Join(errs...)
+		s.closeErr = errors.Join(errs...)
 	})
-	return s.closed
+	return s.closeErr
 }
 
 // Check returns an error if a managed server is not running.
