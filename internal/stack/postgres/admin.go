@@ -9,11 +9,11 @@ import (
 )
 
 // closeTimeout limits how long closing a connection may take.
-const closePatience = time.Second
+const closeTimeout = time.Second
 
 // adminConn is one connection to the administrative database. It connects on first use, and reconnects after the
 // server was down.
-type admin struct {
+type adminConn struct {
 	config *pgx.ConnConfig
 
 	mu   sync.Mutex
@@ -21,12 +21,12 @@ type admin struct {
 }
 
 // withConn calls use with exclusive access to the connection.
-func (a *admin) do(ctx context.Context, use func(*pgx.Conn) error) error {
+func (a *adminConn) withConn(ctx context.Context, use func(*pgx.Conn) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	// The client notices a restart of the server only when it sends something.
 	if a.conn != nil && (a.conn.IsClosed() || a.conn.Ping(ctx) != nil) {
-		bye(a.conn)
+		closeConn(a.conn)
 		a.conn = nil
 	}
 	if a.conn == nil {
@@ -39,30 +39,30 @@ func (a *admin) do(ctx context.Context, use func(*pgx.Conn) error) error {
 	return use(a.conn)
 }
 
-func (a *admin) exec(ctx context.Context, sql string) error {
-	return a.do(ctx, func(conn *pgx.Conn) error {
+func (a *adminConn) exec(ctx context.Context, sql string) error {
+	return a.withConn(ctx, func(conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, sql)
 		return err
 	})
 }
 
 // scan runs a query and reads its single row.
-func (a *admin) scan(ctx context.Context, sql string, args []any, into ...any) error {
-	return a.do(ctx, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, sql, args...).Scan(into...) })
+func (a *adminConn) scan(ctx context.Context, sql string, args []any, into ...any) error {
+	return a.withConn(ctx, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, sql, args...).Scan(into...) })
 }
 
-func (a *admin) close() {
+func (a *adminConn) close() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.conn != nil {
-		bye(a.conn)
+		closeConn(a.conn)
 		a.conn = nil
 	}
 }
 
 // closeConn closes a connection and ignores errors, because the connection is no longer needed.
-func bye(conn *pgx.Conn) {
-	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+func closeConn(conn *pgx.Conn) {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	_ = conn.Close(ctx)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // minMajorVersion is the oldest PostgreSQL that has DROP DATABASE WITH (FORCE).
-const leastPostgres = 13
+const minMajorVersion = 13
 
 // binaries is a folder with the programs of one PostgreSQL version.
 type binaries struct {
@@ -25,7 +25,7 @@ type binaries struct {
 
 // commonInstallDirs lists the folders of distributions and installers that do not put the server's programs on the
 // PATH.
-func usualPlaces() []string {
+func commonInstallDirs() []string {
 	return []string{
 		"/usr/lib/postgresql/*/bin",
 		"/usr/pgsql-*/bin",
@@ -39,7 +39,7 @@ func usualPlaces() []string {
 
 // findBinaries returns the first usable PostgreSQL on the path, or else the newest one in the given places.
 func findBinaries(ctx context.Context, path string, places []string) (binaries, error) {
-	var why []error
+	var errs []error
 	for _, dir := range filepath.SplitList(path) {
 		if !filepath.IsAbs(dir) {
 			continue
@@ -51,7 +51,7 @@ func findBinaries(ctx context.Context, path string, places []string) (binaries, 
 		if err == nil {
 			return found, nil
 		}
-		why = append(why, err)
+		errs = append(errs, err)
 	}
 	var all []binaries
 	for _, place := range places {
@@ -62,14 +62,14 @@ func findBinaries(ctx context.Context, path string, places []string) (binaries, 
 		for _, program := range dirs {
 			found, err := binariesIn(ctx, filepath.Dir(program))
 			if err != nil {
-				why = append(why, err)
+				errs = append(errs, err)
 				continue
 			}
 			all = append(all, found)
 		}
 	}
 	if len(all) == 0 {
-		return binaries{}, cmp.Or(errors.Join(why...), errors.New("no postgres on the PATH or in the usual places"))
+		return binaries{}, cmp.Or(errors.Join(errs...), errors.New("no postgres on the PATH or in the usual places"))
 	}
 	return slices.MaxFunc(all, func(a, b binaries) int { return cmp.Compare(a.major, b.major) }), nil
 }
@@ -86,17 +86,17 @@ func binariesIn(ctx context.Context, dir string) (binaries, error) {
 	if _, err := os.Stat(filepath.Join(dir, "initdb")); err != nil {
 		return binaries{}, fmt.Errorf("%s has postgres but no initdb: install the whole server package", dir)
 	}
-	said, err := exec.CommandContext(ctx, program, "--version").Output()
+	output, err := exec.CommandContext(ctx, program, "--version").Output()
 	if err != nil {
 		return binaries{}, fmt.Errorf("ask %s for its version: %w", program, err)
 	}
-	match := versionPattern.FindSubmatch(said)
+	match := versionPattern.FindSubmatch(output)
 	if match == nil {
-		return binaries{}, fmt.Errorf("%s calls itself %.60q, not a PostgreSQL", program, said)
+		return binaries{}, fmt.Errorf("%s calls itself %.60q, not a PostgreSQL", program, output)
 	}
 	major, err := strconv.Atoi(string(match[2]))
-	if err != nil || major < leastPostgres {
-		return binaries{}, fmt.Errorf("%s is PostgreSQL %s: version %d or newer is needed", program, match[1], leastPostgres)
+	if err != nil || major < minMajorVersion {
+		return binaries{}, fmt.Errorf("%s is PostgreSQL %s: version %d or newer is needed", program, match[1], minMajorVersion)
 	}
 	return binaries{dir: dir, version: string(match[1]), major: major}, nil
 }

@@ -75,7 +75,7 @@ func TestPassable(t *testing.T) {
 	if err := os.Chmod(filepath.Dir(dir), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := passable(dir); err == nil || !strings.Contains(err.Error(), filepath.Dir(dir)+": use another folder") {
+	if err := checkTraversable(dir); err == nil || !strings.Contains(err.Error(), filepath.Dir(dir)+": use another folder") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -86,7 +86,7 @@ func TestFetchMakesNoCluster(t *testing.T) {
 	unpacked, scratch := t.TempDir(), t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
 	fakePostgres(t, filepath.Join(unpacked, "bin"), "never run", "postgres", "initdb", "pg_ctl")
-	if err := fetch(t.TempDir(), unpacked, scratch); err != nil {
+	if err := download(t.TempDir(), unpacked, scratch); err != nil {
 		t.Fatal(err)
 	}
 	left, err := filepath.Glob(filepath.Join(scratch, "*", "*"))
@@ -99,7 +99,7 @@ func TestFetchMakesNoCluster(t *testing.T) {
 	if err := os.Remove(filepath.Join(unpacked, "bin", "initdb")); err != nil {
 		t.Fatal(err)
 	}
-	if err := fetch(t.TempDir(), unpacked, scratch); err == nil {
+	if err := download(t.TempDir(), unpacked, scratch); err == nil {
 		t.Error("it found no binaries and said nothing")
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 const (
 	// stopTimeout limits a clean shutdown. After that the server is killed.
-	stopPatience = 5 * time.Second
+	stopTimeout = 5 * time.Second
 	// postgresLog is the name of a managed server's log file in the stack's folder.
 	postgresLog = "postgres.log"
 )
@@ -65,8 +65,8 @@ func serverSettings() map[string]string {
 }
 
 // settingFlags returns the arguments of postgres for the settings, with the overrides applied.
-func settingFlags(settings, over map[string]string) (flags []string) {
-	maps.Copy(settings, over)
+func settingFlags(settings, overrides map[string]string) (flags []string) {
+	maps.Copy(settings, overrides)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		flags = append(flags, "-c", name+"="+settings[name])
 	}
@@ -80,7 +80,7 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 		return err
 	}
 	if c.user != nil {
-		if err := passable(c.Dir); err != nil {
+		if err := checkTraversable(c.Dir); err != nil {
 			return err
 		}
 	}
@@ -122,13 +122,13 @@ func (c *cluster) Restart(ctx context.Context) error {
 		// The backends start their own sessions and wipe their environment, so only their parent identifies them.
 		Tree: true,
 	}, func(ctx context.Context, p *proc.Process) error {
-		return server.Await(ctx, p, func() error { return c.ready(p.Pid()) })
+		return server.Await(ctx, p, func() error { return c.checkReady(p.Pid()) })
 	})
 }
 
 // checkReady reads the status in the eighth line of postmaster.pid (src/include/utils/pidfile.h). The first line
 // shows whether this process wrote the file, or a killed one left it behind.
-func (c *cluster) ready(pid int) error {
+func (c *cluster) checkReady(pid int) error {
 	text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid"))
 	if lines := strings.Split(string(text), "\n"); len(lines) < 8 || lines[0] != strconv.Itoa(pid) || strings.TrimSpace(lines[7]) != "ready" {
 		return cmp.Or(err, errors.New("postmaster.pid does not say that it is"))
@@ -145,7 +145,7 @@ func (c *cluster) Close() error {
 		if err := p.Signal(syscall.SIGQUIT); err == nil {
 			select {
 			case <-p.Done():
-			case <-time.After(stopPatience):
+			case <-time.After(stopTimeout):
 			}
 		}
 		errs = append(errs, p.Kill())

@@ -36,7 +36,7 @@ func serverUser() (*proc.Credential, error) {
 }
 
 // checkTraversable returns an error unless other users may enter dir and all folders above it.
-func passable(dir string) error {
+func checkTraversable(dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 
 // commitSlotPrefix begins the names of the replication slots through which the harness reads commits.
 // [Database.Slots] does not list them.
-const watcherSlot = "outboxtest_commits_"
+const commitSlotPrefix = "outboxtest_commits_"
 
 // Commit is a transaction as the write-ahead log records it.
 type Commit struct {
@@ -40,8 +40,8 @@ type Change struct {
 // for all open transactions on the server. It fails if the server has the wrong wal_level, no free slot, or no
 // test_decoding plugin.
 func (d *Database) WatchCommits(ctx context.Context) error {
-	var made bool
-	if err := d.Conn().QueryRow(ctx, "SELECT pg_create_logical_replication_slot($1, 'test_decoding') IS NOT NULL", watcherSlot+d.Name).Scan(&made); err != nil {
+	var created bool
+	if err := d.Conn().QueryRow(ctx, "SELECT pg_create_logical_replication_slot($1, 'test_decoding') IS NOT NULL", commitSlotPrefix+d.Name).Scan(&created); err != nil {
 		return fmt.Errorf("watch the commits of the database %s: %w", d.Name, err)
 	}
 	return nil
@@ -50,34 +50,34 @@ func (d *Database) WatchCommits(ctx context.Context) error {
 // Commits returns the transactions since [Database.WatchCommits], in commit order. Each call returns all of them
 // again.
 func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
-	ahead, err := d.clockAhead(ctx)
+	offset, err := d.clockOffset(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rows, err := d.Conn().Query(ctx, `SELECT (lsn - '0/0')::bigint, data
-		FROM pg_logical_slot_peek_binary_changes($1, NULL, NULL, 'include-timestamp', 'on', 'include-xids', 'off', 'skip-empty-xacts', 'on')`, watcherSlot+d.Name)
+		FROM pg_logical_slot_peek_binary_changes($1, NULL, NULL, 'include-timestamp', 'on', 'include-xids', 'off', 'skip-empty-xacts', 'on')`, commitSlotPrefix+d.Name)
 	if err != nil {
 		return nil, fmt.Errorf("read the commits of the database %s: %w", d.Name, err)
 	}
 	defer rows.Close()
-	var open Commit
+	var current Commit
 	for rows.Next() {
 		var data []byte
-		if err := rows.Scan(&open.Position, &data); err != nil {
+		if err := rows.Scan(&current.Position, &data); err != nil {
 			return nil, fmt.Errorf("read the commits of the database %s: %w", d.Name, err)
 		}
-		if change, ok := readChange(string(data)); ok {
-			open.Changes = append(open.Changes, change)
+		if change, ok := parseChange(string(data)); ok {
+			current.Changes = append(current.Changes, change)
 			continue
 		}
-		if at, ok := strings.CutPrefix(string(data), "COMMIT (at "); ok && len(open.Changes) > 0 {
-			if open.At, err = readTime(strings.TrimSuffix(at, ")")); err != nil {
+		if at, ok := strings.CutPrefix(string(data), "COMMIT (at "); ok && len(current.Changes) > 0 {
+			if current.At, err = parseTimestamp(strings.TrimSuffix(at, ")")); err != nil {
 				return nil, fmt.Errorf("read the time of a commit of the database %s: %w", d.Name, err)
 			}
-			open.At = open.At.Add(-ahead)
-			list = append(list, open)
+			current.At = current.At.Add(-offset)
+			list = append(list, current)
 		}
-		open = Commit{}
+		current = Commit{}
 	}
 	return list, rows.Err()
 }
@@ -88,7 +88,7 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 func (d *Database) FlushCommits(ctx context.Context) error {
 	var flushed bool
 	if err := d.Conn().QueryRow(ctx, `SELECT set_config('synchronous_commit', 'local', true) || pg_logical_emit_message(true, $1, ''::text) IS NOT NULL`,
-		watcherSlot).Scan(&flushed); err != nil {
+		commitSlotPrefix).Scan(&flushed); err != nil {
 		return fmt.Errorf("have the log of the database %s written: %w", d.Name, err)
 	}
 	return nil
@@ -97,38 +97,38 @@ func (d *Database) FlushCommits(ctx context.Context) error {
 // clockOffset returns how far the server's clock is ahead of this machine's. A server on another host, or in a
 // container engine's virtual machine, has its own clock. Each round trip gives a lower and an upper bound for the
 // offset.
-func (d *Database) clockAhead(ctx context.Context) (ahead time.Duration, err error) {
+func (d *Database) clockOffset(ctx context.Context) (offset time.Duration, err error) {
 	const trips = 8
-	if d.p.Own() && d.p.Image() == "" {
+	if d.server.Own() && d.server.Image() == "" {
 		return 0, nil
 	}
-	var least, most []time.Duration
-	if err := d.p.watch.do(ctx, func(conn *pgx.Conn) error {
+	var lower, upper []time.Duration
+	if err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
 		for range trips {
-			var there time.Time
-			asked := time.Now()
-			if err := conn.QueryRow(ctx, "SELECT clock_timestamp()").Scan(&there); err != nil {
+			var serverTime time.Time
+			sentAt := time.Now()
+			if err := conn.QueryRow(ctx, "SELECT clock_timestamp()").Scan(&serverTime); err != nil {
 				return err
 			}
-			least, most = append(least, time.Until(there)), append(most, there.Sub(asked))
+			lower, upper = append(lower, time.Until(serverTime)), append(upper, serverTime.Sub(sentAt))
 		}
 		return nil
 	}); err != nil {
 		return 0, fmt.Errorf("ask Postgres for its time: %w", err)
 	}
-	return between(slices.Max(least), slices.Min(most)), nil
+	return estimateOffset(slices.Max(lower), slices.Min(upper)), nil
 }
 
 // estimateOffset returns the middle of the two bounds, or 0 if the bounds allow that the clocks agree.
-func between(least, most time.Duration) time.Duration {
-	if least <= 0 && most >= 0 {
+func estimateOffset(lower, upper time.Duration) time.Duration {
+	if lower <= 0 && upper >= 0 {
 		return 0
 	}
-	return (least + most) / 2
+	return (lower + upper) / 2
 }
 
 // parseTimestamp parses a time as the server prints it. The zone offset has minutes only if they are not zero.
-func readTime(text string) (time.Time, error) {
+func parseTimestamp(text string) (time.Time, error) {
 	const layout = "2006-01-02 15:04:05.999999-07"
 	if at, err := time.Parse(layout+":00", text); err == nil {
 		return at, nil
@@ -137,7 +137,7 @@ func readTime(text string) (time.Time, error) {
 }
 
 // tableFamilySQL selects the tables named $1, with their partitions and inheriting tables.
-const family = `WITH RECURSIVE family (oid) AS (
+const tableFamilySQL = `WITH RECURSIVE family (oid) AS (
 		SELECT oid FROM pg_class WHERE $1::text IN (relname::text, lower(relname))
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
@@ -145,7 +145,7 @@ const family = `WITH RECURSIVE family (oid) AS (
 // TableFamily returns the names under which the log records a table's rows: the table itself, its partitions and
 // its inheriting tables.
 func (d *Database) Family(ctx context.Context, table string) (names []string, err error) {
-	if err := d.Conn().QueryRow(ctx, family+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
+	if err := d.Conn().QueryRow(ctx, tableFamilySQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
 	}
 	return names, nil
@@ -153,19 +153,19 @@ func (d *Database) Family(ctx context.Context, table string) (names []string, er
 
 var (
 	// decodedRowPattern matches a row as test_decoding prints it. A value may contain line breaks.
-	decoded = regexp.MustCompile(`(?s)^table (.+?): (INSERT|UPDATE|DELETE|TRUNCATE): (.*)$`)
-	bytea   = regexp.MustCompile(`\\x(?:[0-9a-f]{2})+`)
+	decodedRowPattern = regexp.MustCompile(`(?s)^table (.+?): (INSERT|UPDATE|DELETE|TRUNCATE): (.*)$`)
+	byteaPattern      = regexp.MustCompile(`\\x(?:[0-9a-f]{2})+`)
 )
 
-func readChange(text string) (c Change, ok bool) {
+func parseChange(text string) (c Change, ok bool) {
 	if message, is := strings.CutPrefix(text, "message: transactional: 1 prefix: "); is {
-		return Change{Kind: "MESSAGE", Row: message}, !strings.HasPrefix(message, watcherSlot)
+		return Change{Kind: "MESSAGE", Row: message}, !strings.HasPrefix(message, commitSlotPrefix)
 	}
-	parts := decoded.FindStringSubmatch(text)
+	parts := decodedRowPattern.FindStringSubmatch(text)
 	if parts == nil {
 		return c, false
 	}
-	row := bytea.ReplaceAllStringFunc(parts[3], func(digits string) string {
+	row := byteaPattern.ReplaceAllStringFunc(parts[3], func(digits string) string {
 		// Only valid text is decoded: the bytes of a hash or a ciphertext could spell an order's short token by
 		// chance.
 		if plain, err := hex.DecodeString(digits[2:]); err == nil && utf8.Valid(plain) {

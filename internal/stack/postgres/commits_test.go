@@ -9,12 +9,12 @@ import (
 
 // However a transaction is committed, the server's log has it with its rows, in the order of the commits.
 func testCommits(t *testing.T, p *Server) {
-	db := fresh(t, p)
+	db := freshDatabase(t, p)
 	conn, err := db.Connect(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer bye(conn)
+	defer closeConn(conn)
 	do := func(sql string) {
 		t.Helper()
 		if _, err := conn.Exec(t.Context(), sql, pgx.QueryExecModeSimpleProtocol); err != nil {

@@ -20,7 +20,7 @@ type Conn struct {
 }
 
 // acquire returns an idle connection, or else a new one.
-func (c *Conn) take(ctx context.Context) (conn *pgx.Conn, used bool, err error) {
+func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err error) {
 	c.mu.Lock()
 	if c.closed {
 		err = fmt.Errorf("the database %s was dropped", c.database.Name)
@@ -35,7 +35,7 @@ func (c *Conn) take(ctx context.Context) (conn *pgx.Conn, used bool, err error) 
 }
 
 func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
-	config := c.database.p.configFor(c.database.Name)
+	config := c.database.server.configFor(c.database.Name)
 	// Prepared statements would break when a target alters its tables during the trial.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// A manifest's query must not change the data that it reports on.
@@ -43,16 +43,16 @@ func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
 	return connect(ctx, config)
 }
 
-func (c *Conn) give(conn *pgx.Conn) {
+func (c *Conn) release(conn *pgx.Conn) {
 	// An open transaction would keep a snapshot and could block the target.
 	if conn.IsClosed() || conn.PgConn().TxStatus() != 'I' {
-		bye(conn)
+		closeConn(conn)
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		bye(conn)
+		closeConn(conn)
 		return
 	}
 	c.idle = append(c.idle, conn)
@@ -63,14 +63,14 @@ func (c *Conn) close() {
 	defer c.mu.Unlock()
 	c.closed = true
 	for _, conn := range c.idle {
-		bye(conn)
+		closeConn(conn)
 	}
 	c.idle = nil
 }
 
 // Query works like [pgx.Conn.Query]. The caller closes the rows or reads them to the end.
 func (c *Conn) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
-	conn, used, err := c.take(ctx)
+	conn, used, err := c.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,43 +81,43 @@ func (c *Conn) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, er
 	}
 	if err != nil {
 		rows.Close()
-		c.give(conn)
+		c.release(conn)
 		return nil, err
 	}
-	return &heldRows{Rows: rows, give: sync.OnceFunc(func() { c.give(conn) })}, nil
+	return &pooledRows{Rows: rows, release: sync.OnceFunc(func() { c.release(conn) })}, nil
 }
 
 // QueryRow works like [pgx.Conn.QueryRow].
 func (c *Conn) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
 	rows, err := c.Query(ctx, sql, args...)
-	return heldRow{rows, err}
+	return pooledRow{rows, err}
 }
 
 // pooledRows releases its connection when the rows are closed or fully read.
-type heldRows struct {
+type pooledRows struct {
 	pgx.Rows
-	give func()
+	release func()
 }
 
-func (r *heldRows) Next() bool {
+func (r *pooledRows) Next() bool {
 	if r.Rows.Next() {
 		return true
 	}
-	r.give()
+	r.release()
 	return false
 }
 
-func (r *heldRows) Close() {
+func (r *pooledRows) Close() {
 	r.Rows.Close()
-	r.give()
+	r.release()
 }
 
-type heldRow struct {
+type pooledRow struct {
 	rows pgx.Rows
 	err  error
 }
 
-func (r heldRow) Scan(into ...any) error {
+func (r pooledRow) Scan(into ...any) error {
 	if r.err != nil {
 		return r.err
 	}

@@ -18,7 +18,7 @@ const (
 )
 
 // startContainer starts a server in a container, with the same settings as a local cluster.
-func (p *Server) containPostgres(ctx context.Context, o Options, password string) (*server.Contained, error) {
+func (p *Server) startContainer(ctx context.Context, o Options, password string) (*server.Contained, error) {
 	e, err := o.FindEngine(ctx)
 	if err != nil {
 		return nil, err
@@ -40,15 +40,15 @@ func (p *Server) containPostgres(ctx context.Context, o Options, password string
 		},
 		Log: filepath.Join(o.Dir, postgresLog), MaxLog: o.MaxLog, Secrets: []string{password},
 	}, func(ctx context.Context, c *engine.Container) error {
-		config, err := pgx.ParseConfig(ownURL(c.Addr(postgresPort), password))
+		config, err := pgx.ParseConfig(managedURL(c.Addr(postgresPort), password))
 		if err != nil {
 			return err
 		}
-		conn, err := pgx.ConnectConfig(ctx, own(config))
+		conn, err := pgx.ConnectConfig(ctx, markAsHarness(config))
 		if err != nil {
 			return err
 		}
-		defer bye(conn)
+		defer closeConn(conn)
 		return conn.Ping(ctx)
 	})
 	if err != nil {

@@ -19,7 +19,7 @@ type Database struct {
 	// Name is the database's name on the server.
 	Name string
 
-	p       *Server
+	server  *Server
 	release func()
 	conn    Conn
 	dropped atomic.Bool
@@ -27,8 +27,8 @@ type Database struct {
 
 // reserveDatabase names a database that is about to be created. On an external server it also registers the
 // database with the guard. The result has a name even if there is an error.
-func (p *Server) newDatabase() (d *Database, err error) {
-	d = &Database{p: p}
+func (p *Server) reserveDatabase() (d *Database, err error) {
+	d = &Database{server: p}
 	d.conn.database = d
 	d.Name, d.release, err = p.Reserve(undoDropDatabase, p.url)
 	return d, err
@@ -36,11 +36,11 @@ func (p *Server) newDatabase() (d *Database, err error) {
 
 // createDatabase runs CREATE DATABASE with the given options.
 func (p *Server) createDatabase(ctx context.Context, options string) (*Database, error) {
-	d, err := p.newDatabase()
+	d, err := p.reserveDatabase()
 	if err != nil {
 		return nil, err
 	}
-	if err := p.make.exec(ctx, "CREATE DATABASE "+d.id()+" "+options); err != nil {
+	if err := p.createConn.exec(ctx, "CREATE DATABASE "+d.quotedName()+" "+options); err != nil {
 		p.dropper.add(d) // the server may have created it despite the error
 		return nil, fmt.Errorf("make the database %s: %w", d.Name, err)
 	}
@@ -48,12 +48,12 @@ func (p *Server) createDatabase(ctx context.Context, options string) (*Database,
 }
 
 // quotedName returns the database's name for use in a statement.
-func (d *Database) id() string { return pgx.Identifier{d.Name}.Sanitize() }
+func (d *Database) quotedName() string { return pgx.Identifier{d.Name}.Sanitize() }
 
 // URL returns the URL for connecting through the given host:port, with credentials and without TLS. An empty addr
 // means the server's own address.
 func (d *Database) URL(addr string) string {
-	return d.p.URL(d.Name, addr)
+	return d.server.URL(d.Name, addr)
 }
 
 // URL is like [Database.URL] for any database of the server.
@@ -68,7 +68,7 @@ func urlOf(user, password, addr, database string) string {
 
 // Connect opens a direct connection. The caller closes it.
 func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
-	return connect(ctx, d.p.configFor(d.Name))
+	return connect(ctx, d.server.configFor(d.Name))
 }
 
 func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
@@ -84,8 +84,8 @@ func (d *Database) Conn() *Conn { return &d.conn }
 
 // queryList runs a query whose $1 is the database's name, and scans each row into the fields of T by position. The
 // parameter what names the rows in an error message.
-func listOf[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
-	err = d.p.watch.do(ctx, func(conn *pgx.Conn) error {
+func queryList[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
+	err = d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
 		if err == nil {
 			list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
@@ -115,7 +115,7 @@ type Backend struct {
 
 // Backends lists the client sessions and walsenders in the database, except the harness's own.
 func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
-	return listOf[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
+	return queryList[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
 			coalesce(application_name, ''), backend_type
 		FROM pg_stat_activity
 		WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
@@ -125,11 +125,11 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 // IsBlockedBy reports whether one of the waiters waits, directly or through other sessions, for a lock that one of
 // the holders has. Sessions are named by their process ids. A prepared transaction has no process, and always
 // counts as a holder.
-func (d *Database) Waits(ctx context.Context, some, others []uint64) (waits bool, err error) {
-	err = d.p.watch.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
+func (d *Database) Waits(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
+	err = d.server.monitorConn.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
 			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
-		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{some, others}, &waits)
+		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{waiters, holders}, &waits)
 	if err != nil {
 		return false, fmt.Errorf("look who waits for whom in the database %s: %w", d.Name, err)
 	}
@@ -144,7 +144,7 @@ type PreparedTransaction struct {
 
 // PreparedTransactions lists the database's prepared transactions. Drop rolls them back.
 func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransaction, error) {
-	return listOf[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
+	return queryList[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
 }
 
 // Drop ends the database's sessions, drops its replication slots and rolls back its prepared transactions. The
@@ -155,13 +155,13 @@ func (d *Database) Drop(ctx context.Context) error {
 		return nil
 	}
 	d.conn.close()
-	err := d.p.watch.do(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, d.p.config, d.Name) })
-	d.p.dropper.add(d)
+	err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, d.server.config, d.Name) })
+	d.server.dropper.add(d)
 	return err
 }
 
 // quoteLiteral returns text as an SQL literal, for statements that accept no parameters.
-func quote(text string) string {
+func quoteLiteral(text string) string {
 	escaped := strings.ReplaceAll(text, "'", "''")
 	if strings.Contains(text, `\`) {
 		return " E'" + strings.ReplaceAll(escaped, `\`, `\\`) + "'"

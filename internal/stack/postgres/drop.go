@@ -15,7 +15,7 @@ import (
 )
 
 // dropTimeout limits how long dropping one database may take.
-const dropPatience = time.Minute
+const dropTimeout = time.Minute
 
 // The guard's names for what it can undo for this package.
 const (
@@ -41,41 +41,41 @@ func Undoers() map[string]proc.Undoer {
 type dropper struct {
 	work sync.WaitGroup
 	// skip is set when the server's data is about to be deleted, so that no further drop starts.
-	needless atomic.Bool
+	skip atomic.Bool
 
-	turn sync.Mutex
+	mu   sync.Mutex
 	errs []error
 }
 
 // add schedules a drop and returns at once.
 func (d *dropper) add(db *Database) {
 	d.work.Go(func() {
-		d.turn.Lock()
-		defer d.turn.Unlock()
-		if d.needless.Load() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if d.skip.Load() {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), dropPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
 		defer cancel()
-		if err := db.remove(ctx, db.p.drop); err != nil {
+		if err := db.remove(ctx, db.server.dropConn); err != nil {
 			d.errs = append(d.errs, err)
 		}
 	})
 }
 
 // close waits until all databases are dropped. If dropAll is false, it waits only for the drop in progress.
-func (d *dropper) close(everything bool) error {
-	d.needless.Store(!everything)
+func (d *dropper) close(dropAll bool) error {
+	d.skip.Store(!dropAll)
 	d.work.Wait()
-	if !everything {
+	if !dropAll {
 		return nil
 	}
 	return errors.Join(d.errs...)
 }
 
 // remove drops the database and then cancels the guard's task to drop it.
-func (d *Database) remove(ctx context.Context, by *admin) error {
-	err := by.do(ctx, func(conn *pgx.Conn) error { return dropFrom(ctx, conn, d.p.config, d.Name) })
+func (d *Database) remove(ctx context.Context, admin *adminConn) error {
+	err := admin.withConn(ctx, func(conn *pgx.Conn) error { return forceDrop(ctx, conn, d.server.config, d.Name) })
 	if err == nil {
 		d.release()
 	}
@@ -84,19 +84,19 @@ func (d *Database) remove(ctx context.Context, by *admin) error {
 
 // dropDatabase drops a database for the guard, on a new connection.
 func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) error {
-	conn, err := pgx.ConnectConfig(ctx, own(config))
+	conn, err := pgx.ConnectConfig(ctx, markAsHarness(config))
 	if err != nil {
 		return fmt.Errorf("connect to drop the database %s: %w", name, err)
 	}
-	defer bye(conn)
-	if err := awaitMakers(ctx, conn, name); err != nil {
+	defer closeConn(conn)
+	if err := awaitCreators(ctx, conn, name); err != nil {
 		return err
 	}
-	return dropFrom(ctx, conn, config, name)
+	return forceDrop(ctx, conn, config, name)
 }
 
 // forceDrop removes everything that blocks dropping a database, and then drops it.
-func dropFrom(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
+func forceDrop(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
 	if err := clearDatabase(ctx, conn, config, name); err != nil {
 		return err
 	}
@@ -161,13 +161,13 @@ func rollBackPrepared(ctx context.Context, config *pgx.ConnConfig, name string) 
 	if err != nil {
 		return err
 	}
-	defer bye(conn)
+	defer closeConn(conn)
 	var gids []string
 	if err := conn.QueryRow(ctx, "SELECT array_agg(gid) FROM pg_prepared_xacts WHERE database = $1", name).Scan(&gids); err != nil {
 		return err
 	}
 	for _, gid := range gids {
-		if _, err := conn.Exec(ctx, "ROLLBACK PREPARED "+quote(gid)); err != nil {
+		if _, err := conn.Exec(ctx, "ROLLBACK PREPARED "+quoteLiteral(gid)); err != nil {
 			return err
 		}
 	}

@@ -37,12 +37,12 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 	if _, err := os.Stat(filepath.Join(bin, "initdb")); err == nil {
 		return binariesIn(ctx, bin)
 	}
-	fetched := make(chan error, 1)
+	downloaded := make(chan error, 1)
 	// The library's download takes no context. If the context ends, this goroutine is left to finish the download
 	// alone.
-	go func() { fetched <- fetch(cache, unpacked, scratch) }()
+	go func() { downloaded <- download(cache, unpacked, scratch) }()
 	select {
-	case err = <-fetched:
+	case err = <-downloaded:
 	case <-ctx.Done():
 		return binaries{}, fmt.Errorf("download PostgreSQL %s: %w", embeddedVersion, ctx.Err())
 	}
@@ -55,7 +55,7 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 // download makes the library download and unpack PostgreSQL. The library's only entry point also creates a cluster
 // and starts it, as the current user and with its own settings. So download passes a data folder that cannot be
 // created, and the library stops there.
-func fetch(cache, unpacked, scratch string) error {
+func download(cache, unpacked, scratch string) error {
 	ports, err := proc.FreePorts(1)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func fetch(cache, unpacked, scratch string) error {
 		CachePath(cache).BinariesPath(unpacked).RuntimePath(filepath.Join(scratch, "embedded")).
 		DataPath(filepath.Join(file, "data")).Logger(io.Discard)
 	library := embeddedpostgres.NewDatabase(config)
-	failed := library.Start()
+	startErr := library.Start()
 	// Otherwise the library's HTTP client keeps its connection open.
 	http.DefaultClient.CloseIdleConnections()
 	removeLibraryLogs()
@@ -76,7 +76,7 @@ func fetch(cache, unpacked, scratch string) error {
 	// would not find it.
 	runtime.KeepAlive(library)
 	if _, err := os.Stat(filepath.Join(unpacked, "bin", "initdb")); err != nil {
-		return errors.Join(failed, os.RemoveAll(unpacked))
+		return errors.Join(startErr, os.RemoveAll(unpacked))
 	}
 	return nil
 }

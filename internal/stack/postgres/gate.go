@@ -40,7 +40,7 @@ const (
 			CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER INSERT ON outboxtest_gate.queued
 				INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.wait();
 		EXCEPTION WHEN duplicate_table THEN END $$;`
-	gateTriggers = family + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
+	gateTriggers = tableFamilySQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
 			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue()', $2::text, oid::regclass), ';'), '')
 		FROM family JOIN pg_class USING (oid)
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
@@ -61,7 +61,7 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 		_, err = conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", 0)")
 	}
 	if err != nil {
-		bye(conn)
+		closeConn(conn)
 		return nil, fmt.Errorf("keep commits on the table %s back: %w", table, err)
 	}
 	return &Gate{conn}, nil
@@ -93,4 +93,4 @@ func (g *Gate) Pass(ctx context.Context, pid uint64) error {
 }
 
 // Open lets all transactions through. The gate cannot be used afterwards.
-func (g *Gate) Open() { bye(g.conn) }
+func (g *Gate) Open() { closeConn(g.conn) }

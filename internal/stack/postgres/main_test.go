@@ -36,7 +36,7 @@ func serverOptions(t *testing.T) Options {
 		t.Skip("needs a server")
 	}
 	dir := filepath.Join(t.TempDir(), "server")
-	openTheWay(t, dir)
+	makeTraversable(t, dir)
 	if err := os.Mkdir(dir, 0o711); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestServer(t *testing.T) {
 	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, p) })
 	t.Run("port taken", func(t *testing.T) { testTaken(t, p) })
 	t.Run("database created after the run died", func(t *testing.T) {
-		external, err := Start(t.Context(), Options{Options: server.Options{RunID: "given"}, Where: fresh(t, p).URL("")})
+		external, err := Start(t.Context(), Options{Options: server.Options{RunID: "given"}, Where: freshDatabase(t, p).URL("")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func schema(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
-func fresh(t *testing.T, p *Server) *Database {
+func freshDatabase(t *testing.T, p *Server) *Database {
 	t.Helper()
 	db, err := p.Database(t.Context())
 	if err != nil {
@@ -144,7 +144,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 // that is dead.
 func testMadeLate(t *testing.T, p *Server) {
 	name := p.NewName()
-	maker, err := pgx.ConnectConfig(t.Context(), p.make.config)
+	maker, err := pgx.ConnectConfig(t.Context(), p.createConn.config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func testMadeLate(t *testing.T, p *Server) {
 	go func() { dropped <- dropDatabase(t.Context(), p.config.Copy(), name) }()
 	eventually(t, "the guard to wait or to be through", func() bool {
 		var waits bool
-		err := p.watch.do(t.Context(), func(conn *pgx.Conn) error {
+		err := p.monitorConn.withConn(t.Context(), func(conn *pgx.Conn) error {
 			return conn.QueryRow(t.Context(), "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted)").Scan(&waits)
 		})
 		if err != nil {
@@ -163,8 +163,8 @@ func testMadeLate(t *testing.T, p *Server) {
 	if _, err := maker.Exec(t.Context(), "CREATE DATABASE "+name+" TEMPLATE template0"); err != nil {
 		t.Error(err)
 	}
-	bye(maker)
-	p.make.close()
+	closeConn(maker)
+	p.createConn.close()
 	if err := <-dropped; err != nil || slices.Contains(databases(t, p), name) {
 		t.Errorf("the database %s is left (%v)", name, err)
 	}
@@ -173,7 +173,7 @@ func testMadeLate(t *testing.T, p *Server) {
 func databases(t *testing.T, p *Server) []string {
 	t.Helper()
 	var names []string
-	err := p.watch.do(t.Context(), func(conn *pgx.Conn) error {
+	err := p.monitorConn.withConn(t.Context(), func(conn *pgx.Conn) error {
 		rows, err := conn.Query(t.Context(), "SELECT datname FROM pg_database ORDER BY 1")
 		if err != nil {
 			return err

@@ -51,13 +51,13 @@ type Server struct {
 	image   string // empty unless the server runs in a container
 	logFile string // empty for an external server
 
-	watch   *admin // queries the server's activity
-	make    *admin // creates databases
-	drop    *admin // drops databases
-	dropper dropper
+	monitorConn *adminConn // queries the server's activity
+	createConn  *adminConn // creates databases
+	dropConn    *adminConn // drops databases
+	dropper     dropper
 
-	elsewhere elsewhere
-	template  atomic.Pointer[template]
+	scratch  scratchDatabase
+	template atomic.Pointer[template]
 }
 
 // Start starts a server or connects to an external one. The context limits only the start.
@@ -66,23 +66,23 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	p := &Server{Life: server.Life{Options: o.Options}}
 	var err error
 	if server.IsURL(o.Where) {
-		err = p.connectTo(o.Where)
+		err = p.useExternal(o.Where)
 	} else {
 		p.logFile = filepath.Join(o.Dir, postgresLog)
-		err = p.startOwn(ctx, o)
+		err = p.startManaged(ctx, o)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p.watch, p.make, p.drop = &admin{config: p.config}, &admin{config: p.maker()}, &admin{config: p.config}
-	if err := p.greet(ctx); err != nil {
+	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.creatorConfig()}, &adminConn{config: p.config}
+	if err := p.checkVersion(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
 }
 
 // useExternal reads the URL of an external server.
-func (p *Server) connectTo(address string) error {
+func (p *Server) useExternal(address string) error {
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
 		return fmt.Errorf("read the Postgres URL %s: write it as postgres://user:password@host:port/database", server.RedactURL(address))
@@ -93,12 +93,12 @@ func (p *Server) connectTo(address string) error {
 	if config.Database == "" {
 		config.Database = "postgres"
 	}
-	p.config, p.url = own(config), address
+	p.config, p.url = markAsHarness(config), address
 	return nil
 }
 
 // startManaged starts a server in the first way that Options.Where allows and that works on this machine.
-func (p *Server) startOwn(ctx context.Context, o Options) error {
+func (p *Server) startManaged(ctx context.Context, o Options) error {
 	way := cmp.Or(o.Where, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
 		return fmt.Errorf("postgres %q is none of %s, %s, %s, %s and no URL", way, server.Auto, server.Local, server.Container, server.Embedded)
@@ -116,9 +116,9 @@ func (p *Server) startOwn(ctx context.Context, o Options) error {
 	}
 	if way == server.Auto || way == server.Container {
 		password := rand.Text()
-		c, err := p.containPostgres(ctx, o, password)
+		c, err := p.startContainer(ctx, o, password)
 		if err == nil {
-			return p.owns(c, c.Container().Addr(postgresPort), password)
+			return p.adopt(c, c.Container().Addr(postgresPort), password)
 		}
 		tried = append(tried, server.Attempt{Way: "a container", Err: err})
 	}
@@ -129,17 +129,17 @@ func (p *Server) startOwn(ctx context.Context, o Options) error {
 		}
 		tried = append(tried, server.Attempt{Way: "binaries by download", Err: err})
 	}
-	mend := "install PostgreSQL 13 or newer (the package is called postgresql on Debian, Ubuntu and with Homebrew, " +
+	fix := "install PostgreSQL 13 or newer (the package is called postgresql on Debian, Ubuntu and with Homebrew, " +
 		"postgresql-server on Fedora), or give a server with --postgres URL"
 	switch {
 	case o.BinDir != "":
-		mend = "name the folder that holds initdb and postgres, of version 13 or newer, or leave it to be found"
+		fix = "name the folder that holds initdb and postgres, of version 13 or newer, or leave it to be found"
 	case way == server.Auto:
-		mend += ", or start Docker"
+		fix += ", or start Docker"
 	case way == server.Container:
-		mend = "see to the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
+		fix = "see to the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
 	}
-	return &server.MissingError{What: "Postgres", Tried: tried, Mend: mend}
+	return &server.MissingError{What: "Postgres", Tried: tried, Mend: fix}
 }
 
 // startCluster creates a local cluster and starts it.
@@ -154,25 +154,25 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 	if err := c.start(ctx); err != nil {
 		return errors.Join(err, c.Close())
 	}
-	return p.owns(c, server.Loopback(c.port), c.password)
+	return p.adopt(c, server.Loopback(c.port), c.password)
 }
 
 // adopt records a managed server that has just started.
-func (p *Server) owns(o server.Own, addr, password string) error {
-	address := ownURL(addr, password)
+func (p *Server) adopt(o server.Own, addr, password string) error {
+	address := managedURL(addr, password)
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
 		return errors.Join(fmt.Errorf("read our own URL: %w", err), o.Close())
 	}
-	p.Started, p.config, p.url = o, own(config), address
+	p.Started, p.config, p.url = o, markAsHarness(config), address
 	return nil
 }
 
 // managedURL returns the URL of a managed server's administrative database.
-func ownURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
+func managedURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
 
 // markAsHarness sets the application name by which the harness recognizes its own sessions.
-func own(config *pgx.ConnConfig) *pgx.ConnConfig {
+func markAsHarness(config *pgx.ConnConfig) *pgx.ConnConfig {
 	config.RuntimeParams["application_name"] = server.Application
 	return config
 }
@@ -182,17 +182,17 @@ func localBinaries(ctx context.Context, o Options) (binaries, error) {
 	if o.BinDir != "" {
 		return binariesIn(ctx, o.BinDir)
 	}
-	return findBinaries(ctx, os.Getenv("PATH"), usualPlaces())
+	return findBinaries(ctx, os.Getenv("PATH"), commonInstallDirs())
 }
 
 // checkVersion makes the first connection and checks that the server is new enough.
-func (p *Server) greet(ctx context.Context) error {
-	err := p.watch.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
+func (p *Server) checkVersion(ctx context.Context) error {
+	err := p.monitorConn.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
 	if err != nil {
 		return fmt.Errorf("connect to Postgres: %w", err)
 	}
-	if p.major < leastPostgres {
-		return fmt.Errorf("the Postgres at %s is version %s: %d or newer is needed", p.Addr(), p.version, leastPostgres)
+	if p.major < minMajorVersion {
+		return fmt.Errorf("the Postgres at %s is version %s: %d or newer is needed", p.Addr(), p.version, minMajorVersion)
 	}
 	return nil
 }
@@ -219,9 +219,9 @@ func (p *Server) Close() error {
 	if t := p.template.Swap(nil); t != nil {
 		t.close(!p.Own())
 	}
-	p.closeElsewhere(!p.Own())
+	p.closeScratch(!p.Own())
 	err := p.dropper.close(!p.Own())
-	for _, a := range []*admin{p.watch, p.make, p.drop} {
+	for _, a := range []*adminConn{p.monitorConn, p.createConn, p.dropConn} {
 		a.close()
 	}
 	return errors.Join(err, p.End())

@@ -19,7 +19,7 @@ func testDatabases(t *testing.T, p *Server) {
 	names := map[string]bool{}
 	for i := range 6 {
 		began := time.Now()
-		db := fresh(t, p)
+		db := freshDatabase(t, p)
 		t.Logf("database %d after %v", i, time.Since(began).Round(100*time.Microsecond))
 		if names[db.Name] || !strings.HasPrefix(db.Name, server.Prefix) {
 			t.Errorf("its name is %s", db.Name)
@@ -48,7 +48,7 @@ func testDatabases(t *testing.T, p *Server) {
 }
 
 func testBackends(t *testing.T, p *Server) {
-	db := fresh(t, p)
+	db := freshDatabase(t, p)
 	if list, err := db.Backends(t.Context()); err != nil || len(list) != 0 {
 		t.Fatalf("a fresh database has %v, %v", list, err)
 	}
@@ -84,7 +84,7 @@ func testBackends(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer bye(target)
+	defer closeConn(target)
 	if _, err := target.Exec(t.Context(), "BEGIN"); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func testBackends(t *testing.T, p *Server) {
 // uses the same names again.
 func testLeftovers(t *testing.T, p *Server) {
 	for range 2 {
-		db := fresh(t, p)
+		db := freshDatabase(t, p)
 		conn, err := db.Connect(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -129,7 +129,7 @@ func testLeftovers(t *testing.T, p *Server) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer bye(sender)
+		defer closeConn(sender)
 		started := sender.PgConn().Exec(t.Context(), "START_REPLICATION SLOT active LOGICAL 0/0")
 		eventually(t, "the walsender", func() bool {
 			list, err := db.Backends(t.Context())
@@ -151,10 +151,10 @@ func testLeftovers(t *testing.T, p *Server) {
 			t.Fatal(err)
 		}
 		_ = started.Close()
-		bye(conn)
+		closeConn(conn)
 		// At once, for the next trial may use the same names.
 		var slots, transactions int
-		err = p.watch.do(t.Context(), func(conn *pgx.Conn) error {
+		err = p.monitorConn.withConn(t.Context(), func(conn *pgx.Conn) error {
 			return conn.QueryRow(t.Context(), "SELECT (SELECT count(*) FROM pg_replication_slots), (SELECT count(*) FROM pg_prepared_xacts)").Scan(&slots, &transactions)
 		})
 		if err != nil || slots > 0 || transactions > 0 {
@@ -179,7 +179,7 @@ func testTemplateAnew(t *testing.T, p *Server) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		if err := fresh(t, p).Conn().QueryRow(t.Context(), "SELECT count(id) FROM other").Scan(new(int)); err != nil {
+		if err := freshDatabase(t, p).Conn().QueryRow(t.Context(), "SELECT count(id) FROM other").Scan(new(int)); err != nil {
 			t.Errorf("a copy of the template before: %v", err)
 		}
 	}
@@ -201,7 +201,7 @@ func TestNoTemplate(t *testing.T) {
 
 func TestQuote(t *testing.T) {
 	for in, want := range map[string]string{"a": "'a'", "it's": "'it''s'", `a\'b`: ` E'a\\''b'`} {
-		if got := quote(in); got != want {
+		if got := quoteLiteral(in); got != want {
 			t.Errorf("%q: got %s, want %s", in, got, want)
 		}
 	}

@@ -18,10 +18,10 @@ import (
 // initdb takes more than a second of processor time, and a copy takes a tenth of that. All clusters must use the
 // same binaries. They also get the same password.
 type Seed struct {
-	dir      string
-	password string
-	once     sync.Once
-	made     error
+	dir       string
+	password  string
+	once      sync.Once
+	createErr error
 }
 
 // NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller removes dir, at the
@@ -31,12 +31,12 @@ func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 // copyTo fills the data folder of a new cluster.
 func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
 	s.once.Do(func() {
-		if s.made = c.makeFolder(s.dir); s.made == nil {
-			s.made = c.initdb(ctx, s.dir)
+		if s.createErr = c.makeFolder(s.dir); s.createErr == nil {
+			s.createErr = c.initdb(ctx, s.dir)
 		}
 	})
-	if s.made != nil {
-		return s.made
+	if s.createErr != nil {
+		return s.createErr
 	}
 	return c.run(ctx, "cp", "-Rp", s.dir+"/.", c.data)
 }
@@ -46,11 +46,11 @@ func (c *cluster) makeFolder(path string) error {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return fmt.Errorf("make the data folder: %w", err)
 	}
-	return c.give(path)
+	return c.chownToServerUser(path)
 }
 
 // chownToServerUser makes the server's user the owner of a path.
-func (c *cluster) give(path string) error {
+func (c *cluster) chownToServerUser(path string) error {
 	if c.user == nil {
 		return nil
 	}
@@ -67,11 +67,11 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 		return fmt.Errorf("write the password for initdb: %w", err)
 	}
 	defer func() {
-		if removed := os.Remove(secret); removed != nil {
-			err = errors.Join(err, fmt.Errorf("remove the password for initdb: %w", removed))
+		if removeErr := os.Remove(secret); removeErr != nil {
+			err = errors.Join(err, fmt.Errorf("remove the password for initdb: %w", removeErr))
 		}
 	}()
-	if err := c.give(secret); err != nil {
+	if err := c.chownToServerUser(secret); err != nil {
 		return err
 	}
 	// An interrupted initdb leaves its backend's shared memory behind.
@@ -92,7 +92,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 }
 
 // helperGracePeriod is how long initdb or cp may keep running after the context has ended.
-const lastSteps = 5 * time.Second
+const helperGracePeriod = 5 * time.Second
 
 // run runs a program as the server's user and waits for it.
 func (c *cluster) run(ctx context.Context, argv ...string) error {
@@ -101,5 +101,5 @@ func (c *cluster) run(ctx context.Context, argv ...string) error {
 	return server.Run(ctx, proc.Spec{
 		Name: name, Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.Dir, name+".log"),
 		User: c.user, Guard: c.Guard, Secrets: []string{c.password},
-	}, lastSteps)
+	}, helperGracePeriod)
 }

@@ -15,7 +15,7 @@ import (
 func TestAStartThatIsGivenUpLeavesNoSharedMemory(t *testing.T) {
 	o := serverOptions(t)
 	dir := filepath.Join(t.TempDir(), "seed")
-	openTheWay(t, dir)
+	makeTraversable(t, dir)
 	o.Seed = NewSeed(dir)
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
@@ -47,7 +47,7 @@ func TestAStartThatIsGivenUpLeavesNoSharedMemory(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("no backend of initdb was seen with shared memory")
 	}
-	slow := time.Since(gaveUp) >= lastSteps
+	slow := time.Since(gaveUp) >= helperGracePeriod
 	for _, file := range files {
 		if err := os.Remove(file); !errors.Is(err, os.ErrNotExist) && !slow { // on a busy machine initdb is killed after all
 			t.Errorf("%s was left", file)

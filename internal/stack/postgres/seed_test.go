@@ -11,7 +11,7 @@ import (
 // Several servers begin with what one initdb made, and go on by themselves.
 func TestServersOfOneSeed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "seed")
-	openTheWay(t, dir)
+	makeTraversable(t, dir)
 	seed := NewSeed(dir)
 	servers := make([]*Server, 3)
 	errs := make([]error, len(servers))
@@ -40,15 +40,15 @@ func TestServersOfOneSeed(t *testing.T) {
 		if err := s.Template(t.Context(), schema); err != nil {
 			t.Errorf("its own template: %v", err)
 		}
-		fresh(t, s)
+		freshDatabase(t, s)
 	}
 	if made != 1 {
 		t.Errorf("initdb ran %d times, want 1", made)
 	}
 }
 
-// openTheWay lets the server's user pass to a test's folder.
-func openTheWay(t *testing.T, dir string) {
+// makeTraversable lets the server's user pass to a test's folder.
+func makeTraversable(t *testing.T, dir string) {
 	t.Helper()
 	for at := filepath.Dir(dir); at != os.TempDir() && len(at) > 1; at = filepath.Dir(at) {
 		if err := os.Chmod(at, 0o755); err != nil {

@@ -42,7 +42,7 @@ func removeSegment(data string) error {
 	if _, err := unix.SysvShmCtl(id, unix.IPC_STAT, &segment); err != nil {
 		return nil // the segment is already gone
 	}
-	if maker := bytes.TrimPrefix(lines[0], []byte("-")); strconv.Itoa(int(segment.Cpid)) != string(maker) {
+	if creator := bytes.TrimPrefix(lines[0], []byte("-")); strconv.Itoa(int(segment.Cpid)) != string(creator) {
 		return nil // another process created it (a standalone backend, as in initdb, writes a minus before its pid)
 	}
 	if segment.Nattch != 0 {

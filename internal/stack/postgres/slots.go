@@ -20,24 +20,24 @@ type Slot struct {
 
 // Slots lists the replication slots of the database, except the harness's own.
 func (d *Database) Slots(ctx context.Context) ([]Slot, error) {
-	return listOf[Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
+	return queryList[Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
 			coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
-		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, watcherSlot+d.Name)
+		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, commitSlotPrefix+d.Name)
 }
 
 // scratchDatabase is an extra database that no trial uses. It is created on first use.
-type elsewhere struct {
+type scratchDatabase struct {
 	mu       sync.Mutex
 	database *Database // nil until the first use
-	conn     *admin
+	conn     *adminConn
 }
 
 // AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the position after that
 // write. A slot's reader that has read all flushed records is past that position. The extra database stays empty
 // and is dropped on Close.
 func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
-	const most = 64 << 10 // bytes
-	e := &p.elsewhere
+	const messageSize = 64 << 10 // bytes
+	e := &p.scratch
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {
@@ -45,9 +45,9 @@ func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
 		if e.database, err = p.createDatabase(ctx, "TEMPLATE template0"); err != nil {
 			return 0, fmt.Errorf("make a database to write to: %w", err)
 		}
-		e.conn = &admin{config: p.configFor(e.database.Name)}
+		e.conn = &adminConn{config: p.configFor(e.database.Name)}
 	}
-	err = e.conn.scan(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, []any{strings.Repeat("x", most)}, &position)
+	err = e.conn.scan(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, []any{strings.Repeat("x", messageSize)}, &position)
 	if err != nil {
 		return 0, fmt.Errorf("write to the database %s: %w", e.database.Name, err)
 	}
@@ -55,8 +55,8 @@ func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
 }
 
 // closeScratch closes the connection to the scratch database, and optionally drops the database.
-func (p *Server) closeElsewhere(drop bool) {
-	e := &p.elsewhere
+func (p *Server) closeScratch(drop bool) {
+	e := &p.scratch
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {

@@ -6,7 +6,7 @@ import (
 )
 
 func testSlots(t *testing.T, p *Server) {
-	db := fresh(t, p)
+	db := freshDatabase(t, p)
 	if list, err := db.Slots(t.Context()); err != nil || len(list) != 0 {
 		t.Fatalf("a fresh database has %v, %v", list, err)
 	}
@@ -16,14 +16,14 @@ func testSlots(t *testing.T, p *Server) {
 		t.Fatal(err)
 	}
 	// That of another database is another's.
-	other := fresh(t, p)
+	other := freshDatabase(t, p)
 	write(t, other, "SELECT pg_create_logical_replication_slot('another', 'pgoutput')")
 	before := databases(t, p)
 	first, err := p.Elsewhere(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := p.elsewhere.database.Name
+	name := p.scratch.database.Name
 	if slices.Contains(before, name) || !slices.Contains(databases(t, p), name) {
 		t.Errorf("it wrote to the database %s; before there were %v", name, before)
 	}
@@ -31,7 +31,7 @@ func testSlots(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again := p.elsewhere.database.Name; again != name {
+	if again := p.scratch.database.Name; again != name {
 		t.Errorf("it wrote to %s, and then to %s", name, again)
 	}
 	if first <= made || second <= first {
