@@ -12,28 +12,28 @@ import (
 // longestBackoff returns the longest step of a consumer's backoff list that an unacknowledged message may have
 // reached. It returns 0 if no message was redelivered, because the server reports the first step as ack_wait.
 // Simply using the last step would be wrong: it is often an hour, and no message gets that far.
-func (s *Stream) backoff(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
+func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
 	steps := info.Config.BackOff
 	if len(steps) == 0 || info.NumRedelivered == 0 || info.NumAckPending == 0 {
 		return 0, nil
 	}
 	// The server counts deliveries for each consumer, not for each message.
 	deliveries := int(info.Delivered.Consumer)
-	repeats := deliveries - int(info.AckFloor.Consumer) - info.NumAckPending
+	redeliveries := deliveries - int(info.AckFloor.Consumer) - info.NumAckPending
 	if info.Config.DeliverPolicy == jetstream.DeliverAllPolicy {
-		all, err := s.messagesFor(ctx, info.Config)
+		all, err := s.countMessagesFor(ctx, info.Config)
 		if err != nil {
 			return 0, fmt.Errorf("count the messages for the consumer %s: %w", info.Name, err)
 		}
-		repeats = min(repeats, deliveries-(all-int(info.NumPending)))
+		redeliveries = min(redeliveries, deliveries-(all-int(info.NumPending)))
 	}
-	most := max(1, repeats-(info.NumRedelivered-1)) // each other redelivered message used at least one redelivery
-	return slices.Max(steps[:min(most+1, len(steps))]), nil
+	maxStep := max(1, redeliveries-(info.NumRedelivered-1)) // each other redelivered message used at least one redelivery
+	return slices.Max(steps[:min(maxStep+1, len(steps))]), nil
 }
 
 // countMessagesFor counts the stream's messages that pass a consumer's filters. The filters never overlap.
-func (s *Stream) messagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
-	_, js, _ := s.n.links()
+func (s *Stream) countMessagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
+	_, js, _ := s.broker.clients()
 	stream, err := js.Stream(ctx, s.name)
 	if err != nil {
 		return 0, err

@@ -36,30 +36,30 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	if err := c.Restart(ctx); err != nil {
 		return err
 	}
-	n.owns(c, server.Loopback(c.config.Port), c.config)
+	n.adopt(c, server.Loopback(c.config.Port), c.config)
 	return nil
 }
 
 // Restart implements [server.Managed]. The first start lets the server choose its port.
-func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.talk) }
+func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.handshake) }
 
-func (c *child) talk(ctx context.Context, p *proc.Process) error {
+func (c *child) handshake(ctx context.Context, p *proc.Process) error {
 	// The write fails if the program has already exited. Its output then explains more than the write error.
-	told := json.NewEncoder(p.Stdin()).Encode(c.config)
+	writeErr := json.NewEncoder(p.Stdin()).Encode(c.config)
 	line, err := p.ReadLine(ctx)
 	if err != nil {
-		return errors.Join(fmt.Errorf("wait until it listens: %w", err), told)
+		return errors.Join(fmt.Errorf("wait until it listens: %w", err), writeErr)
 	}
-	var up ready
-	if err := json.Unmarshal([]byte(line.Text), &up); err != nil {
+	var reply readyMessage
+	if err := json.Unmarshal([]byte(line.Text), &reply); err != nil {
 		return fmt.Errorf("it said %.80q instead of being ready: the program does not call natsbroker.Main", line.Text)
 	}
-	if told != nil {
-		return fmt.Errorf("tell it its configuration: %w", told)
+	if writeErr != nil {
+		return fmt.Errorf("tell it its configuration: %w", writeErr)
 	}
-	if up.Error != "" {
-		return errors.New(up.Error)
+	if reply.Error != "" {
+		return errors.New(reply.Error)
 	}
-	c.config.Port = up.Port
+	c.config.Port = reply.Port
 	return nil
 }

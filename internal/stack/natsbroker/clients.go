@@ -21,14 +21,14 @@ type Client struct {
 	// Addr is the client's host:port.
 	Addr string
 	// FromHarness is set for the harness's own connections.
-	Ours bool
+	FromHarness bool
 }
 
 // connectionsTimeout limits listing the connections if the context has no earlier deadline.
-const connectionsPatience = 10 * time.Second
+const connectionsTimeout = 10 * time.Second
 
 // connectionsPageSize is the number of connections in one reply.
-const connectionsPage = 1024
+const connectionsPageSize = 1024
 
 // Connections lists the clients of all accounts on a managed broker. For an external server the error wraps
 // server.ErrUnknown, because only its operators may see that list.
@@ -36,12 +36,12 @@ func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
 	if !n.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", n.Addr(), server.ErrUnknown)
 	}
-	_, _, system := n.links()
-	ctx, cancel := context.WithTimeout(ctx, connectionsPatience)
+	_, _, system := n.clients()
+	ctx, cancel := context.WithTimeout(ctx, connectionsTimeout)
 	defer cancel()
 	var all []Client
 	for {
-		request := fmt.Appendf(nil, `{"limit":%d,"offset":%d}`, connectionsPage, len(all))
+		request := fmt.Appendf(nil, `{"limit":%d,"offset":%d}`, connectionsPageSize, len(all))
 		// The system account's monitoring service gives the same answer as the HTTP endpoint /connz.
 		reply, err := system.RequestWithContext(ctx, "$SYS.REQ.SERVER.PING.CONNZ", request)
 		if err != nil {
@@ -82,7 +82,7 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 	for _, c := range answer.Data.Connections {
 		page = append(page, Client{
 			ID: c.CID, Name: c.Name, Addr: net.JoinHostPort(c.IP, strconv.Itoa(c.Port)),
-			Ours: c.Name == server.Application,
+			FromHarness: c.Name == server.Application,
 		})
 	}
 	return page, answer.Data.Total, nil
@@ -90,14 +90,14 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 
 // UnproxiedConnections implements [broker.Broker] by comparing the server's client ids with those that the proxies
 // have seen.
-func (n *NATS) Strangers(ctx context.Context, carried []uint64) ([]string, error) {
+func (n *NATS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
 	clients, err := n.Connections(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var list []string
 	for _, c := range clients {
-		if !c.Ours && !slices.Contains(carried, c.ID) {
+		if !c.FromHarness && !slices.Contains(proxiedIDs, c.ID) {
 			list = append(list, fmt.Sprintf("a connection to the broker by %q", c.Name))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 // Drop deletes the stream with its consumers. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
-	_, js, _ := s.n.links()
+	_, js, _ := s.broker.clients()
 	if js == nil {
 		return fmt.Errorf("drop the stream %s: the stack is closed", s.name)
 	}

@@ -30,9 +30,9 @@ const (
 
 const (
 	// readBatchSize is the number of messages that one request asks for.
-	readBatch = 1000
+	readBatchSize = 1000
 	// readTimeout limits reading the log if the context has no earlier deadline.
-	readPatience = 30 * time.Second
+	readTimeout = 30 * time.Second
 )
 
 // Log implements [broker.Stream].
@@ -45,14 +45,14 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 }
 
 func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
-	conn, js, _ := s.n.links()
+	conn, js, _ := s.broker.clients()
 	if js == nil {
 		return broker.Log{}, errors.New("the stack is closed")
 	}
-	ctx, cancel := context.WithTimeout(ctx, readPatience)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	stream, err := js.Stream(ctx, s.name) // this call fetches the current state
-	if s.absent(err) {
+	if s.notCreatedYet(err) {
 		return broker.Log{}, nil
 	}
 	if err != nil {
@@ -65,7 +65,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	state := stream.CachedInfo().State
 	log := broker.Log{Last: state.LastSeq}
 	for next := from; next <= state.LastSeq && state.Msgs > 0; {
-		batch, err := s.batch(ctx, conn, next, state.LastSeq, config.AllowDirect)
+		batch, err := s.readBatch(ctx, conn, next, state.LastSeq, config.AllowDirect)
 		if err != nil {
 			return broker.Log{}, err
 		}
@@ -78,30 +78,30 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 		log.Messages = append(log.Messages, batch...)
 		next = batch[len(batch)-1].Sequence + 1
 	}
-	log.Gone = gaps(log.Messages, from, state.LastSeq)
+	log.Gone = missingSequences(log.Messages, from, state.LastSeq)
 	return log, nil
 }
 
 // missingSequences returns the sequences from first to last that no message has.
-func gaps(messages []broker.Message, first, last uint64) []uint64 {
-	var gone []uint64
+func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
+	var missing []uint64
 	for _, m := range messages {
 		for ; first < m.Sequence; first++ {
-			gone = append(gone, first)
+			missing = append(missing, first)
 		}
 		first = m.Sequence + 1
 	}
 	for ; first <= last; first++ {
-		gone = append(gone, first)
+		missing = append(missing, first)
 	}
-	return gone
+	return missing
 }
 
 // readBatch reads some of the messages with sequences between from and last. An empty batch means that there are
 // no more.
-func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
-	if !direct || !readsBatches(s.n.ServerVersion) {
-		return one(ctx, conn, s.name, from, last)
+func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
+	if !direct || !supportsBatchGet(s.broker.ServerVersion) {
+		return readNext(ctx, conn, s.name, from, last)
 	}
 	inbox := conn.NewRespInbox()
 	answers, err := conn.SubscribeSync(inbox)
@@ -109,7 +109,7 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 		return nil, err
 	}
 	defer func() { _ = answers.Unsubscribe() }()
-	request := fmt.Appendf(nil, `{"batch":%d,"seq":%d}`, min(readBatch, last-from+1), from)
+	request := fmt.Appendf(nil, `{"batch":%d,"seq":%d}`, min(readBatchSize, last-from+1), from)
 	if err := conn.PublishRequest("$JS.API.DIRECT.GET."+s.name, inbox, request); err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 			}
 			return nil, fmt.Errorf("the broker answers %s %s", status, answer.Header.Get("Description"))
 		}
-		m, err := parseStored(answer)
+		m, err := parseDirectGetReply(answer)
 		if err != nil {
 			return nil, err
 		}
@@ -137,26 +137,26 @@ func (s *Stream) batch(ctx context.Context, conn *nats.Conn, from, last uint64, 
 }
 
 // supportsBatchGet reports whether a server has batched direct gets, which came with 2.11.
-func readsBatches(version string) bool { return since(version, 11) }
+func supportsBatchGet(version string) bool { return versionAtLeast(version, 11) }
 
 // versionAtLeast reports whether a server's version is 2.minMinor or later.
-func since(version string, least int) bool {
+func versionAtLeast(version string, minMinor int) bool {
 	var major, minor int
 	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor)
-	return err == nil && (major > 2 || major == 2 && minor >= least)
+	return err == nil && (major > 2 || major == 2 && minor >= minMinor)
 }
 
 // codeNoMessage is JetStream's error code for a sequence that the stream does not hold.
-const noMessage = 10037
+const codeNoMessage = 10037
 
 // readNext reads the next message with a plain get, which older servers support too.
-func one(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
+func readNext(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
 	for seq := from; seq <= last; seq++ {
 		answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+name, fmt.Appendf(nil, `{"seq":%d}`, seq))
 		if err != nil {
 			return nil, err
 		}
-		m, found, err := parseGot(answer.Data)
+		m, found, err := parseGetReply(answer.Data)
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +168,7 @@ func one(ctx context.Context, conn *nats.Conn, name string, from, last uint64) (
 }
 
 // parseGetReply extracts the stored message from the reply to a plain get.
-func parseGot(data []byte) (m broker.Message, found bool, err error) {
+func parseGetReply(data []byte) (m broker.Message, found bool, err error) {
 	var got struct {
 		Message *struct {
 			Subject string    `json:"subject"`
@@ -186,7 +186,7 @@ func parseGot(data []byte) (m broker.Message, found bool, err error) {
 		return m, false, fmt.Errorf("read the broker's answer: %w", err)
 	}
 	switch {
-	case got.Error != nil && got.Error.Code == noMessage:
+	case got.Error != nil && got.Error.Code == codeNoMessage:
 		return m, false, nil
 	case got.Error != nil:
 		return m, false, fmt.Errorf("the broker answers: %s", got.Error.Description)
@@ -204,7 +204,7 @@ func parseGot(data []byte) (m broker.Message, found bool, err error) {
 
 // parseDirectGetReply extracts the stored message from the reply to a direct get. The server appends its own
 // headers after the message's.
-func parseStored(answer *nats.Msg) (broker.Message, error) {
+func parseDirectGetReply(answer *nats.Msg) (broker.Message, error) {
 	last := func(name string) string {
 		values := answer.Header[name]
 		if len(values) == 0 {

@@ -42,7 +42,7 @@ func newConfig(store string) config {
 }
 
 // readyMessage is the line that the broker's process prints on standard output once it is listening.
-type ready struct {
+type readyMessage struct {
 	Port    int    `json:"port"`
 	Version string `json:"version"`
 	Error   string `json:"error,omitempty"`
@@ -69,11 +69,11 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	s, err := startNATS(config)
 	if err != nil {
-		return errors.Join(err, json.NewEncoder(out).Encode(ready{Error: err.Error()}))
+		return errors.Join(err, json.NewEncoder(out).Encode(readyMessage{Error: err.Error()}))
 	}
 	defer s.WaitForShutdown()
 	defer s.Shutdown()
-	ready := ready{Port: s.Addr().(*net.TCPAddr).Port, Version: server.VERSION}
+	ready := readyMessage{Port: s.Addr().(*net.TCPAddr).Port, Version: server.VERSION}
 	if err := json.NewEncoder(out).Encode(ready); err != nil {
 		return fmt.Errorf("say that the broker is ready: %w", err)
 	}
@@ -92,7 +92,7 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 
 // accountsConfig returns a server configuration with two accounts, to be written as JSON. Clients do not use the
 // global account: with only that and the system account, the server admits clients without a password.
-func accountsOf(c config) map[string]any {
+func accountsConfig(c config) map[string]any {
 	type login struct {
 		User     string `json:"user"`
 		Password string `json:"password"`
@@ -108,7 +108,7 @@ func accountsOf(c config) map[string]any {
 
 // startNATS starts a server and waits until it listens. The server has the default durability settings.
 func startNATS(c config) (*server.Server, error) {
-	accounts, err := json.Marshal(accountsOf(c))
+	accounts, err := json.Marshal(accountsConfig(c))
 	if err != nil {
 		return nil, fmt.Errorf("write the broker's accounts: %w", err)
 	}

@@ -25,7 +25,7 @@ type NATS struct {
 	broker.Base
 	address *url.URL // with credentials
 	// systemLogin holds the credentials for the system account of a managed server.
-	operator *url.Userinfo
+	systemLogin *url.Userinfo
 
 	mu     sync.Mutex
 	conn   *nats.Conn
@@ -40,9 +40,9 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	var err error
 	switch {
 	case o.URL != "":
-		err = n.find(o.URL)
+		err = n.useExternal(o.URL)
 	case o.Engine != nil:
-		err = n.contain(ctx, o)
+		err = n.startContainer(ctx, o)
 	default:
 		err = n.startChild(ctx, o)
 	}
@@ -56,7 +56,7 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 }
 
 // useExternal reads the URL of an external server.
-func (n *NATS) find(address string) error {
+func (n *NATS) useExternal(address string) error {
 	u, err := url.Parse(address)
 	if err != nil {
 		return fmt.Errorf("read the broker's URL %s: write it as nats://user:password@host:port", server.RedactURL(address))
@@ -67,8 +67,8 @@ func (n *NATS) find(address string) error {
 }
 
 // adopt records a managed server that has just started.
-func (n *NATS) owns(o server.Own, addr string, c config) {
-	n.Started, n.ServerAddr, n.operator = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
+func (n *NATS) adopt(o server.Own, addr string, c config) {
+	n.Started, n.ServerAddr, n.systemLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
 	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
 }
 
@@ -90,7 +90,7 @@ func (n *NATS) connect(ctx context.Context) error {
 	var system *nats.Conn
 	if n.Own() {
 		address := *n.address
-		address.User = n.operator
+		address.User = n.systemLogin
 		if system, err = dial(ctx, &address); err != nil {
 			conn.Close()
 			return fmt.Errorf("connect to the broker's system account at %s: %w", n.Addr(), err)
@@ -123,7 +123,7 @@ func (n *NATS) disconnect() {
 	n.conn, n.js, n.system = nil, nil, nil
 }
 
-func (n *NATS) links() (conn *nats.Conn, js jetstream.JetStream, system *nats.Conn) {
+func (n *NATS) clients() (conn *nats.Conn, js jetstream.JetStream, system *nats.Conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.conn, n.js, n.system

@@ -16,7 +16,7 @@ import (
 
 func publish(t *testing.T, n *NATS, s *Stream, data string) {
 	t.Helper()
-	_, js, _ := n.links()
+	_, js, _ := n.clients()
 	msg := nats.NewMsg(s.Topic())
 	msg.Data = []byte(data)
 	msg.Header.Set("Event-Id", "id-"+data)
@@ -35,7 +35,7 @@ func testStreams(t *testing.T, n *NATS) {
 	if got := s.Topic(); got != "payments" {
 		t.Errorf("publish to %s", got)
 	}
-	const count = readBatch + 50
+	const count = readBatchSize + 50
 	began := time.Now()
 	for i := range count {
 		publish(t, n, s, fmt.Sprint("m", i+1))
@@ -108,7 +108,7 @@ func testTheirs(t *testing.T, n *NATS) {
 	if err != nil || log.Last != 0 || s.Hasten(t.Context(), time.Second) != nil {
 		t.Errorf("before it is made it holds %+v, %v", log, err)
 	}
-	_, js, _ := n.links()
+	_, js, _ := n.clients()
 	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy} {
 		if _, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "ORDERS", Subjects: []string{"shop.>"}, Retention: retention}); err != nil {
 			t.Fatal(err)
@@ -133,7 +133,7 @@ func testTheirs(t *testing.T, n *NATS) {
 }
 
 func stream(t *testing.T, n *NATS, s *Stream) (jetstream.Stream, error) {
-	_, js, _ := n.links()
+	_, js, _ := n.clients()
 	return js.Stream(t.Context(), s.name)
 }
 
@@ -192,7 +192,7 @@ func testClients(t *testing.T, n *NATS) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	others := slices.DeleteFunc(slices.Clone(list), func(c Client) bool { return c.Ours })
+	others := slices.DeleteFunc(slices.Clone(list), func(c Client) bool { return c.FromHarness })
 	strangers, err := n.Strangers(t.Context(), nil)
 	if err != nil || !slices.Equal(strangers, []string{`a connection to the broker by "relay"`}) {
 		t.Errorf("the strangers are %q, %v", strangers, err)
@@ -226,7 +226,7 @@ func TestPublishSubject(t *testing.T) {
 
 func TestReadsBatches(t *testing.T) {
 	for version, want := range map[string]bool{"2.11.0": true, "2.15.3-dev": true, "3.0.0": true, "2.10.29": false, "1.20": false, "": false, "x.y": false} {
-		if got := readsBatches(version); got != want {
+		if got := supportsBatchGet(version); got != want {
 			t.Errorf("%q: got %v", version, got)
 		}
 	}
@@ -246,7 +246,7 @@ func FuzzParseConnections(f *testing.F) {
 func FuzzParseStored(f *testing.F) {
 	f.Add("5", "2026-01-02T03:04:05.678Z", "own")
 	f.Fuzz(func(t *testing.T, seq, at, own string) {
-		m, err := parseStored(&nats.Msg{Header: nats.Header{headerSequence: {own, seq}, headerTime: {at}, headerSubject: {"s"}}})
+		m, err := parseDirectGetReply(&nats.Msg{Header: nats.Header{headerSequence: {own, seq}, headerTime: {at}, headerSubject: {"s"}}})
 		if err == nil && (nats.Header(m.Header).Get(headerSequence) != own || m.Topic != "s") {
 			t.Errorf("got %+v", m)
 		}
@@ -258,7 +258,7 @@ func FuzzParseGot(f *testing.F) {
 	f.Add([]byte(`{"error":{"code":404,"err_code":10037,"description":"no message found"}}`))
 	f.Add([]byte(`{}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, found, err := parseGot(data)
+		m, found, err := parseGetReply(data)
 		if found && (err != nil || m.Header == nil) {
 			t.Errorf("got %+v, %v", m, err)
 		}

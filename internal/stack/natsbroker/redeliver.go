@@ -9,7 +9,7 @@ import (
 )
 
 // flushTimeout limits the wait until the server has received the NAKs.
-const hastenPatience = 10 * time.Second
+const flushTimeout = 10 * time.Second
 
 // ForceRedelivery makes the server redeliver unacknowledged messages within the given time, to consumers that
 // asked for a longer wait. It does not change the consumers' configuration. A restarted client declares its
@@ -20,13 +20,13 @@ const hastenPatience = 10 * time.Second
 // that it has already assigned (nats-server, server/consumer.go, processNak). The subject and the delay follow
 // ADR-15 and the nats.go client.
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
-	conn, _, _ := s.n.links()
-	infos, err := s.consumers(ctx)
+	conn, _, _ := s.broker.clients()
+	infos, err := s.consumerInfos(ctx)
 	if err != nil {
 		return fmt.Errorf("hasten: %w", err)
 	}
 	for _, info := range infos {
-		backoff, err := s.backoff(ctx, info)
+		backoff, err := s.longestBackoff(ctx, info)
 		if err != nil {
 			return fmt.Errorf("hasten: %w", err)
 		}
@@ -36,15 +36,15 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 		}
 		// The server adds the difference between a message's backoff step and ack_wait to the delay, so that
 		// difference is subtracted here. The server accepts a negative delay.
-		refusal := fmt.Appendf(nil, `-NAK {"delay": %d}`, (within - (wait - info.Config.AckWait)).Nanoseconds())
+		nak := fmt.Appendf(nil, `-NAK {"delay": %d}`, (within - (wait - info.Config.AckWait)).Nanoseconds())
 		for seq := info.AckFloor.Stream + 1; seq <= info.Delivered.Stream; seq++ {
 			subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.%d.0", s.name, info.Name, seq, info.Delivered.Consumer, time.Now().UnixNano())
-			if err := conn.Publish(subject, refusal); err != nil {
+			if err := conn.Publish(subject, nak); err != nil {
 				return fmt.Errorf("hasten the consumer %s: %w", info.Name, err)
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, hastenPatience)
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	if err := conn.FlushWithContext(ctx); err != nil {
 		return fmt.Errorf("hasten the consumers of the stream %s: %w", s.name, err)

@@ -16,15 +16,15 @@ import (
 type Stream struct {
 	name     string
 	subjects []string
-	n        *NATS
+	broker   *NATS
 	release  func()
 	// createdByTarget means that the target creates the stream, with its own configuration.
-	theirs bool
+	createdByTarget bool
 }
 
 // errTargetStreamOnExternal exists because the harness would have to delete the target's stream from the user's
 // server.
-var errTheirs = errors.New("the target makes its stream itself, which is for a server that the harness starts: leave --broker out")
+var errTargetStreamOnExternal = errors.New("the target makes its stream itself, which is for a server that the harness starts: leave --broker out")
 
 // NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
 // gets a generated one. Two streams cannot share a subject, so the previous trial's stream must be dropped first.
@@ -32,25 +32,25 @@ var errTheirs = errors.New("the target makes its stream itself, which is for a s
 func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	if l.Stream != "" {
 		if !n.Own() {
-			return nil, fmt.Errorf("the stream %s: %w", l.Stream, errTheirs)
+			return nil, fmt.Errorf("the stream %s: %w", l.Stream, errTargetStreamOnExternal)
 		}
-		return &Stream{name: l.Stream, subjects: l.Topics, n: n, release: func() {}, theirs: true}, nil
+		return &Stream{name: l.Stream, subjects: l.Topics, broker: n, release: func() {}, createdByTarget: true}, nil
 	}
 	name, release, err := n.ReserveStream(n.URL())
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{name: name, subjects: l.Topics, n: n, release: release}
+	s := &Stream{name: name, subjects: l.Topics, broker: n, release: release}
 	if len(l.Topics) == 0 {
 		s.subjects = []string{s.name + ".events"}
 	}
-	_, js, _ := n.links()
+	_, js, _ := n.clients()
 	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
 		// Direct gets let the harness read the log without a consumer.
 		AllowDirect: true,
 		// Some relays publish in batches. Older servers refuse these two settings.
-		AllowAtomicPublish: since(n.ServerVersion, 12), AllowBatchPublish: since(n.ServerVersion, 14),
+		AllowAtomicPublish: versionAtLeast(n.ServerVersion, 12), AllowBatchPublish: versionAtLeast(n.ServerVersion, 14),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make the stream %s for %s: %w", s.name, strings.Join(s.subjects, ", "), err)
@@ -69,7 +69,7 @@ func (s *Stream) Topic() string { return publishSubject(s.subjects) }
 
 // Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
-	u := *s.n.address
+	u := *s.broker.address
 	u.Host = cmp.Or(addr, u.Host)
 	return broker.AddressOf(&u)
 }
@@ -95,13 +95,13 @@ func publishSubject(subjects []string) string {
 
 // Consumers lists the stream's consumers.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
-	infos, err := s.consumers(ctx)
+	infos, err := s.consumerInfos(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var list []broker.Consumer
 	for _, info := range infos {
-		backoff, err := s.backoff(ctx, info)
+		backoff, err := s.longestBackoff(ctx, info)
 		if err != nil {
 			return nil, err
 		}
@@ -113,10 +113,10 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return list, nil
 }
 
-func (s *Stream) consumers(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
-	_, js, _ := s.n.links()
+func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
+	_, js, _ := s.broker.clients()
 	stream, err := js.Stream(ctx, s.name)
-	if s.absent(err) {
+	if s.notCreatedYet(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -133,6 +133,6 @@ func (s *Stream) consumers(ctx context.Context) (list []*jetstream.ConsumerInfo,
 }
 
 // notCreatedYet reports whether an error means that the target has not created its stream yet.
-func (s *Stream) absent(err error) bool {
-	return s.theirs && errors.Is(err, jetstream.ErrStreamNotFound)
+func (s *Stream) notCreatedYet(err error) bool {
+	return s.createdByTarget && errors.Is(err, jetstream.ErrStreamNotFound)
 }
