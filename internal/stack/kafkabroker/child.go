@@ -15,7 +15,7 @@ import (
 // longSessionTimeout applies to the first start only, when there is no killed broker to wait for. On a busy
 // machine the broker can be silent for two seconds. The controller would then fence it, and clients would be
 // refused without any fault.
-const patient = "broker.session.timeout.ms=120000"
+const longSessionTimeout = "broker.session.timeout.ms=120000"
 
 // child is the process of a managed broker.
 type child struct {
@@ -30,13 +30,13 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
 	c := &child{spec: proc.Spec{
 		Name: "kafka", Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog, Guard: o.Guard,
-		Argv: in.Command(flags, "kafka.Kafka", propertiesIn(dir)),
+		Argv: in.Command(flags, "kafka.Kafka", propertiesPath(dir)),
 	}}
 	first := c.spec
-	first.Argv = slices.Concat(first.Argv, []string{"--override", patient})
+	first.Argv = slices.Concat(first.Argv, []string{"--override", longSessionTimeout})
 	return c, server.OnFreePorts(ctx, portCount, func(free []int) error {
 		p := portsOf(free)
-		if err := errors.Join(os.RemoveAll(dir), format(dir, p)); err != nil {
+		if err := errors.Join(os.RemoveAll(dir), formatStorage(dir, p)); err != nil {
 			return err
 		}
 		c.addr = server.Loopback(p.clients)

@@ -13,9 +13,9 @@ const (
 	loopback = "127.0.0.1"
 	// defaultPartitions is the number of partitions of a new topic. It is enough to reorder events if a publisher
 	// leaves out the key.
-	partitions = 3
-	nodeID     = 1
-	metaFile   = "meta.properties"
+	defaultPartitions = 3
+	nodeID            = 1
+	metaFile          = "meta.properties"
 )
 
 // ports are the ports of a managed broker: for clients, for traffic between brokers, and for the controller.
@@ -28,37 +28,37 @@ func portsOf(free []int) ports { return ports{free[0], free[1], free[2]} }
 // formatStorage creates the data folder and the configuration of a new broker. Kafka needs only meta.properties in
 // that folder. Kafka's own tool also writes the metadata version, but the broker has a default for that. Skipping
 // the tool saves the start of a second Java process.
-func format(dir string, p ports) error {
+func formatStorage(dir string, p ports) error {
 	data := filepath.Join(dir, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
-	if err := os.WriteFile(filepath.Join(data, metaFile), []byte(meta()), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(data, metaFile), []byte(metaProperties()), 0o600); err != nil {
 		return fmt.Errorf("format the broker's storage: %w", err)
 	}
-	if err := os.WriteFile(propertiesIn(dir), []byte(properties(data, p, loopback)), 0o600); err != nil {
+	if err := os.WriteFile(propertiesPath(dir), []byte(serverProperties(data, p, loopback)), 0o600); err != nil {
 		return fmt.Errorf("write the broker's configuration: %w", err)
 	}
 	return nil
 }
 
 // metaProperties returns the content of meta.properties for a new cluster.
-func meta() string {
+func metaProperties() string {
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // rand.Read never fails
 	id[0] &= 0x7f        // like Kafka's own ids, this one must not begin with a dash
 	return fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\n", base64.RawURLEncoding.EncodeToString(id), nodeID)
 }
 
-func propertiesIn(dir string) string { return filepath.Join(dir, "server.properties") }
+func propertiesPath(dir string) string { return filepath.Join(dir, "server.properties") }
 
 // serverProperties returns the broker's configuration. The broker is as durable as a default broker with one
 // replica. The other settings make it small and quick to start. It listens for clients on listenHost and
 // advertises the loopback address.
-func properties(data string, p ports, clientsAt string) string {
+func serverProperties(data string, p ports, listenHost string) string {
 	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopback, port) }
 	brokers := listener("CLIENTS", p.clients) + "," + listener("BROKERS", p.brokers)
-	listeners := fmt.Sprintf("CLIENTS://%s:%d,", clientsAt, p.clients) + listener("BROKERS", p.brokers)
+	listeners := fmt.Sprintf("CLIENTS://%s:%d,", listenHost, p.clients) + listener("BROKERS", p.brokers)
 	return strings.Join([]string{
 		"process.roles=broker,controller",
 		fmt.Sprintf("node.id=%d", nodeID),
@@ -71,7 +71,7 @@ func properties(data string, p ports, clientsAt string) string {
 		// In a properties file a backslash begins an escape.
 		"log.dirs=" + strings.ReplaceAll(data, `\`, `\\`),
 
-		fmt.Sprintf("num.partitions=%d", partitions),
+		fmt.Sprintf("num.partitions=%d", defaultPartitions),
 		"auto.create.topics.enable=true",
 		"offsets.topic.num.partitions=1", "offsets.topic.replication.factor=1",
 		"transaction.state.log.num.partitions=1", "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",

@@ -53,7 +53,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 					return err
 				}
 			}
-			if err := commit(ctx, client, r); err != nil {
+			if err := commitOffset(ctx, client, r); err != nil {
 				return fmt.Errorf("commit the offset: %w", err)
 			}
 		}
@@ -61,7 +61,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 	}
 }
 
-func commit(ctx context.Context, client *kgo.Client, r *kgo.Record) error {
+func commitOffset(ctx context.Context, client *kgo.Client, r *kgo.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, consumerTimeout)
 	defer cancel()
 	return client.CommitRecords(ctx, r)

@@ -14,39 +14,39 @@ import (
 
 const (
 	// containerStartScript is the path of Kafka's start script in the official image.
-	containedStart = "/opt/kafka/bin/kafka-server-start.sh"
+	containerStartScript = "/opt/kafka/bin/kafka-server-start.sh"
 	// containerDir holds the configuration, and containerData the broker's data.
-	containedDir  = "/outboxtest"
-	containedData = containedDir + "/data"
+	containerDir  = "/outboxtest"
+	containerData = containerDir + "/data"
 	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeout on the first
 	// start only.
-	containedScript = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + patient + `; }
-exec ` + containedStart + ` "$0" "$@"`
+	containerEntrypoint = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + longSessionTimeout + `; }
+exec ` + containerStartScript + ` "$0" "$@"`
 )
 
-var tagVersion = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
+var imageVersionPattern = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 
 // startContainer starts the broker in a container, with the same configuration as a local broker. It bypasses the
 // image's setup script, which supports only some of the settings. The broker advertises its port to clients, so
 // the port must be the same inside and outside.
-func (k *Kafka) contain(ctx context.Context, o server.Options) error {
+func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 	return server.OnFreePorts(ctx, portCount, func(free []int) error {
 		p := portsOf(free)
 		c, err := server.Contain(ctx, o.Engine, engine.Spec{
 			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clients: p.clients},
-			Entrypoint: []string{"sh", "-c", containedScript, propertiesIn(containedDir)}, Command: []string{},
+			Entrypoint: []string{"sh", "-c", containerEntrypoint, propertiesPath(containerDir)}, Command: []string{},
 			Env: []string{"KAFKA_HEAP_OPTS=-Xms64m -Xmx256m"},
 			Files: map[string]engine.File{
-				propertiesIn(containedDir):             {Text: []byte(properties(containedData, p, "0.0.0.0")), Mode: 0o644},
-				filepath.Join(containedData, metaFile): {Text: []byte(meta()), Mode: 0o644},
+				propertiesPath(containerDir):           {Text: []byte(serverProperties(containerData, p, "0.0.0.0")), Mode: 0o644},
+				filepath.Join(containerData, metaFile): {Text: []byte(metaProperties()), Mode: 0o644},
 			},
 			Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog,
-		}, func(ctx context.Context, c *engine.Container) error { return serves(ctx, c.Addr(p.clients)) })
+		}, func(ctx context.Context, c *engine.Container) error { return checkServing(ctx, c.Addr(p.clients)) })
 		if err != nil {
 			return err
 		}
 		k.Started, k.ServerAddr = c, c.Container().Addr(p.clients)
-		if found := tagVersion.FindStringSubmatch(o.Image); found != nil {
+		if found := imageVersionPattern.FindStringSubmatch(o.Image); found != nil {
 			k.ServerVersion = found[1]
 		}
 		return nil
@@ -54,7 +54,7 @@ func (k *Kafka) contain(ctx context.Context, o server.Options) error {
 }
 
 // checkServing returns an error unless the broker answers and has joined its own cluster.
-func serves(ctx context.Context, addr string) error {
+func checkServing(ctx context.Context, addr string) error {
 	client, err := dial(addr)
 	if err != nil {
 		return err

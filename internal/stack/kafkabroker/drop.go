@@ -21,7 +21,7 @@ func Drop(ctx context.Context, topic server.Thing) error {
 		return fmt.Errorf("connect to %s to drop the topic %s: %w", addr, topic.Name, err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := deleteTopics(ctx, kadm.NewClient(client), topic.Name); err != nil {
 		return fmt.Errorf("drop the topic %s: %w", topic.Name, err)
@@ -43,24 +43,24 @@ func (s *Stream) Drop(ctx context.Context) error {
 }
 
 func (s *Stream) drop(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, _, err := s.k.links()
+	client, _, err := s.broker.currentClient()
 	if err != nil {
 		return err
 	}
 	admin := kadm.NewClient(client)
-	there, err := admin.ListTopics(ctx)
+	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err
 	}
 	var ours []string
-	for name, t := range there {
-		if s.Fits(name) || s.k.Own() && !s.before[t.ID] {
+	for name, t := range existing {
+		if s.Fits(name) || s.broker.Own() && !s.preexisting[t.ID] {
 			ours = append(ours, name)
 		}
 	}
-	if s.k.Own() {
+	if s.broker.Own() {
 		if err := dropGroups(ctx, client); err != nil {
 			return err
 		}
@@ -72,12 +72,12 @@ func (s *Stream) drop(ctx context.Context) error {
 func dropGroups(ctx context.Context, client *kgo.Client) error {
 	admin := kadm.NewClient(client)
 	for {
-		groups, err := groupsOf(ctx, admin)
+		groups, err := listGroups(ctx, admin)
 		if err != nil || len(groups) == 0 {
 			return err
 		}
 		for _, g := range groups {
-			if err := g.empty(ctx, client); err != nil {
+			if err := g.removeMembers(ctx, client); err != nil {
 				return fmt.Errorf("remove the members of the group %s: %w", g.name, err)
 			}
 			_, err := admin.DeleteGroup(ctx, g.name)

@@ -11,18 +11,18 @@ import (
 )
 
 // maxFetchBytes is the approximate size limit of one fetch response.
-const readBytes = 8 << 20
+const maxFetchBytes = 8 << 20
 
 // fetch reads the requested range of each partition. It asks the broker directly and joins no group.
-func (k *Kafka) fetch(ctx context.Context, parts []*part) error {
-	client, node, err := k.links()
+func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
+	client, node, err := k.currentClient()
 	if err != nil {
 		return err
 	}
-	unpack := kgo.DefaultDecompressor()
+	decompressor := kgo.DefaultDecompressor()
 	for {
-		request, asked := fetchOf(parts)
-		if len(asked) == 0 {
+		request, requested := fetchRequestFor(parts)
+		if len(requested) == 0 {
 			return nil
 		}
 		answer, err := client.Broker(int(node)).RetriableRequest(ctx, request)
@@ -33,21 +33,21 @@ func (k *Kafka) fetch(ctx context.Context, parts []*part) error {
 		if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 			return fmt.Errorf("fetch: %w", err)
 		}
-		further := false
+		advanced := false
 		for _, t := range response.Topics {
 			for i := range t.Partitions {
-				p := asked.of(t.Topic, t.TopicID, t.Partitions[i].Partition)
+				p := requested.find(t.Topic, t.TopicID, t.Partitions[i].Partition)
 				if p == nil {
 					continue
 				}
 				before := p.from
-				if err := p.add(&t.Partitions[i], unpack); err != nil {
+				if err := p.add(&t.Partitions[i], decompressor); err != nil {
 					return err
 				}
-				further = further || p.from > before
+				advanced = advanced || p.from > before
 			}
 		}
-		if !further {
+		if !advanced {
 			if err := pause(ctx); err != nil {
 				return fmt.Errorf("wait for the rest of the log: %w", err)
 			}
@@ -55,11 +55,11 @@ func (k *Kafka) fetch(ctx context.Context, parts []*part) error {
 	}
 }
 
-type asked []*part
+type partitionReads []*partitionRead
 
 // find returns the partition that a response refers to. Since Kafka 3.1 a response names the topic by its id, and
 // before that by its name.
-func (a asked) of(name string, id kadm.TopicID, number int32) *part {
+func (a partitionReads) find(name string, id kadm.TopicID, number int32) *partitionRead {
 	for _, p := range a {
 		if p.number == number && (p.partition.topic == id || name != "" && p.name == name) {
 			return p
@@ -69,31 +69,31 @@ func (a asked) of(name string, id kadm.TopicID, number int32) *part {
 }
 
 // fetchRequestFor builds a request for the unread part of each partition.
-func fetchOf(parts []*part) (*kmsg.FetchRequest, asked) {
+func fetchRequestFor(parts []*partitionRead) (*kmsg.FetchRequest, partitionReads) {
 	request := kmsg.NewPtrFetchRequest()
-	request.MinBytes, request.MaxBytes = 0, readBytes
+	request.MinBytes, request.MaxBytes = 0, maxFetchBytes
 	request.IsolationLevel = 1 // read committed
 	request.SessionEpoch = -1  // no fetch session
-	var missing asked
+	var missing partitionReads
 	for _, p := range parts {
 		if p.from >= p.to {
 			continue
 		}
 		missing = append(missing, p)
-		one := kmsg.NewFetchRequestTopicPartition()
-		one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.number, p.from, readBytes
+		wanted := kmsg.NewFetchRequestTopicPartition()
+		wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = p.number, p.from, maxFetchBytes
 		topic := kmsg.NewFetchRequestTopic()
 		topic.Topic, topic.TopicID = p.name, p.topic
-		topic.Partitions = append(topic.Partitions, one)
+		topic.Partitions = append(topic.Partitions, wanted)
 		request.Topics = append(request.Topics, topic)
 	}
 	return request, missing
 }
 
 // add stores the fetched records that lie within the requested range.
-func (p *part) add(got *kmsg.FetchResponseTopicPartition, unpack kgo.Decompressor) error {
+func (p *partitionRead) add(got *kmsg.FetchResponseTopicPartition, decompressor kgo.Decompressor) error {
 	options := kgo.ProcessFetchPartitionOpts{Offset: p.from, IsolationLevel: kgo.ReadCommitted(), Topic: p.name, Partition: p.number}
-	read, next := kgo.ProcessFetchPartition(options, got, unpack, nil)
+	read, next := kgo.ProcessFetchPartition(options, got, decompressor, nil)
 	if read.Err != nil {
 		return fmt.Errorf("fetch partition %d of %s: %w", p.number, p.name, read.Err)
 	}

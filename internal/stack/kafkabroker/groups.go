@@ -18,15 +18,15 @@ import (
 
 // The group types of KIP-848, and the protocol type of a classic group of consumers.
 const (
-	typeClassic  = "classic"
-	typeConsumer = "consumer"
-	consumers    = "consumer"
+	typeClassic      = "classic"
+	typeConsumer     = "consumer"
+	consumerProtocol = "consumer"
 )
 
 // group is a consumer group as the broker describes it.
 type group struct {
 	name      string
-	newer     bool     // the group has the type "consumer" of KIP-848
+	kip848    bool     // the group has the type "consumer" of KIP-848
 	members   []string // member ids
 	topics    []string // subscribed or assigned topics
 	committed kadm.OffsetResponses
@@ -45,13 +45,13 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	admin, err := s.k.admin()
+	admin, err := s.broker.admin()
 	if err != nil {
 		return nil, err
 	}
-	groups, err := groupsOf(ctx, admin)
+	groups, err := listGroups(ctx, admin)
 	if err != nil || len(groups)+len(s.fetched) == 0 {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	if _, err := s.read(ctx, uint64(len(s.order))+1); err != nil {
 		return nil, err
 	}
-	topics, err := s.find(ctx, admin)
+	topics, err := s.currentTopics(ctx, admin)
 	if err != nil {
 		return nil, err
 	}
@@ -71,20 +71,20 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 			return nil, fmt.Errorf("fetch the offsets of the group %s: %w", g.name, err)
 		}
 		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committed))
-		if pending, unmarked, reads := s.pending(*g, topics); reads {
-			list = append(list, broker.Consumer{Name: g.name, Pending: pending, Unmarked: unmarked, Durable: true, Attended: len(g.members) > 0})
+		if pending, withoutOffset, reads := s.countPending(*g, topics); reads {
+			list = append(list, broker.Consumer{Name: g.name, Pending: pending, Unmarked: withoutOffset, Durable: true, Attended: len(g.members) > 0})
 		}
 	}
-	return s.withParked(ctx, admin, list, groups, topics)
+	return s.addRetryTopics(ctx, admin, list, groups, topics)
 }
 
 // countPending counts the records that a group has not committed. It also lists those in partitions without any
 // committed offset, and reports whether the group reads any of the topics. A group that is still forming does not
 // show its topics yet. On a managed broker such a group counts as reading all topics.
-func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarked []broker.Place, reads bool) {
-	forming := len(g.topics) == 0 && len(g.members) > 0 && s.k.Own()
-	taken := map[partition]int64{}
-	fresh := map[partition]string{} // topic names of the partitions without a committed offset
+func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, withoutOffset []broker.Place, reads bool) {
+	forming := len(g.topics) == 0 && len(g.members) > 0 && s.broker.Own()
+	committed := map[partition]int64{}
+	offsetless := map[partition]string{} // topic names of the partitions without a committed offset
 	for _, t := range topics {
 		if !forming && !slices.Contains(g.topics, t.Topic) {
 			continue
@@ -92,38 +92,38 @@ func (s *Stream) pending(g group, topics []kadm.TopicDetail) (count int, unmarke
 		reads = true
 		for number := range t.Partitions {
 			o, known := g.committed.Lookup(t.Topic, number)
-			taken[partition{t.ID, number}] = o.At
+			committed[partition{t.ID, number}] = o.At
 			if !known || o.At < 0 {
-				fresh[partition{t.ID, number}] = t.Topic
+				offsetless[partition{t.ID, number}] = t.Topic
 			}
 		}
 	}
 	for _, at := range s.order {
-		if offset, mine := taken[at.partition]; !mine || at.offset < offset {
+		if offset, subscribed := committed[at.partition]; !subscribed || at.offset < offset {
 			continue
 		}
 		count++
-		if topic, ok := fresh[at.partition]; ok {
-			unmarked = append(unmarked, broker.Place{Topic: topic, Partition: at.number, Offset: at.offset})
+		if topic, ok := offsetless[at.partition]; ok {
+			withoutOffset = append(withoutOffset, broker.Place{Topic: topic, Partition: at.number, Offset: at.offset})
 		}
 	}
-	return count, unmarked, reads
+	return count, withoutOffset, reads
 }
 
 // listGroups returns the broker's consumer groups with their members.
-func groupsOf(ctx context.Context, admin *kadm.Client) ([]group, error) {
+func listGroups(ctx context.Context, admin *kadm.Client) ([]group, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var list []group
 	for _, l := range listed.Sorted() {
-		g := group{name: l.Group, newer: l.GroupType == typeConsumer}
+		g := group{name: l.Group, kip848: l.GroupType == typeConsumer}
 		switch {
-		case g.newer:
-			err = g.describeNewer(ctx, admin)
-		case (l.GroupType == "" || l.GroupType == typeClassic) && (l.ProtocolType == "" || l.ProtocolType == consumers):
-			err = g.describe(ctx, admin)
+		case g.kip848:
+			err = g.describeKIP848(ctx, admin)
+		case (l.GroupType == "" || l.GroupType == typeClassic) && (l.ProtocolType == "" || l.ProtocolType == consumerProtocol):
+			err = g.describeClassic(ctx, admin)
 		default:
 			continue // a Connect, Streams or share group
 		}
@@ -138,31 +138,31 @@ func groupsOf(ctx context.Context, admin *kadm.Client) ([]group, error) {
 	return list, nil
 }
 
-func (g *group) describe(ctx context.Context, admin *kadm.Client) error {
+func (g *group) describeClassic(ctx context.Context, admin *kadm.Client) error {
 	all, err := admin.DescribeGroups(ctx, g.name)
 	if err != nil {
 		return err
 	}
-	told := all[g.name]
-	for _, m := range told.Members {
+	description := all[g.name]
+	for _, m := range description.Members {
 		g.members = append(g.members, m.MemberID)
 	}
-	g.topics = slices.AppendSeq(told.JoinTopics(), maps.Keys(told.AssignedPartitions()))
-	return told.Err
+	g.topics = slices.AppendSeq(description.JoinTopics(), maps.Keys(description.AssignedPartitions()))
+	return description.Err
 }
 
-func (g *group) describeNewer(ctx context.Context, admin *kadm.Client) error {
+func (g *group) describeKIP848(ctx context.Context, admin *kadm.Client) error {
 	all, err := admin.DescribeConsumerGroups(ctx, g.name)
 	if err != nil {
 		return err
 	}
-	told := all[g.name]
-	for _, m := range told.Members {
+	description := all[g.name]
+	for _, m := range description.Members {
 		g.members = append(g.members, m.MemberID)
 		g.topics = append(g.topics, m.SubscribedTopics...)
 		g.topics = slices.AppendSeq(g.topics, maps.Keys(m.Assignment))
 	}
-	return told.Err
+	return description.Err
 }
 
 // ForceRedelivery does nothing. A killed member keeps its partitions until its session times out. To remove it
@@ -176,19 +176,19 @@ func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 	if len(dead) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, _, err := s.k.links()
+	client, _, err := s.broker.currentClient()
 	if err != nil {
 		return err
 	}
-	groups, err := groupsOf(ctx, kadm.NewClient(client))
+	groups, err := listGroups(ctx, kadm.NewClient(client))
 	if err != nil {
 		return fmt.Errorf("expel dead members: %w", err)
 	}
 	for _, g := range groups {
 		g.members = slices.DeleteFunc(g.members, func(id string) bool { return !slices.Contains(dead, broker.Member{Group: g.name, ID: id}) })
-		if err := g.empty(ctx, client); err != nil {
+		if err := g.removeMembers(ctx, client); err != nil {
 			return fmt.Errorf("expel dead members of the group %s: %w", g.name, err)
 		}
 	}
@@ -197,9 +197,9 @@ func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 
 // removeMembers makes all members in g.members leave the group. Any connection can do that with the member ids, as
 // Kafka's admin tools do (KIP-345).
-func (g group) empty(ctx context.Context, client *kgo.Client) error {
+func (g group) removeMembers(ctx context.Context, client *kgo.Client) error {
 	for _, id := range g.members {
-		if g.newer {
+		if g.kip848 {
 			leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 			leave.Group, leave.MemberID, leave.MemberEpoch = g.name, id, -1
 			if _, err := leave.RequestWith(ctx, client); err != nil {

@@ -42,11 +42,11 @@ func testGroups(t *testing.T, k *Kafka) {
 	}
 	c := member()
 	first := take(t, c, 1)
-	var unmarked []broker.Place
+	var withoutOffset []broker.Place
 	for offset := range int64(3) {
-		unmarked = append(unmarked, broker.Place{Topic: s.Topic(), Partition: first[0].Partition, Offset: offset})
+		withoutOffset = append(withoutOffset, broker.Place{Topic: s.Topic(), Partition: first[0].Partition, Offset: offset})
 	}
-	expect(broker.Consumer{Name: "kitchen", Pending: 3, Unmarked: unmarked, Durable: true, Attended: true})
+	expect(broker.Consumer{Name: "kitchen", Pending: 3, Unmarked: withoutOffset, Durable: true, Attended: true})
 	if err := c.CommitRecords(t.Context(), first...); err != nil {
 		t.Fatal(err)
 	}

@@ -25,10 +25,10 @@ import (
 
 const (
 	// The harness's client waits between minRetryDelay and maxRetryDelay before a retry.
-	retryFirst = 10 * time.Millisecond
-	retryMost  = 250 * time.Millisecond
+	minRetryDelay = 10 * time.Millisecond
+	maxRetryDelay = 250 * time.Millisecond
 	// requestTimeout limits a request if the context has no earlier deadline.
-	answerPatience = 30 * time.Second
+	requestTimeout = 30 * time.Second
 )
 
 // Kafka is the job's broker.
@@ -48,17 +48,17 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	var err error
 	switch {
 	case o.URL != "":
-		err = k.find(o.URL)
+		err = k.useExternal(o.URL)
 	case o.Engine != nil:
-		err = k.contain(ctx, o)
+		err = k.startContainer(ctx, o)
 	default:
-		err = k.startHere(ctx, o)
+		err = k.startLocal(ctx, o)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if err = k.connect(ctx); err == nil {
-		err = k.ready(ctx)
+		err = k.warmUp(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, k.Close())
@@ -67,7 +67,7 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 }
 
 // useExternal reads the URL of an external broker.
-func (k *Kafka) find(address string) error {
+func (k *Kafka) useExternal(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
 		return fmt.Errorf("read the broker's URL %s: write it as kafka://host:port", server.RedactURL(address))
@@ -80,7 +80,7 @@ func (k *Kafka) find(address string) error {
 }
 
 // startLocal starts a broker as a process on this machine.
-func (k *Kafka) startHere(ctx context.Context, o server.Options) error {
+func (k *Kafka) startLocal(ctx context.Context, o server.Options) error {
 	in, err := javaServer().Install(ctx, o)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (k *Kafka) connect(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()
-	node, err := k.greet(ctx, client)
+	node, err := k.awaitNodeID(ctx, client)
 	if err != nil {
 		client.Close()
 		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
@@ -115,7 +115,7 @@ func (k *Kafka) connect(ctx context.Context) error {
 
 // awaitNodeID waits until the broker has joined its own cluster, and returns its id. It refuses a cluster of
 // several brokers, because the proxies would hide all but one of them.
-func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err error) {
+func (k *Kafka) awaitNodeID(ctx context.Context, client *kgo.Client) (node int32, err error) {
 	for {
 		nodes, err := kadm.NewClient(client).ListBrokers(ctx)
 		switch {
@@ -131,7 +131,7 @@ func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err 
 			return 0, errors.Join(ctx.Err(), err, k.Check())
 		case <-k.Done():
 			return 0, k.Check()
-		case <-time.After(retryFirst):
+		case <-time.After(minRetryDelay):
 		}
 	}
 }
@@ -139,8 +139,8 @@ func (k *Kafka) greet(ctx context.Context, client *kgo.Client) (node int32, err 
 // dial returns a client that connects on first use.
 func dial(addr string) (*kgo.Client, error) {
 	return kgo.NewClient(
-		kgo.SeedBrokers(addr), kgo.ClientID(server.Application), kgo.DisableClientMetrics(), kgo.MetadataMinAge(retryFirst),
-		kgo.RetryBackoffFn(func(tries int) time.Duration { return min(retryFirst<<min(tries, 10), retryMost) }),
+		kgo.SeedBrokers(addr), kgo.ClientID(server.Application), kgo.DisableClientMetrics(), kgo.MetadataMinAge(minRetryDelay),
+		kgo.RetryBackoffFn(func(tries int) time.Duration { return min(minRetryDelay<<min(tries, 10), maxRetryDelay) }),
 	)
 }
 
@@ -154,7 +154,7 @@ func (k *Kafka) disconnect() {
 }
 
 // currentClient returns the harness's client and the broker's id.
-func (k *Kafka) links() (*kgo.Client, int32, error) {
+func (k *Kafka) currentClient() (*kgo.Client, int32, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.client == nil {
@@ -165,7 +165,7 @@ func (k *Kafka) links() (*kgo.Client, int32, error) {
 
 // admin returns a client for administrative requests.
 func (k *Kafka) admin() (*kadm.Client, error) {
-	client, _, err := k.links()
+	client, _, err := k.currentClient()
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // maxMissingRecords limits how many unread records may be missing from the beginning of a partition.
-const maxGone = 1 << 20
+const maxMissingRecords = 1 << 20
 
 // partition identifies a partition by its topic's id, because an earlier topic may have had the same name.
 type partition struct {
@@ -23,7 +23,7 @@ type partition struct {
 }
 
 // recordID is the partition and offset of a record.
-type spot struct {
+type recordID struct {
 	partition
 	offset int64
 }
@@ -31,20 +31,20 @@ type spot struct {
 // ledger assigns sequence numbers to records. Kafka numbers records only within a partition. So a record gets the
 // next number when it is first read, and keeps it: order[i] has the sequence i+1.
 type ledger struct {
-	order []spot
-	known map[spot]uint64
-	next  map[partition]int64 // the first offset that has no sequence yet
+	order     []recordID
+	sequences map[recordID]uint64
+	next      map[partition]int64 // the first offset that has no sequence yet
 }
 
-func newLedger() ledger { return ledger{known: map[spot]uint64{}, next: map[partition]int64{}} }
+func newLedger() ledger { return ledger{sequences: map[recordID]uint64{}, next: map[partition]int64{}} }
 
-func (l *ledger) number(at spot) {
+func (l *ledger) assignSequence(at recordID) {
 	l.order = append(l.order, at)
-	l.known[at] = uint64(len(l.order))
+	l.sequences[at] = uint64(len(l.order))
 }
 
 // partitionRead is the state of reading one partition.
-type part struct {
+type partitionRead struct {
 	partition
 	name            string // the topic's name
 	begin, from, to int64  // the first offset of the log, and the range to read
@@ -69,57 +69,57 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 
 // read reads the log from a sequence on. The caller holds the lock.
 func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	var parts []*part
+	var parts []*partitionRead
 	var open bool
 	// On a busy machine the partitions of a new topic have no leader for a while.
-	err = insist(ctx, nil, func(ctx context.Context) (err error) {
-		parts, open, err = s.extent(ctx)
+	err = retryWhileRetriable(ctx, nil, func(ctx context.Context) (err error) {
+		parts, open, err = s.visibleRanges(ctx)
 		return err
 	})
 	if err != nil {
 		return log, err
 	}
-	again := map[partition]int64{}
+	rereadFrom := map[partition]int64{}
 	for _, at := range s.order[min(from-1, uint64(len(s.order))):] {
-		if first, known := again[at.partition]; !known || at.offset < first {
-			again[at.partition] = at.offset
+		if first, known := rereadFrom[at.partition]; !known || at.offset < first {
+			rereadFrom[at.partition] = at.offset
 		}
 	}
 	for _, p := range parts {
 		next := s.next[p.partition]
-		if p.begin-next > maxGone {
+		if p.begin-next > maxMissingRecords {
 			return log, fmt.Errorf("partition %d of %s begins at offset %d, and what was before it is gone", p.number, p.name, p.begin)
 		}
 		for ; next < p.begin; next++ {
-			s.number(spot{p.partition, next})
+			s.assignSequence(recordID{p.partition, next})
 		}
 		s.next[p.partition] = next
 		p.from = next
-		if first, known := again[p.partition]; known {
+		if first, known := rereadFrom[p.partition]; known {
 			p.from = max(first, p.begin)
 		}
 	}
-	if err := s.k.fetch(ctx, parts); err != nil {
+	if err := s.broker.fetch(ctx, parts); err != nil {
 		return log, err
 	}
-	s.take(parts)
-	log = s.since(from, parts)
+	s.numberNewRecords(parts)
+	log = s.logFrom(from, parts)
 	log.Open = open
 	return log, nil
 }
 
 // visibleRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
 // means that an open transaction may hide more records.
-func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err error) {
-	admin, err := s.k.admin()
+func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, open bool, err error) {
+	admin, err := s.broker.admin()
 	if err != nil {
 		return nil, false, err
 	}
-	topics, err := s.find(ctx, admin)
+	topics, err := s.currentTopics(ctx, admin)
 	if err != nil || len(topics) == 0 {
-		return nil, false, errors.Join(err, s.dropped(topics))
+		return nil, false, errors.Join(err, s.checkTopicsExist(topics))
 	}
 	var names []string
 	for _, t := range topics {
@@ -147,14 +147,14 @@ func (s *Stream) extent(ctx context.Context) (parts []*part, open bool, err erro
 			}
 			last, _ := all.Lookup(t.Topic, p.Partition)
 			open = open || last.Offset > end.Offset
-			parts = append(parts, &part{partition: partition{t.ID, p.Partition}, name: t.Topic, begin: begin.Offset, to: end.Offset})
+			parts = append(parts, &partitionRead{partition: partition{t.ID, p.Partition}, name: t.Topic, begin: begin.Offset, to: end.Offset})
 		}
 	}
 	return parts, open, nil
 }
 
 // checkTopicsExist returns an error if the harness created topics for the stream and none is left.
-func (s *Stream) dropped(topics []kadm.TopicDetail) error {
+func (s *Stream) checkTopicsExist(topics []kadm.TopicDetail) error {
 	if len(topics) == 0 && len(s.Plain()) == len(s.Names) {
 		return errors.New("its topics are not there")
 	}
@@ -163,7 +163,7 @@ func (s *Stream) dropped(topics []kadm.TopicDetail) error {
 
 // numberNewRecords assigns sequences to the records that have none. It always continues with the partition whose
 // next record is the oldest, which approximates the order of publishing.
-func (s *Stream) take(parts []*part) {
+func (s *Stream) numberNewRecords(parts []*partitionRead) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {
 		at, _ := slices.BinarySearchFunc(p.records, s.next[p.partition], func(r *kgo.Record, next int64) int { return int(r.Offset - next) })
@@ -180,26 +180,26 @@ func (s *Stream) take(parts []*part) {
 		if oldest < 0 {
 			return
 		}
-		s.number(spot{parts[oldest].partition, rest[oldest][0].Offset})
+		s.assignSequence(recordID{parts[oldest].partition, rest[oldest][0].Offset})
 		rest[oldest] = rest[oldest][1:]
 	}
 }
 
 // logFrom returns the fetched records from a sequence on, in sequence order.
-func (s *Stream) since(from uint64, parts []*part) broker.Log {
+func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 	log := broker.Log{Last: uint64(len(s.order))}
-	held := map[uint64]broker.Message{}
+	bySequence := map[uint64]broker.Message{}
 	for _, p := range parts {
 		for _, r := range p.records {
 			// Every record has a number here, unless an offset that was empty in an earlier read now holds a
 			// record. Kafka does not do that.
-			if sequence := s.known[spot{p.partition, r.Offset}]; sequence >= from {
-				held[sequence] = messageOf(sequence, r)
+			if sequence := s.sequences[recordID{p.partition, r.Offset}]; sequence >= from {
+				bySequence[sequence] = messageOf(sequence, r)
 			}
 		}
 	}
 	for sequence := from; sequence <= log.Last; sequence++ {
-		if m, found := held[sequence]; found {
+		if m, found := bySequence[sequence]; found {
 			log.Messages = append(log.Messages, m)
 		} else {
 			log.Gone = append(log.Gone, sequence)

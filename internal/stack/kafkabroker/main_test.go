@@ -154,8 +154,8 @@ func testGiven(t *testing.T, k *Kafka) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if there, err := admin.ListTopics(t.Context()); err != nil || !there.Has("theirs") || there.Has(s.Name()) {
-		t.Errorf("there are %v, %v", there.Names(), err)
+	if existing, err := admin.ListTopics(t.Context()); err != nil || !existing.Has("theirs") || existing.Has(s.Name()) {
+		t.Errorf("there are %v, %v", existing.Names(), err)
 	}
 	_, strangers := given.Strangers(t.Context(), nil)
 	if !errors.Is(given.Kill(), server.ErrNotOurs) || !errors.Is(given.Restart(t.Context()), server.ErrNotOurs) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {

@@ -69,13 +69,13 @@ func testSequences(t *testing.T, k *Kafka) {
 	c := connect(t, addr)
 	ask := kmsg.NewPtrMetadataRequest()
 	ask.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(s.Topic())}}
-	told, err := ask.RequestWith(t.Context(), c)
+	description, err := ask.RequestWith(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, batch := range [][]byte{numbered(0, "ab"), numbered(0, "cd"), numbered(2, "e")} {
 		r := kmsg.NewPtrProduceRequest()
-		r.Topics = []kmsg.ProduceRequestTopic{{Topic: s.Topic(), TopicID: told.Topics[0].TopicID, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: 1, Records: batch}}}}
+		r.Topics = []kmsg.ProduceRequestTopic{{Topic: s.Topic(), TopicID: description.Topics[0].TopicID, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: 1, Records: batch}}}}
 		if _, err := r.RequestWith(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}

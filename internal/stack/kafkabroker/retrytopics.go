@@ -21,39 +21,39 @@ var _ broker.Parking = (*Stream)(nil)
 func (s *Stream) Parked(fetched map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fetched = fetched; s.parked == nil {
-		s.parked = &Stream{k: s.k, named: true, ledger: newLedger()}
+	if s.fetched = fetched; s.retryTopics == nil {
+		s.retryTopics = &Stream{broker: s.broker, namedByLayout: true, ledger: newLedger()}
 	}
-	s.parked.Names = slices.Sorted(maps.Keys(fetched))
+	s.retryTopics.Names = slices.Sorted(maps.Keys(fetched))
 }
 
 // addRetryTopics adds the records in retry topics to the pending counts of their consumers. Kafka cannot redeliver
 // a single record. So a consumer that wants to retry later copies the record to a retry topic and commits past it.
 // Records in a topic that no client reads count as dead letters and are ignored. Records in the logged topics are
 // already counted.
-func (s *Stream) withParked(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []group, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
+func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []group, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
 	if len(s.fetched) == 0 {
 		return list, nil
 	}
-	topics, err := s.parked.find(ctx, admin)
+	topics, err := s.retryTopics.currentTopics(ctx, admin)
 	if err != nil || len(topics) == 0 {
 		return list, err
 	}
-	if _, err := s.parked.read(ctx, uint64(len(s.parked.order))+1); err != nil {
+	if _, err := s.retryTopics.read(ctx, uint64(len(s.retryTopics.order))+1); err != nil {
 		return nil, err
 	}
 	for _, t := range topics {
 		counted := slices.ContainsFunc(logged, func(l kadm.TopicDetail) bool { return l.ID == t.ID })
-		for _, g := range s.readers(t.Topic, groups) {
+		for _, g := range s.readersOf(t.Topic, groups) {
 			at := slices.IndexFunc(list, func(c broker.Consumer) bool { return c.Name == g.name })
 			added := at < 0
 			if added {
 				at, list = len(list), append(list, broker.Consumer{Name: g.name, Durable: true, Attended: len(g.members) > 0})
 			}
 			c := &list[at]
-			pending, unmarked, _ := s.parked.pending(g, []kadm.TopicDetail{t})
+			pending, withoutOffset, _ := s.retryTopics.countPending(g, []kadm.TopicDetail{t})
 			if added || !counted {
-				c.Pending, c.Unmarked = c.Pending+pending, append(c.Unmarked, unmarked...)
+				c.Pending, c.Unmarked = c.Pending+pending, append(c.Unmarked, withoutOffset...)
 			}
 			if pending > 0 {
 				c.Delay = retryDelay
@@ -66,7 +66,7 @@ func (s *Stream) withParked(ctx context.Context, admin *kadm.Client, list []brok
 // readersOf returns the groups that read a topic. A client that assigns partitions to itself is in no group until
 // it commits an offset. A client that has not found the topic yet does not name it. For such a reader the result
 // has a placeholder group, for which all records are pending.
-func (s *Stream) readers(topic string, groups []group) (list []group) {
+func (s *Stream) readersOf(topic string, groups []group) (list []group) {
 	for _, g := range groups {
 		if slices.Contains(g.topics, topic) && (len(g.members) > 0 || s.fetched[topic]) {
 			list = append(list, g)

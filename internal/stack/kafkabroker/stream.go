@@ -22,54 +22,54 @@ import (
 // name with * covers every matching topic as soon as that exists.
 type Stream struct {
 	broker.Names
-	k       *Kafka
-	named   bool // the layout names the topics
-	before  map[kadm.TopicID]bool
-	release func()
+	broker        *Kafka
+	namedByLayout bool // the layout names the topics
+	preexisting   map[kadm.TopicID]bool
+	release       func()
 
 	mu sync.Mutex
 	ledger
 	// retryTopics covers the topics that consumers publish to. fetched says for each of them whether a client
 	// reads it.
-	parked  *Stream
-	fetched map[string]bool
+	retryTopics *Stream
+	fetched     map[string]bool
 }
 
 // NewStream creates the layout's topics, or one topic with a generated name. On a managed broker it first deletes
 // existing topics with those names, because a client of the previous trial may have recreated them.
 func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	s := &Stream{k: k, Names: l.Topics, named: len(l.Topics) > 0, before: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
-	if !s.named {
+	s := &Stream{broker: k, Names: l.Topics, namedByLayout: len(l.Topics) > 0, preexisting: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
+	if !s.namedByLayout {
 		name, release, err := k.ReserveStream(k.URL())
 		if err != nil {
 			return nil, err
 		}
 		s.Names, s.release = []string{name}, release
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	if err := s.make(ctx); err != nil {
+	if err := s.create(ctx); err != nil {
 		return nil, fmt.Errorf("make the topics %s: %w", strings.Join(s.Names, ", "), err)
 	}
 	return s, nil
 }
 
-func (s *Stream) make(ctx context.Context) error {
-	admin, err := s.k.admin()
+func (s *Stream) create(ctx context.Context) error {
+	admin, err := s.broker.admin()
 	if err != nil {
 		return err
 	}
-	there, err := admin.ListTopics(ctx)
+	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err
 	}
 	var stale []string
-	for name, t := range there {
+	for name, t := range existing {
 		if !s.Fits(name) {
-			s.before[t.ID] = true
+			s.preexisting[t.ID] = true
 			continue
 		}
-		if !s.k.Own() {
+		if !s.broker.Own() {
 			return fmt.Errorf("the topic %s is there already, on a broker given by URL", name)
 		}
 		stale = append(stale, name)
@@ -81,14 +81,14 @@ func (s *Stream) make(ctx context.Context) error {
 }
 
 // currentTopics returns the existing topics that belong to the stream.
-func (s *Stream) find(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDetail, error) {
-	there, err := admin.ListTopics(ctx)
+func (s *Stream) currentTopics(ctx context.Context, admin *kadm.Client) ([]kadm.TopicDetail, error) {
+	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var found []kadm.TopicDetail
-	for _, t := range there.Sorted() {
-		own := s.k.Own() && !s.named && !s.before[t.ID]
+	for _, t := range existing.Sorted() {
+		own := s.broker.Own() && !s.namedByLayout && !s.preexisting[t.ID]
 		if t.Err == nil && (own || s.Fits(t.Topic)) {
 			found = append(found, t)
 		}
@@ -101,13 +101,13 @@ func createTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 	if len(names) == 0 {
 		return nil
 	}
-	made, err := admin.CreateTopics(ctx, partitions, 1, nil, names...)
+	created, err := admin.CreateTopics(ctx, defaultPartitions, 1, nil, names...)
 	if err == nil {
-		err = made.Error()
+		err = created.Error()
 	}
 	for err == nil {
-		listed, wrong := admin.ListEndOffsets(ctx, names...)
-		if wrong == nil && listed.Error() == nil && len(listed) == len(names) {
+		listed, listErr := admin.ListEndOffsets(ctx, names...)
+		if listErr == nil && listed.Error() == nil && len(listed) == len(names) {
 			return nil
 		}
 		err = pause(ctx)
@@ -122,11 +122,11 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 	}
 	_, err := admin.DeleteTopics(ctx, names...)
 	for err == nil {
-		var there kadm.TopicDetails
-		if there, err = admin.ListTopics(ctx); err != nil {
+		var existing kadm.TopicDetails
+		if existing, err = admin.ListTopics(ctx); err != nil {
 			break
 		}
-		left := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !there.Has(name) })
+		left := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !existing.Has(name) })
 		if len(left) == 0 {
 			return nil
 		}
@@ -138,9 +138,9 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 }
 
 // pause waits before a request is sent again.
-func pause(ctx context.Context) error { return server.Sleep(ctx, retryFirst) }
+func pause(ctx context.Context) error { return server.Sleep(ctx, minRetryDelay) }
 
 // Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.Address{URL: urlOf(cmp.Or(addr, s.k.Addr()))}
+	return broker.Address{URL: urlOf(cmp.Or(addr, s.broker.Addr()))}
 }

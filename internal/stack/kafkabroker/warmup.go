@@ -16,22 +16,22 @@ import (
 // warmUp makes a managed broker create its internal topics for transactions and groups. Until they exist, the
 // broker refuses clients for a second or more. That is too long for a relay that holds locks, and it delays a
 // consumer's first message.
-func (k *Kafka) ready(ctx context.Context) error {
+func (k *Kafka) warmUp(ctx context.Context) error {
 	if !k.Own() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
 	defer cancel()
-	if err := insist(ctx, k.Done(), k.beginTransactions); err != nil {
+	if err := retryWhileRetriable(ctx, k.Done(), k.initTransactions); err != nil {
 		return fmt.Errorf("prepare the broker for transactions: %w", errors.Join(err, k.Check()))
 	}
-	if err := insist(ctx, k.Done(), k.beginGroups); err != nil {
+	if err := retryWhileRetriable(ctx, k.Done(), k.initGroups); err != nil {
 		return fmt.Errorf("prepare the broker for groups: %w", errors.Join(err, k.Check()))
 	}
 	return nil
 }
 
-func (k *Kafka) beginTransactions(ctx context.Context) error {
+func (k *Kafka) initTransactions(ctx context.Context) error {
 	begin := kmsg.NewPtrInitProducerIDRequest()
 	begin.TransactionalID, begin.TransactionTimeoutMillis = kmsg.StringPtr(server.Application), 1000
 	answer, err := begin.RequestWith(ctx, k.client)
@@ -42,7 +42,7 @@ func (k *Kafka) beginTransactions(ctx context.Context) error {
 }
 
 // initGroups asks for the offsets of a group that does not exist.
-func (k *Kafka) beginGroups(ctx context.Context) error {
+func (k *Kafka) initGroups(ctx context.Context) error {
 	_, err := kadm.NewClient(k.client).FetchOffsets(ctx, server.Application)
 	return err
 }
@@ -50,8 +50,8 @@ func (k *Kafka) beginGroups(ctx context.Context) error {
 // retryWhileRetriable calls try until it returns something other than a retriable Kafka error. The client library
 // gives up after a few attempts, which is too early on a busy machine. If the context ends or the channel ended is
 // closed, the last error is returned. That channel may be nil.
-func insist(ctx context.Context, ended <-chan struct{}, try func(context.Context) error) error {
-	for pause := retryFirst; ; pause = min(2*pause, retryMost) {
+func retryWhileRetriable(ctx context.Context, ended <-chan struct{}, try func(context.Context) error) error {
+	for pause := minRetryDelay; ; pause = min(2*pause, maxRetryDelay) {
 		err := try(ctx)
 		if !kerr.IsRetriable(err) {
 			return err
