@@ -15,30 +15,30 @@ import (
 
 const (
 	// apiTimeout limits one request to the management API.
-	apiPatience = 30 * time.Second
+	apiTimeout = 30 * time.Second
 	// maxResponseBytes limits how much of a response is read.
-	maxAnswer = 64 << 20
+	maxResponseBytes = 64 << 20
 )
 
 // errNotFound means that the API answered 404.
-var errNotThere = errors.New("it is not there")
+var errNotFound = errors.New("it is not there")
 
 // managementAPI is a client for the HTTP API of the management plugin. The server documents that API at /api/.
-type api struct {
+type managementAPI struct {
 	base   *url.URL
 	user   *url.Userinfo
 	client *http.Client
 }
 
-func newAPI(base *url.URL, user *url.Userinfo) *api {
-	return &api{base: base, user: user, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}, Timeout: apiPatience}}
+func newAPI(base *url.URL, user *url.Userinfo) *managementAPI {
+	return &managementAPI{base: base, user: user, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}, Timeout: apiTimeout}}
 }
 
-func (a *api) close() { a.client.CloseIdleConnections() }
+func (a *managementAPI) close() { a.client.CloseIdleConnections() }
 
 // do sends a request. The path follows /api/ and is already escaped. Unless they are nil, in is sent as JSON and
 // out is filled from JSON.
-func (a *api) do(ctx context.Context, method, path string, in, out any) error {
+func (a *managementAPI) do(ctx context.Context, method, path string, in, out any) error {
 	var body io.Reader = http.NoBody
 	if in != nil {
 		text, err := json.Marshal(in)
@@ -60,12 +60,12 @@ func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 		return fmt.Errorf("ask the broker's management API: %w", err)
 	}
 	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxResponseBytes))
 	switch {
 	case err != nil:
 		return fmt.Errorf("read the answer of the broker's management API: %w", err)
 	case answer.StatusCode == http.StatusNotFound:
-		return fmt.Errorf("%s %s: %w", method, where, errNotThere)
+		return fmt.Errorf("%s %s: %w", method, where, errNotFound)
 	case answer.StatusCode >= http.StatusMultipleChoices:
 		return fmt.Errorf("%s %s: the broker's management API answers %s: %.200q", method, where, answer.Status, text)
 	case out == nil:
@@ -78,7 +78,7 @@ func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 }
 
 // version returns the server's version.
-func (a *api) version(ctx context.Context) (string, error) {
+func (a *managementAPI) version(ctx context.Context) (string, error) {
 	var overview struct {
 		Version string `json:"rabbitmq_version"`
 	}
@@ -87,8 +87,8 @@ func (a *api) version(ctx context.Context) (string, error) {
 }
 
 // makeVhost creates a virtual host that is traced from the start, and gives the harness's user access to it.
-func (a *api) makeVhost(ctx context.Context, name string) error {
-	if err := a.trace(ctx, name); err != nil {
+func (a *managementAPI) makeVhost(ctx context.Context, name string) error {
+	if err := a.enableTracing(ctx, name); err != nil {
 		return err
 	}
 	all := map[string]string{"configure": ".*", "write": ".*", "read": ".*"}
@@ -96,13 +96,13 @@ func (a *api) makeVhost(ctx context.Context, name string) error {
 }
 
 // enableTracing switches the firehose on. It creates the virtual host if that does not exist.
-func (a *api) trace(ctx context.Context, name string) error {
+func (a *managementAPI) enableTracing(ctx context.Context, name string) error {
 	return a.do(ctx, http.MethodPut, "vhosts/"+url.PathEscape(name), map[string]bool{"tracing": true}, nil)
 }
 
 // dropVhost removes a virtual host with all its contents, if it exists.
-func (a *api) dropVhost(ctx context.Context, name string) error {
-	if err := a.do(ctx, http.MethodDelete, "vhosts/"+url.PathEscape(name), nil, nil); !errors.Is(err, errNotThere) {
+func (a *managementAPI) dropVhost(ctx context.Context, name string) error {
+	if err := a.do(ctx, http.MethodDelete, "vhosts/"+url.PathEscape(name), nil, nil); !errors.Is(err, errNotFound) {
 		return err
 	}
 	return nil
@@ -124,7 +124,7 @@ type queue struct {
 
 // queues lists the queues of a virtual host. The statistics are disabled because they are seconds old. The server
 // then asks each classic queue directly (rabbit_mgmt_wm_queues.erl, queues_with_totals).
-func (a *api) queues(ctx context.Context, vhost string) ([]queue, error) {
+func (a *managementAPI) queues(ctx context.Context, vhost string) ([]queue, error) {
 	var list []queue
 	err := a.do(ctx, http.MethodGet, "queues/"+url.PathEscape(vhost)+"?disable_stats=true&enable_queue_totals=true", nil, &list)
 	return list, err
@@ -138,13 +138,13 @@ type policy struct {
 	Definition map[string]any `json:"definition"`
 }
 
-func (a *api) policies(ctx context.Context, vhost string) ([]policy, error) {
+func (a *managementAPI) policies(ctx context.Context, vhost string) ([]policy, error) {
 	var list []policy
 	err := a.do(ctx, http.MethodGet, "policies/"+url.PathEscape(vhost), nil, &list)
 	return list, err
 }
 
-func (a *api) setPolicy(ctx context.Context, vhost, name string, p policy) error {
+func (a *managementAPI) setPolicy(ctx context.Context, vhost, name string, p policy) error {
 	return a.do(ctx, http.MethodPut, "policies/"+url.PathEscape(vhost)+"/"+url.PathEscape(name), p, nil)
 }
 
@@ -163,7 +163,7 @@ type exchange struct {
 }
 
 // topology returns the exchanges and bindings of a virtual host.
-func (a *api) topology(ctx context.Context, vhost string) (exchanges []exchange, bindings []binding, err error) {
+func (a *managementAPI) topology(ctx context.Context, vhost string) (exchanges []exchange, bindings []binding, err error) {
 	if err := a.do(ctx, http.MethodGet, "exchanges/"+url.PathEscape(vhost)+"?disable_stats=true", nil, &exchanges); err != nil {
 		return nil, nil, err
 	}

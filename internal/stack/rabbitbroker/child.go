@@ -21,7 +21,7 @@ import (
 type child struct {
 	server.Child
 	programs programs
-	api      *api
+	api      *managementAPI
 	dir      string
 	ports    ports
 	password string
@@ -38,7 +38,7 @@ type ports struct{ amqp, management, distribution, mapper int }
 func portsOf(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
 
 func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func(free []int) ports) error {
-	found, err := findPrograms(lookPath, usualPlaces())
+	found, err := findPrograms(lookPath, commonInstallDirs())
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 	}); err != nil {
 		return err
 	}
-	r.Started, r.trace = c, c.trace
+	r.Started, r.traceOnRestart = c, c.writeConfig
 	return nil
 }
 
@@ -60,7 +60,7 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	r.setManagedAddresses(server.Loopback(c.ports.amqp), server.Loopback(c.ports.management), c.password)
 	c.api = r.api
-	if err := errors.Join(os.RemoveAll(c.dir), c.furnish(), c.trace(ctx, nil)); err != nil {
+	if err := errors.Join(os.RemoveAll(c.dir), c.createFiles(), c.writeConfig(ctx, nil)); err != nil {
 		return err
 	}
 	// The mapper must listen first, or the server starts one of its own.
@@ -70,7 +70,7 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	}, server.Listens(server.Loopback(c.ports.mapper))); err != nil {
 		return err
 	}
-	c.trimmed = c.trim() == nil // after an error the server starts with all plugins
+	c.trimmed = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
 	if err != nil && c.trimmed && ctx.Err() == nil && !server.Taken(c.ports.amqp, c.ports.management, c.ports.distribution) {
 		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
@@ -87,7 +87,7 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	return nil
 }
 
-func (c *child) trace(_ context.Context, vhosts []string) error {
+func (c *child) writeConfig(_ context.Context, vhosts []string) error {
 	return os.WriteFile(c.path(configFile), []byte(configuration(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
 }
 
@@ -117,7 +117,7 @@ func (c *child) Close() error { return errors.Join(c.Kill(), c.mapper.Kill()) }
 func (c *child) path(name string) string { return filepath.Join(c.dir, name) }
 
 // withoutVariables removes the environment variables that begin with one of the prefixes.
-func without(env []string, prefixes ...string) []string {
+func withoutVariables(env []string, prefixes ...string) []string {
 	return slices.DeleteFunc(env, func(entry string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	})

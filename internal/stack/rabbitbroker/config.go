@@ -19,17 +19,17 @@ const (
 	cookieFile  = homeFolder + "/.erlang.cookie"
 
 	// enabledPlugins is the content of pluginsFile.
-	plugins = "[rabbitmq_management].\n"
+	enabledPlugins = "[rabbitmq_management].\n"
 )
 
 // createFiles creates the folders, and the files that do not change between restarts.
-func (c *child) furnish() error {
+func (c *child) createFiles() error {
 	for _, dir := range []string{"", dataFolder, logFolder, homeFolder} {
 		if err := os.Mkdir(c.path(dir), 0o700); err != nil {
 			return fmt.Errorf("make the broker's folder: %w", err)
 		}
 	}
-	for name, text := range map[string]string{pluginsFile: plugins, cookieFile: c.cookie} {
+	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.cookie} {
 		// Erlang refuses a cookie file that other users can read.
 		if err := os.WriteFile(c.path(name), []byte(text), 0o600); err != nil {
 			return fmt.Errorf("furnish the broker's folder: %w", err)
@@ -45,7 +45,7 @@ func (c *child) furnish() error {
 func configuration(p ports, listen, password string, traced []string) string {
 	names := make([]string, len(traced))
 	for i, name := range traced {
-		names[i] = binary(name)
+		names[i] = erlangBinary(name)
 	}
 	return fmt.Sprintf(`[
  {rabbit, [
@@ -61,11 +61,11 @@ func configuration(p ports, listen, password string, traced []string) string {
  {rabbitmq_management_agent, [{disable_metrics_collector, true}]},
  {rabbitmq_management, [{tcp_config, [{port, %d}, {ip, %q}]}]}
 ].
-`, listen, p.amqp, binary(server.User), binary(password), binary(server.User), strings.Join(names, ", "), quorumTick.Milliseconds(), p.management, listen)
+`, listen, p.amqp, erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTick.Milliseconds(), p.management, listen)
 }
 
 // erlangBinary formats a text without quotes as an Erlang binary.
-func binary(text string) string { return `<<"` + text + `">>` }
+func erlangBinary(text string) string { return `<<"` + text + `">>` }
 
 // environment returns the harness's environment with the settings for a managed server. It removes variables that
 // are meant for another RabbitMQ on this machine.
@@ -79,7 +79,7 @@ func (c *child) environment() []string {
 		"-kernel", "inet_dist_use_interface", "{127,0,0,1}",
 		"inet_dist_listen_min", strconv.Itoa(c.ports.distribution), "inet_dist_listen_max", strconv.Itoa(c.ports.distribution),
 	}
-	env := append(without(os.Environ(), "RABBITMQ_", "ERL_", "HOME=", "NOTIFY_SOCKET="),
+	env := append(withoutVariables(os.Environ(), "RABBITMQ_", "ERL_", "HOME=", "NOTIFY_SOCKET="),
 		"HOME="+c.path(homeFolder),
 		"ERL_EPMD_PORT="+strconv.Itoa(c.ports.mapper),
 		"ERL_EPMD_ADDRESS=127.0.0.1",

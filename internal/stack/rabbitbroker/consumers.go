@@ -17,10 +17,10 @@ const (
 	typeStream  = "stream"
 	// quorumTick is how often a quorum queue on a managed server updates its counters. defaultQuorumTick is
 	// RabbitMQ's default for that.
-	quorumTick  = 100 * time.Millisecond
-	foreignTick = 5 * time.Second
+	quorumTick        = 100 * time.Millisecond
+	defaultQuorumTick = 5 * time.Second
 	// maxTicksBehind is the worst-case age of those counters, in ticks.
-	ticksBehind = 20
+	maxTicksBehind = 20
 )
 
 // Consumers lists the queues of the virtual host. Each queue counts as one consumer, because its readers share the
@@ -46,22 +46,22 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	// The ledger must know about all deliveries up to now.
-	if err := s.observer.settle(ctx); err != nil {
+	if err := s.observer.catchUp(ctx); err != nil {
 		return nil, err
 	}
-	queues, err := s.r.api.queues(ctx, s.name)
+	queues, err := s.broker.api.queues(ctx, s.name)
 	if err != nil {
 		return nil, err
 	}
 	queues = slices.DeleteFunc(queues, func(q queue) bool { return q.Name == observerQueue })
 	var list []broker.Consumer
-	held := map[string]int{}
+	messageCounts := map[string]int{}
 	for _, q := range queues {
-		ready, readers, there, err := s.ask(q)
+		ready, readers, exists, err := s.inspectQueue(q)
 		if err != nil {
 			return nil, err
 		}
-		if !there {
+		if !exists {
 			continue
 		}
 		if readers > 0 {
@@ -71,8 +71,8 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		if down {
 			q.Ready, q.Unacked = new(int), new(int)
 		}
-		held[q.Name] = max(*q.Ready, ready) + *q.Unacked
-		last, ever := s.observer.ledger.lastRead(q.Name)
+		messageCounts[q.Name] = max(*q.Ready, ready) + *q.Unacked
+		last, ever := s.observer.ledger.lastDeliveryFrom(q.Name)
 		if !ever && !slices.Contains(s.queues, q.Name) {
 			continue
 		}
@@ -82,26 +82,26 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		c := broker.Consumer{Name: q.Name, Pending: *q.Ready, AckPending: *q.Unacked, Durable: q.Durable, Attended: readers > 0}
 		if q.Type != typeClassic {
 			c.Pending = max(c.Pending, ready)
-			if time.Since(last) < s.r.behind() {
+			if time.Since(last) < s.broker.maxCounterAge() {
 				c.AckPending = max(c.AckPending, 1)
 			}
 		}
 		list = append(list, c)
 	}
-	return list, s.addReturning(ctx, queues, held, list)
+	return list, s.addDelayedMessages(ctx, queues, messageCounts, list)
 }
 
 // maxCounterAge returns how old the counters of a quorum queue can be.
-func (r *RabbitMQ) behind() time.Duration {
+func (r *RabbitMQ) maxCounterAge() time.Duration {
 	if r.Own() {
-		return ticksBehind * quorumTick
+		return maxTicksBehind * quorumTick
 	}
-	return 2 * foreignTick
+	return 2 * defaultQuorumTick
 }
 
 // inspectQueue asks a queue directly for its number of ready messages and of readers. An exclusive queue answers
 // only its owner. That owner exists as long as the queue does, and counts as its reader.
-func (s *Stream) ask(q queue) (ready, readers int, there bool, err error) {
+func (s *Stream) inspectQueue(q queue) (ready, readers int, exists bool, err error) {
 	if q.Exclusive {
 		return 0, 1, true, nil
 	}
@@ -110,7 +110,7 @@ func (s *Stream) ask(q queue) (ready, readers int, there bool, err error) {
 		ready, readers = now.Messages, now.Consumers
 		return err
 	})
-	if refused, ok := errors.AsType[*amqp.Error](err); ok && refused.Code == amqp.NotFound {
+	if amqpErr, ok := errors.AsType[*amqp.Error](err); ok && amqpErr.Code == amqp.NotFound {
 		return 0, 0, false, nil // the queue was just deleted
 	}
 	return ready, readers, err == nil, err

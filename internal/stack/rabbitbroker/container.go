@@ -12,24 +12,24 @@ import (
 // These are the configuration files of the official image and of images built like it. advanced.config is written
 // as Erlang terms and overrides the other configuration file.
 const (
-	containedConfig  = "/etc/rabbitmq/advanced.config"
-	containedPlugins = "/etc/rabbitmq/enabled_plugins"
+	containerConfig  = "/etc/rabbitmq/advanced.config"
+	containerPlugins = "/etc/rabbitmq/enabled_plugins"
 )
 
 // containerServer is a managed server in a container.
-type box struct {
+type containerServer struct {
 	*server.Contained
 	password string
 }
 
 // startContainer starts the server in a container, with the same configuration as a local server.
-func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
-	b := box{password: rand.Text()}
+func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
+	b := containerServer{password: rand.Text()}
 	var err error
 	b.Contained, err = server.Contain(ctx, o.Engine, engine.Spec{
 		Name: "rabbitmq", Image: o.Image, Ports: map[int]int{defaultPort: 0, managementPort: 0},
 		Env:   []string{"RABBITMQ_LOGS=-"},
-		Files: map[string]engine.File{containedConfig: b.config(nil), containedPlugins: {Text: []byte(plugins), Mode: 0o644}},
+		Files: map[string]engine.File{containerConfig: b.config(nil), containerPlugins: {Text: []byte(enabledPlugins), Mode: 0o644}},
 		Log:   filepath.Join(o.Dir, "rabbitmq.log"), MaxLog: o.MaxLog, Secrets: []string{b.password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		if r.api == nil {
@@ -45,17 +45,17 @@ func (r *RabbitMQ) contain(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	r.Started, r.trace = b, b.trace
+	r.Started, r.traceOnRestart = b, b.writeConfig
 	return nil
 }
 
 // config returns the configuration file that traces the given virtual hosts. The file is readable by all users,
 // because the server does not run as root. Anyone inside the container may know the password.
-func (b box) config(traced []string) engine.File {
+func (b containerServer) config(traced []string) engine.File {
 	inside := ports{amqp: defaultPort, management: managementPort}
 	return engine.File{Text: []byte(configuration(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}
 }
 
-func (b box) trace(ctx context.Context, vhosts []string) error {
-	return b.Container().WriteFile(ctx, containedConfig, b.config(vhosts))
+func (b containerServer) writeConfig(ctx context.Context, vhosts []string) error {
+	return b.Container().WriteFile(ctx, containerConfig, b.config(vhosts))
 }

@@ -16,49 +16,49 @@ import (
 // deadLetterGraph finds the queues to which RabbitMQ moves messages by itself. A message that expires is
 // dead-lettered, and can reach another queue that has readers. Services build delayed retries in this way. A dead
 // letter that never expires, or has no route, stays where it is.
-type returns struct {
+type deadLetterGraph struct {
 	queues   map[string]queue
 	policies map[string]map[string]any
 	types    map[string]string // exchange types by exchange name
 	bindings []binding
-	routes
+	routingHistory
 }
 
 // routingHistory records, for each queue, the routing keys of the messages that it received and their longest
 // expiration time.
-type routes struct {
-	keys     map[string][]string
-	expiring map[string]time.Duration
+type routingHistory struct {
+	keys          map[string][]string
+	maxExpiration map[string]time.Duration
 }
 
-func newRoutes() routes {
-	return routes{keys: map[string][]string{}, expiring: map[string]time.Duration{}}
+func newRoutingHistory() routingHistory {
+	return routingHistory{keys: map[string][]string{}, maxExpiration: map[string]time.Duration{}}
 }
 
 // record adds a message that the firehose has reported.
-func (r routes) note(m broker.Message, queues []any) {
+func (r routingHistory) record(m broker.Message, queues []any) {
 	for _, q := range queues {
 		name, _ := q.(string)
 		if !slices.Contains(r.keys[name], m.Key) {
 			r.keys[name] = append(r.keys[name], m.Key)
 		}
-		if ms, err := strconv.ParseUint(first(m.Header["expiration"]), 10, 32); err == nil {
-			r.expiring[name] = max(r.expiring[name], time.Duration(ms)*time.Millisecond, 1)
+		if ms, err := strconv.ParseUint(firstValue(m.Header["expiration"]), 10, 32); err == nil {
+			r.maxExpiration[name] = max(r.maxExpiration[name], time.Duration(ms)*time.Millisecond, 1)
 		}
 	}
 }
 
 // addDelayedMessages adds to each consumer the messages that wait in other queues and will be dead-lettered to its
 // queue.
-func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[string]int, consumers []broker.Consumer) error {
-	r := returns{queues: map[string]queue{}, policies: map[string]map[string]any{}, types: map[string]string{}, routes: s.observer.ledger.routesSoFar()}
-	followed := false
+func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, messageCounts map[string]int, consumers []broker.Consumer) error {
+	r := deadLetterGraph{queues: map[string]queue{}, policies: map[string]map[string]any{}, types: map[string]string{}, routingHistory: s.observer.ledger.routingSnapshot()}
+	hasPolicies := false
 	for _, q := range queues {
 		r.queues[q.Name] = q
-		followed = followed || q.Policy != ""
+		hasPolicies = hasPolicies || q.Policy != ""
 	}
-	if followed {
-		policies, err := s.r.api.policies(ctx, s.name)
+	if hasPolicies {
+		policies, err := s.broker.api.policies(ctx, s.name)
 		if err != nil {
 			return err
 		}
@@ -67,13 +67,13 @@ func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[stri
 		}
 	}
 	waiting := slices.DeleteFunc(slices.Clone(queues), func(q queue) bool {
-		_, letters := r.name(q, "dead-letter-exchange")
-		return held[q.Name] == 0 || !letters || r.delay(q) == 0
+		_, deadLetters := r.stringSetting(q, "dead-letter-exchange")
+		return messageCounts[q.Name] == 0 || !deadLetters || r.delay(q) == 0
 	})
 	if len(waiting) == 0 {
 		return nil
 	}
-	exchanges, bindings, err := s.r.api.topology(ctx, s.name)
+	exchanges, bindings, err := s.broker.api.topology(ctx, s.name)
 	if err != nil {
 		return err
 	}
@@ -85,8 +85,8 @@ func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[stri
 		to := map[string]time.Duration{}
 		r.follow(q, 0, to)
 		for i := range consumers {
-			if delay, comes := to[consumers[i].Name]; comes && consumers[i].Name != q.Name {
-				consumers[i].Pending += held[q.Name]
+			if delay, reaches := to[consumers[i].Name]; reaches && consumers[i].Name != q.Name {
+				consumers[i].Pending += messageCounts[q.Name]
 				consumers[i].Delay = max(consumers[i].Delay, delay)
 			}
 		}
@@ -95,38 +95,38 @@ func (s *Stream) addReturning(ctx context.Context, queues []queue, held map[stri
 }
 
 // setting returns a queue's declared argument of that name, or else the value in its policy.
-func (r *returns) setting(q queue, name string) (value any, ok bool) {
+func (r *deadLetterGraph) setting(q queue, name string) (value any, ok bool) {
 	if value, ok = q.Arguments["x-"+name]; !ok {
 		value, ok = r.policies[q.Policy][name]
 	}
 	return value, ok
 }
 
-func (r *returns) name(q queue, setting string) (name string, ok bool) {
+func (r *deadLetterGraph) stringSetting(q queue, setting string) (stringSetting string, ok bool) {
 	value, _ := r.setting(q, setting)
-	name, ok = value.(string)
-	return name, ok
+	stringSetting, ok = value.(string)
+	return stringSetting, ok
 }
 
 // delay returns the longest time until a message in the queue expires, or 0 if messages do not expire there.
-func (r *returns) delay(q queue) time.Duration {
+func (r *deadLetterGraph) delay(q queue) time.Duration {
 	if ms, ok := r.setting(q, "message-ttl"); ok {
 		ms, _ := ms.(float64)
 		return max(time.Duration(ms)*time.Millisecond, 1)
 	}
-	return r.expiring[q.Name]
+	return r.maxExpiration[q.Name]
 }
 
 // follow records every queue that a message can reach by expiring in q and in the queues after q, with the time
 // until it arrives.
-func (r *returns) follow(q queue, before time.Duration, to map[string]time.Duration) {
-	name, ok := r.name(q, "dead-letter-exchange")
+func (r *deadLetterGraph) follow(q queue, before time.Duration, to map[string]time.Duration) {
+	name, ok := r.stringSetting(q, "dead-letter-exchange")
 	delay := r.delay(q)
 	if !ok || delay == 0 {
 		return
 	}
 	keys := r.keys[q.Name]
-	if key, ok := r.name(q, "dead-letter-routing-key"); ok {
+	if key, ok := r.stringSetting(q, "dead-letter-routing-key"); ok {
 		keys = []string{key}
 	}
 	for _, next := range r.route(name, keys, nil) {
@@ -140,16 +140,16 @@ func (r *returns) follow(q queue, before time.Duration, to map[string]time.Durat
 // route lists the queues to which an exchange sends messages with any of the keys. An empty list of keys means
 // that they are unknown, as for messages that were dead-lettered before. The exchanges in visited are not followed
 // again.
-func (r *returns) route(name string, keys, passed []string) (queues []string) {
+func (r *deadLetterGraph) route(name string, keys, visited []string) (queues []string) {
 	for _, b := range r.bindings {
-		if b.Source != name || len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return fits(r.types[name], b.Key, key) }) {
+		if b.Source != name || len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return bindingMatches(r.types[name], b.Key, key) }) {
 			continue
 		}
 		switch {
 		case b.Kind == "queue":
 			queues = append(queues, b.To)
-		case !slices.Contains(passed, b.To):
-			queues = append(queues, r.route(b.To, keys, append(passed, name, b.To))...)
+		case !slices.Contains(visited, b.To):
+			queues = append(queues, r.route(b.To, keys, append(visited, name, b.To))...)
 		}
 	}
 	return queues
@@ -157,29 +157,29 @@ func (r *returns) route(name string, keys, passed []string) (queues []string) {
 
 // bindingMatches reports whether an exchange of the given type sends a message with this key along a binding with
 // this pattern. For types that do not route by key, it assumes so.
-func fits(kind, pattern, key string) bool {
+func bindingMatches(kind, pattern, key string) bool {
 	switch kind {
 	case amqp.ExchangeDirect:
 		return pattern == key
 	case amqp.ExchangeTopic:
-		return matches(strings.Split(pattern, "."), strings.Split(key, "."))
+		return topicMatches(strings.Split(pattern, "."), strings.Split(key, "."))
 	}
 	return true
 }
 
 // topicMatches applies the rules of a topic exchange: * matches one word, and # any number of words.
-func matches(pattern, words []string) bool {
+func topicMatches(pattern, words []string) bool {
 	switch {
 	case len(pattern) == 0:
 		return len(words) == 0
 	case pattern[0] == "#":
-		return matches(pattern[1:], words) || len(words) > 0 && matches(pattern, words[1:])
+		return topicMatches(pattern[1:], words) || len(words) > 0 && topicMatches(pattern, words[1:])
 	}
-	return len(words) > 0 && (pattern[0] == "*" || pattern[0] == words[0]) && matches(pattern[1:], words[1:])
+	return len(words) > 0 && (pattern[0] == "*" || pattern[0] == words[0]) && topicMatches(pattern[1:], words[1:])
 }
 
-func (l *ledger) routesSoFar() routes {
+func (l *ledger) routingSnapshot() routingHistory {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return routes{keys: maps.Clone(l.routes.keys), expiring: maps.Clone(l.routes.expiring)}
+	return routingHistory{keys: maps.Clone(l.routing.keys), maxExpiration: maps.Clone(l.routing.maxExpiration)}
 }

@@ -73,7 +73,7 @@ func TestTopics(t *testing.T) {
 		"a":       {"a": true, "": false},
 	} {
 		for key, want := range keys {
-			if fits(amqp.ExchangeTopic, pattern, key) != want {
+			if bindingMatches(amqp.ExchangeTopic, pattern, key) != want {
 				t.Errorf("%q gets %q: %v", pattern, key, !want)
 			}
 		}
@@ -118,8 +118,8 @@ func testQuorum(t *testing.T, r *RabbitMQ) {
 	if _, err := client(t, s).QueueDeclare("usual", true, false, false, false, amqp.Table{amqp.QueueTypeArg: amqp.QueueTypeQuorum}); err != nil {
 		t.Error(err)
 	}
-	const more = usualLimit + 10
-	for queue, want := range map[string]int{"classic": more, "usual": usualLimit + 1, "few": 3} {
+	const more = defaultDeliveryLimit + 10
+	for queue, want := range map[string]int{"classic": more, "usual": defaultDeliveryLimit + 1, "few": 3} {
 		if got := deliveries(t, s, queue, more); got != want {
 			t.Errorf("%s delivers %d times, want %d", queue, got, want)
 		}

@@ -11,7 +11,7 @@ import (
 // Drop deletes a virtual host that a killed harness has left on an external server.
 func Drop(ctx context.Context, vhost server.Thing) error {
 	var r RabbitMQ
-	if err := r.find(vhost.URL); err != nil {
+	if err := r.useExternal(vhost.URL); err != nil {
 		return err
 	}
 	defer r.api.close()

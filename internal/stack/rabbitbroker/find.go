@@ -22,7 +22,7 @@ const debianServer = "/usr/lib/rabbitmq/bin/" + serverProgram
 
 // commonInstallDirs lists folders that may not be on the PATH: those of Homebrew, of the generic archive, and of
 // Erlang.
-func usualPlaces() []string {
+func commonInstallDirs() []string {
 	return []string{
 		"/opt/homebrew/sbin", "/opt/homebrew/opt/rabbitmq/sbin", "/opt/homebrew/bin",
 		"/usr/local/sbin", "/usr/local/opt/rabbitmq/sbin", "/usr/local/bin",

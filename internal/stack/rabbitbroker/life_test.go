@@ -220,7 +220,7 @@ func TestWrongURLs(t *testing.T) {
 
 func TestDefaultsOfAURL(t *testing.T) {
 	var r RabbitMQ
-	if err := r.find("amqp://h"); err != nil || r.URL() != "amqp://guest:guest@h:5672" || r.api.base.String() != "http://h:15672" {
+	if err := r.useExternal("amqp://h"); err != nil || r.URL() != "amqp://guest:guest@h:5672" || r.api.base.String() != "http://h:15672" {
 		t.Errorf("got %s and %s, %v", r.URL(), r.api.base, err)
 	}
 	r.address.User = url.UserPassword("u@", "p/")

@@ -13,7 +13,7 @@ import (
 // parseTrace rebuilds a message from the firehose's copy. For a publish it also returns the queues that the
 // message was routed to. The copy has the original body, and carries the route and the properties as headers
 // (rabbit_trace.erl, tap_in and msg_to_table).
-func traced(d amqp.Delivery) (m broker.Message, queues []any) {
+func parseTrace(d amqp.Delivery) (m broker.Message, queues []any) {
 	exchange, _ := d.Headers["exchange_name"].(string)
 	keys, _ := d.Headers["routing_keys"].([]any)
 	properties, _ := d.Headers["properties"].(amqp.Table)

@@ -23,7 +23,7 @@ const (
 	// connects.
 	observerQueue = server.Prefix + "observer"
 	// markerTimeout limits the wait for a marker if the context has no earlier deadline.
-	settlePatience = 30 * time.Second
+	markerTimeout = 30 * time.Second
 	// heartbeat is the heartbeat interval of the observer's connection. If the broker stalls for twice as long,
 	// the connection ends and the ledger records a gap.
 	heartbeat = 30 * time.Second
@@ -31,48 +31,48 @@ const (
 
 // observer reads the firehose of a virtual host into a ledger.
 type observer struct {
-	v      *vhost
+	vhost  *vhost
 	ledger ledger
 
-	mu     sync.Mutex // held while connecting
-	conn   *amqp.Connection
-	ch     *amqp.Channel
-	over   chan struct{} // closed when the connection's last copy is in the ledger
-	closed bool
+	mu           sync.Mutex // held while connecting
+	conn         *amqp.Connection
+	ch           *amqp.Channel
+	disconnected chan struct{} // closed when the connection's last copy is in the ledger
+	closed       bool
 }
 
 func newObserver(v *vhost) *observer {
-	return &observer{v: v, ledger: ledger{marks: newMarks(), routes: newRoutes(), read: map[string]time.Time{}, waiting: map[string]chan bool{}}}
+	return &observer{vhost: v, ledger: ledger{fingerprints: newFingerprints(), routing: newRoutingHistory(), lastDelivery: map[string]time.Time{}, markerWaiters: map[string]chan bool{}}}
 }
 
 // ensureConnected connects unless the observer has a live connection.
-func (o *observer) ensure(ctx context.Context) error {
+func (o *observer) ensureConnected(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed {
-		return fmt.Errorf("observe the virtual host %s: it is dropped", o.v.name)
+		return fmt.Errorf("observe the virtual host %s: it is dropped", o.vhost.name)
 	}
 	if o.conn != nil {
 		select {
-		case <-o.over:
+		case <-o.disconnected:
 		default:
 			return nil
 		}
 	}
 	if err := o.connect(ctx); err != nil {
-		return fmt.Errorf("observe the virtual host %s: %w", o.v.name, err)
+		return fmt.Errorf("observe the virtual host %s: %w", o.vhost.name, err)
 	}
 	return nil
 }
 
 func (o *observer) connect(ctx context.Context) (err error) {
-	conn, err := o.v.r.dial(ctx, o.v.name)
+	conn, err := o.vhost.broker.dial(ctx, o.vhost.name)
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			_ = conn.CloseDeadline(time.Now().Add(closePatience))
+			_ = conn.CloseDeadline(time.Now().Add(closeTimeout))
 		}
 	}()
 	ch, err := conn.Channel()
@@ -92,17 +92,17 @@ func (o *observer) connect(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	over := make(chan struct{})
+	disconnected := make(chan struct{})
 	// This goroutine ends with the connection. Whoever closes the connection waits for it.
 	go func() {
-		defer close(over)
+		defer close(disconnected)
 		for d := range copies {
-			o.ledger.take(d)
+			o.ledger.handle(d)
 		}
 		// Some copies may not have arrived.
-		o.ledger.lost()
+		o.ledger.recordGap()
 	}()
-	o.conn, o.ch, o.over = conn, ch, over
+	o.conn, o.ch, o.disconnected = conn, ch, disconnected
 	return nil
 }
 
@@ -132,44 +132,44 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 // catchUp waits until the ledger has everything that was published before the call. It publishes a marker to the
 // observer's queue. Like any message the marker passes the firehose, so its copy must arrive before the marker
 // itself.
-func (o *observer) settle(ctx context.Context) error {
-	if err := o.ensure(ctx); err != nil {
+func (o *observer) catchUp(ctx context.Context) error {
+	if err := o.ensureConnected(ctx); err != nil {
 		return err
 	}
 	o.mu.Lock()
-	ch, over := o.ch, o.over
+	ch, disconnected := o.ch, o.disconnected
 	o.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, settlePatience)
+	ctx, cancel := context.WithTimeout(ctx, markerTimeout)
 	defer cancel()
-	id, come := o.ledger.expect()
-	defer o.ledger.forget(id)
+	id, arrived := o.ledger.expectMarker()
+	defer o.ledger.forgetMarker(id)
 	if err := ch.PublishWithContext(ctx, "", observerQueue, false, false, amqp.Publishing{MessageId: id}); err != nil {
-		return fmt.Errorf("publish a marker to the virtual host %s: %w", o.v.name, err)
+		return fmt.Errorf("publish a marker to the virtual host %s: %w", o.vhost.name, err)
 	}
 	select {
-	case traced := <-come:
+	case traced := <-arrived:
 		if traced {
 			return nil
 		}
 		// Someone has switched tracing off, or has restarted an external server.
-		if err := o.v.r.api.trace(ctx, o.v.name); err != nil {
-			return fmt.Errorf("trace the virtual host %s again: %w", o.v.name, err)
+		if err := o.vhost.broker.api.enableTracing(ctx, o.vhost.name); err != nil {
+			return fmt.Errorf("trace the virtual host %s again: %w", o.vhost.name, err)
 		}
-		o.v.r.Options.Log.Warn("the broker had stopped to trace what is published", "vhost", o.v.name)
-		o.ledger.lost()
+		o.vhost.broker.Options.Log.Warn("the broker had stopped to trace what is published", "vhost", o.vhost.name)
+		o.ledger.recordGap()
 		return nil
-	case <-over:
+	case <-disconnected:
 		return errors.New("the connection to the broker ended while its ledger was read")
 	case <-ctx.Done():
-		return fmt.Errorf("wait for a marker in the virtual host %s: %w", o.v.name, ctx.Err())
+		return fmt.Errorf("wait for a marker in the virtual host %s: %w", o.vhost.name, ctx.Err())
 	}
 }
 
 // drainAfterKill waits until the ledger has everything that the killed server had sent.
-func (o *observer) bereft() {
+func (o *observer) drainAfterKill() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.end()
+	o.awaitDisconnect()
 }
 
 // close stops the observer for good.
@@ -178,21 +178,21 @@ func (o *observer) close() {
 	defer o.mu.Unlock()
 	o.closed = true
 	if o.conn != nil {
-		_ = o.conn.CloseDeadline(time.Now().Add(closePatience)) // the connection may be closed already
+		_ = o.conn.CloseDeadline(time.Now().Add(closeTimeout)) // the connection may be closed already
 	}
-	o.end()
+	o.awaitDisconnect()
 }
 
 // awaitDisconnect waits for a closing connection to end. The caller holds the lock.
-func (o *observer) end() {
+func (o *observer) awaitDisconnect() {
 	if o.conn == nil {
 		return
 	}
 	select {
-	case <-o.over:
-	case <-time.After(closePatience):
+	case <-o.disconnected:
+	case <-time.After(closeTimeout):
 		_ = o.conn.CloseDeadline(time.Now())
-		<-o.over
+		<-o.disconnected
 	}
 	o.conn, o.ch = nil, nil
 }

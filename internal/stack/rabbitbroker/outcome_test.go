@@ -12,17 +12,17 @@ import (
 
 // send publishes as a client does whose connection is watched. What it returns tells the stream what
 // that showed.
-func send(t *testing.T, s *Stream, ch *amqp.Channel, exchange, key, data string, inTransaction bool) (became func(bool)) {
+func send(t *testing.T, s *Stream, ch *amqp.Channel, exchange, key, data string, inTransaction bool) (resolve func(bool)) {
 	t.Helper()
 	m := broker.Message{Topic: exchange, Key: key, Data: []byte(data)}
 	if exchange == "" {
 		m.Topic = key
 	}
-	became = s.Sent(m, inTransaction)
+	resolve = s.Sent(m, inTransaction)
 	if err := ch.PublishWithContext(t.Context(), exchange, key, false, false, amqp.Publishing{Body: m.Data}); err != nil {
 		t.Fatal(err)
 	}
-	return became
+	return resolve
 }
 
 func wantLog(t *testing.T, s *Stream, open bool, want ...string) {
@@ -75,12 +75,12 @@ func testRefusals(t *testing.T, r *RabbitMQ) {
 	answers := ch.NotifyPublish(make(chan amqp.Confirmation, 1))
 	attempt := func(exchange, key, data string, ack bool) (tell func()) {
 		t.Helper()
-		became := send(t, s, ch, exchange, key, data, false)
+		resolve := send(t, s, ch, exchange, key, data, false)
 		answer := <-answers
 		if answer.Ack != ack {
 			t.Fatalf("%s: acknowledged: %v", data, answer.Ack)
 		}
-		return func() { became(answer.Ack) }
+		return func() { resolve(answer.Ack) }
 	}
 	attempt("", "narrow", "taken", true)()
 	refused := attempt("", "narrow", "refused", false)

@@ -40,9 +40,9 @@ const (
 type RabbitMQ struct {
 	broker.Base
 	address *url.URL // with credentials, without a virtual host
-	api     *api
+	api     *managementAPI
 	// traceOnRestart makes a managed server trace these virtual hosts from the beginning of its next start.
-	trace func(ctx context.Context, vhosts []string) error
+	traceOnRestart func(ctx context.Context, vhosts []string) error
 
 	// Background work ends with ctx, and Close waits for it.
 	work    sync.WaitGroup
@@ -51,7 +51,7 @@ type RabbitMQ struct {
 
 	mu     sync.Mutex
 	vhosts map[string]*vhost // all existing virtual hosts, including the spare one
-	spare  *making           // the virtual host prepared for the next trial, or nil
+	spare  *pendingVhost     // the virtual host prepared for the next trial, or nil
 	closed bool
 }
 
@@ -68,9 +68,9 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	var err error
 	switch {
 	case o.URL != "":
-		err = r.find(o.URL)
+		err = r.useExternal(o.URL)
 	case o.Engine != nil:
-		err = r.contain(ctx, o)
+		err = r.startContainer(ctx, o)
 	default:
 		err = r.startChild(ctx, o, portsOf)
 	}
@@ -81,7 +81,7 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	if r.ServerVersion, err = r.api.version(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its version: %w", r.Addr(), err), r.Close())
 	}
-	r.prepare()
+	r.prepareSpare()
 	return r, nil
 }
 
@@ -97,15 +97,15 @@ func (r *RabbitMQ) setManagedAddresses(addr, management, password string) {
 }
 
 // useExternal reads the URL of an external server.
-func (r *RabbitMQ) find(text string) error {
-	wrong := func(what string) error {
+func (r *RabbitMQ) useExternal(text string) error {
+	invalid := func(what string) error {
 		shown, _, _ := strings.Cut(text, "?") // the query may contain a password
 		return fmt.Errorf("read the broker's URL %s: %s: write it as amqp://user:password@host:port/?%s=http://host:%d",
 			server.RedactURL(shown), what, managementKey, managementPort)
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" {
-		return wrong("it is none") // the parse error would quote the URL
+		return invalid("it is none") // the parse error would quote the URL
 	}
 	if u.User == nil {
 		u.User = url.UserPassword("guest", "guest") // the defaults of the AMQP URI
@@ -113,10 +113,10 @@ func (r *RabbitMQ) find(text string) error {
 	management := &url.URL{Scheme: "http", Host: net.JoinHostPort(u.Hostname(), strconv.Itoa(managementPort))}
 	if where := u.Query().Get(managementKey); where != "" {
 		if management, err = url.Parse(where); err != nil || management.Host == "" {
-			return wrong("the address of the management API is none")
+			return invalid("the address of the management API is none")
 		}
 		if management.User != nil {
-			return wrong("the management API is asked with the broker's own credentials")
+			return invalid("the management API is asked with the broker's own credentials")
 		}
 	}
 	r.setAddresses(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(defaultPort))), management, u.User)
@@ -137,8 +137,8 @@ func (r *RabbitMQ) Kill() error {
 	if err := r.Life.Kill(); err != nil {
 		return err
 	}
-	for _, v := range r.living() {
-		v.observer.bereft()
+	for _, v := range r.currentVhosts() {
+		v.observer.drainAfterKill()
 	}
 	return nil
 }
@@ -150,33 +150,33 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	if err := r.Kill(); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
-	living := r.living()
-	names := make([]string, len(living))
-	for i, v := range living {
+	vhosts := r.currentVhosts()
+	names := make([]string, len(vhosts))
+	for i, v := range vhosts {
 		names[i] = v.name
 	}
-	if err := errors.Join(r.trace(ctx, names), r.Life.Restart(ctx)); err != nil {
+	if err := errors.Join(r.traceOnRestart(ctx, names), r.Life.Restart(ctx)); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
-	for _, v := range living {
+	for _, v := range vhosts {
 		if !v.used.Load() {
 			continue // the spare virtual host may not exist yet, and takeVhost reconnects its observer
 		}
-		if err := v.observer.ensure(ctx); err != nil {
+		if err := v.observer.ensureConnected(ctx); err != nil {
 			return fmt.Errorf("restart: %w", err)
 		}
 	}
 	return nil
 }
 
-func (r *RabbitMQ) living() []*vhost {
+func (r *RabbitMQ) currentVhosts() []*vhost {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.vhosts))
 }
 
 // closeTimeout limits closing a connection, and the cleanup on an external server.
-const closePatience = 10 * time.Second
+const closeTimeout = 10 * time.Second
 
 // Close stops a managed server. On an external server it removes the spare virtual host.
 func (r *RabbitMQ) Close() error {
@@ -190,11 +190,11 @@ func (r *RabbitMQ) Close() error {
 	defer r.api.close()
 	err := r.End()
 	if !r.Own() && spare != nil && spare.vhost != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 		defer cancel()
 		err = spare.vhost.drop(ctx)
 	}
-	for _, v := range r.living() {
+	for _, v := range r.currentVhosts() {
 		v.observer.close()
 	}
 	return err

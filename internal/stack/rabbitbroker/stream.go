@@ -22,45 +22,45 @@ const defaultExchange = "events"
 // Stream is the virtual host of one trial, with its exchanges and queues.
 type Stream struct {
 	*vhost
-	topics []string
-	kind   string // the type of the exchanges
-	queues []string
-	quorum map[string]int
+	topics       []string
+	exchangeType string // the type of the exchanges
+	queues       []string
+	quorum       map[string]int
 }
 
 // NewStream returns a virtual host that contains only the layout. Each topic becomes a durable exchange, and a
 // layout without topics gets [defaultExchange]. Exchanges whose names begin with amq. exist already. Each queue is
 // durable and is bound to all the exchanges with the key #. The caller drops the stream.
 func (r *RabbitMQ) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	v, err := r.vhost(ctx)
+	v, err := r.takeVhost(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), kind: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), quorum: l.Quorum}
+	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), quorum: l.Quorum}
 	if len(s.topics) == 0 {
 		s.topics = []string{defaultExchange}
 	}
-	if err := errors.Join(s.limit(ctx), s.lay()); err != nil {
+	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
 		return nil, errors.Join(fmt.Errorf("lay out the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
 	}
 	v.used.Store(true)
-	r.prepare()
+	r.prepareSpare()
 	return s, nil
 }
 
 // declareLayout declares the exchanges, queues and bindings.
-func (s *Stream) lay() error {
+func (s *Stream) declareLayout() error {
 	return s.observer.withChannel(func(ch *amqp.Channel) error {
 		for _, name := range s.topics {
 			if strings.HasPrefix(name, "amq.") {
 				continue
 			}
-			if err := ch.ExchangeDeclare(name, s.kind, true, false, false, false, nil); err != nil {
+			if err := ch.ExchangeDeclare(name, s.exchangeType, true, false, false, false, nil); err != nil {
 				return fmt.Errorf("make the exchange %s: %w", name, err)
 			}
 		}
 		for _, queue := range s.queues {
-			if _, err := ch.QueueDeclare(queue, true, false, false, false, s.arguments(queue)); err != nil {
+			if _, err := ch.QueueDeclare(queue, true, false, false, false, s.queueArguments(queue)); err != nil {
 				return fmt.Errorf("make the queue %s: %w", queue, err)
 			}
 			for _, name := range s.topics {
@@ -75,7 +75,7 @@ func (s *Stream) lay() error {
 
 // queueArguments returns the arguments with which a queue is declared. A client that declares the queue again must
 // give the same arguments.
-func (s *Stream) arguments(queue string) amqp.Table {
+func (s *Stream) queueArguments(queue string) amqp.Table {
 	limit, quorum := s.quorum[queue]
 	switch {
 	case !quorum:
@@ -87,11 +87,11 @@ func (s *Stream) arguments(queue string) amqp.Table {
 }
 
 // defaultDeliveryLimit is the default of RabbitMQ 4. Earlier versions had no limit.
-const usualLimit = 20
+const defaultDeliveryLimit = 20
 
 // applyDeliveryLimit gives the default limit to the layout's quorum queues that have no other. It uses a policy,
 // because clients would have to repeat an argument when they declare the queue.
-func (s *Stream) limit(ctx context.Context) error {
+func (s *Stream) applyDeliveryLimit(ctx context.Context) error {
 	var names []string
 	for name, limit := range s.quorum {
 		if limit == 0 {
@@ -101,8 +101,8 @@ func (s *Stream) limit(ctx context.Context) error {
 	if len(names) == 0 {
 		return nil
 	}
-	usual := policy{Pattern: "^(" + strings.Join(names, "|") + ")$", ApplyTo: "queues", Definition: map[string]any{"delivery-limit": usualLimit}}
-	return s.r.api.setPolicy(ctx, s.name, server.Application, usual)
+	limitPolicy := policy{Pattern: "^(" + strings.Join(names, "|") + ")$", ApplyTo: "queues", Definition: map[string]any{"delivery-limit": defaultDeliveryLimit}}
+	return s.broker.api.setPolicy(ctx, s.name, server.Application, limitPolicy)
 }
 
 // Name returns the name of the virtual host.
@@ -116,7 +116,7 @@ func (s *Stream) Topic() string { return s.topics[0] }
 
 // Address implements [broker.Stream]. The URL includes the virtual host.
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.AddressOf(s.r.addressOf(s.name, addr))
+	return broker.AddressOf(s.broker.addressOf(s.name, addr))
 }
 
 // ForceRedelivery does nothing. RabbitMQ redelivers a message only when the consumer's connection ends.
@@ -142,10 +142,10 @@ func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
 // Missing gets one position for everything that may have been published until the observer reconnects. The
 // firehose also cuts a timestamp header to 32 bits.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
-	if err := s.observer.settle(ctx); err != nil {
+	if err := s.observer.catchUp(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of the virtual host %s: %w", s.name, err)
 	}
-	return s.observer.ledger.from(from), nil
+	return s.observer.ledger.logFrom(from), nil
 }
 
 // RemoveMembers does nothing, because RabbitMQ has no consumer groups.

@@ -14,7 +14,7 @@ const trimmedFolder = "server"
 // linkNeededPlugins creates trimmedFolder. RabbitMQ loads about 1500 modules at its start, and Erlang searches the
 // folders of all plugins for each of them. A package has about seventy plugins. Without most of them, the start
 // takes a quarter less processor time.
-func (c *child) trim() error {
+func (c *child) linkNeededPlugins() error {
 	script, err := filepath.EvalSymlinks(c.programs.server)
 	if err != nil {
 		return err
@@ -76,15 +76,15 @@ func neededPlugins(dir string) ([]string, error) {
 }
 
 var (
-	applicationLists = regexp.MustCompile(`applications\s*,\s*\[([^\]]*)\]`) // also matches included_applications and optional_applications
-	atoms            = regexp.MustCompile(`[a-z][a-z0-9_]*`)
+	applicationsPattern = regexp.MustCompile(`applications\s*,\s*\[([^\]]*)\]`) // also matches included_applications and optional_applications
+	atomPattern         = regexp.MustCompile(`[a-z][a-z0-9_]*`)
 )
 
 // applicationsOf returns the applications that an .app file depends on.
 func applicationsOf(text string) []string {
 	var names []string
-	for _, list := range applicationLists.FindAllStringSubmatch(text, -1) {
-		names = append(names, atoms.FindAllString(list[1], -1)...)
+	for _, list := range applicationsPattern.FindAllStringSubmatch(text, -1) {
+		names = append(names, atomPattern.FindAllString(list[1], -1)...)
 	}
 	return names
 }

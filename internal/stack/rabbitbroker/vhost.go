@@ -10,14 +10,14 @@ import (
 // vhost is a virtual host that the harness created, with its ledger.
 type vhost struct {
 	name     string
-	r        *RabbitMQ
+	broker   *RabbitMQ
 	observer *observer
 	release  func()      // cancels the guard's task to drop it
 	used     atomic.Bool // a stream uses it
 }
 
 // pendingVhost is a virtual host that is being created.
-type making struct {
+type pendingVhost struct {
 	done  chan struct{} // closed when the other fields are set
 	vhost *vhost
 	err   error
@@ -25,13 +25,13 @@ type making struct {
 
 // prepareSpare creates the next virtual host in the background. Creating one takes a fifth of a second, and a
 // trial takes only a tenth.
-func (r *RabbitMQ) prepare() {
+func (r *RabbitMQ) prepareSpare() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed || r.spare != nil {
 		return
 	}
-	m := &making{done: make(chan struct{})}
+	m := &pendingVhost{done: make(chan struct{})}
 	r.spare = m
 	r.work.Go(func() {
 		defer close(m.done)
@@ -40,7 +40,7 @@ func (r *RabbitMQ) prepare() {
 }
 
 // goBackground starts work that Close waits for. It returns false if Close has already been called.
-func (r *RabbitMQ) background(do func(context.Context)) bool {
+func (r *RabbitMQ) goBackground(do func(context.Context)) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.closed {
@@ -51,7 +51,7 @@ func (r *RabbitMQ) background(do func(context.Context)) bool {
 
 // takeVhost returns the spare virtual host. If preparing that one failed, as it does while the server is down,
 // takeVhost creates a new one.
-func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
+func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
 	m, closed := r.spare, r.closed
 	r.mu.Unlock()
@@ -72,7 +72,7 @@ func (r *RabbitMQ) vhost(ctx context.Context) (*vhost, error) {
 		r.mu.Unlock()
 		if mine && m.err == nil {
 			// The server may have been restarted since the spare was created.
-			if err := m.vhost.observer.ensure(ctx); err != nil {
+			if err := m.vhost.observer.ensureConnected(ctx); err != nil {
 				return nil, errors.Join(err, m.vhost.drop(ctx))
 			}
 			m.vhost.observer.ledger.reset()
@@ -87,20 +87,20 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &vhost{name: name, r: r, release: release}
+	v := &vhost{name: name, broker: r, release: release}
 	v.observer = newObserver(v)
 	// Register the virtual host before creating it, so that a server that restarts meanwhile traces it too.
-	v.remember()
+	v.register()
 	err = r.api.makeVhost(ctx, v.name)
 	if err == nil {
-		err = v.observer.ensure(ctx)
+		err = v.observer.ensureConnected(ctx)
 	}
 	if err != nil {
 		// If this drop fails, the remains go with the managed server or the guard removes them.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closePatience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
 		_ = v.drop(ctx)
-		v.forget()
+		v.unregister()
 		return nil, fmt.Errorf("make the virtual host %s: %w", v.name, err)
 	}
 	return v, nil
@@ -109,41 +109,41 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 // drop removes the virtual host. A second call does nothing. On a managed server the removal runs in the
 // background, because it takes as long as a trial and any remains go with the server.
 func (v *vhost) drop(ctx context.Context) error {
-	if !v.forget() {
+	if !v.unregister() {
 		return nil
 	}
-	if v.r.Own() {
-		going := v.r.background(func(ctx context.Context) {
+	if v.broker.Own() {
+		started := v.broker.goBackground(func(ctx context.Context) {
 			v.observer.close()
-			if err := v.r.api.dropVhost(ctx, v.name); err != nil {
-				v.r.Options.Log.Debug("a virtual host is left until the broker ends", "vhost", v.name, "err", err)
+			if err := v.broker.api.dropVhost(ctx, v.name); err != nil {
+				v.broker.Options.Log.Debug("a virtual host is left until the broker ends", "vhost", v.name, "err", err)
 			}
 		})
-		if !going {
+		if !started {
 			v.observer.close()
 		}
 		return nil
 	}
 	v.observer.close()
-	if err := v.r.api.dropVhost(ctx, v.name); err != nil {
-		v.remember() // allows another attempt; otherwise the guard drops it
+	if err := v.broker.api.dropVhost(ctx, v.name); err != nil {
+		v.register() // allows another attempt; otherwise the guard drops it
 		return fmt.Errorf("drop the virtual host %s: %w", v.name, err)
 	}
 	v.release()
 	return nil
 }
 
-func (v *vhost) remember() {
-	v.r.mu.Lock()
-	defer v.r.mu.Unlock()
-	v.r.vhosts[v.name] = v
+func (v *vhost) register() {
+	v.broker.mu.Lock()
+	defer v.broker.mu.Unlock()
+	v.broker.vhosts[v.name] = v
 }
 
 // unregister reports whether the virtual host was registered.
-func (v *vhost) forget() bool {
-	v.r.mu.Lock()
-	defer v.r.mu.Unlock()
-	_, known := v.r.vhosts[v.name]
-	delete(v.r.vhosts, v.name)
+func (v *vhost) unregister() bool {
+	v.broker.mu.Lock()
+	defer v.broker.mu.Unlock()
+	_, known := v.broker.vhosts[v.name]
+	delete(v.broker.vhosts, v.name)
 	return known
 }
