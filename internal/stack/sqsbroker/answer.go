@@ -11,28 +11,28 @@ import (
 type answer struct {
 	MessageID string `json:"MessageId"` // the id of the sent message
 	// Successful and Failed are the entries of a batch, each with its id. Messages are the received messages.
-	Successful, Failed, Messages []part
+	Successful, Failed, Messages []resultEntry
 }
 
-type part struct {
+type resultEntry struct {
 	ID            string `json:"Id"`
 	MessageID     string `json:"MessageId"`
 	ReceiptHandle string
 }
 
 // parseAnswer parses the response to a call, in either protocol.
-func answerOf(c *call, said []byte) (*answer, error) {
+func parseAnswer(c *call, body []byte) (*answer, error) {
 	a := new(answer)
-	said = bytes.TrimSpace(said)
-	if c.action != send && c.action != receive && c.action != remove && c.action != change || len(said) == 0 {
+	body = bytes.TrimSpace(body)
+	if c.action != actionSend && c.action != actionReceive && c.action != actionDelete && c.action != actionChangeVisibility || len(body) == 0 {
 		return a, nil
 	}
-	var root element
+	var root xmlElement
 	var err error
-	if isJSON(said) {
-		err = json.Unmarshal(said, a)
-	} else if err = xml.Unmarshal(said, &root); err == nil {
-		a.fill(&root)
+	if isJSON(body) {
+		err = json.Unmarshal(body, a)
+	} else if err = xml.Unmarshal(body, &root); err == nil {
+		a.fillFromXML(&root)
 	}
 	if err != nil {
 		return a, fmt.Errorf("read the answer to %s: %w", c.action, err)
@@ -41,13 +41,13 @@ func answerOf(c *call, said []byte) (*answer, error) {
 }
 
 // xmlElement is any XML element.
-type element struct {
+type xmlElement struct {
 	XMLName xml.Name
-	Text    string    `xml:",chardata"`
-	Inner   []element `xml:",any"`
+	Text    string       `xml:",chardata"`
+	Inner   []xmlElement `xml:",any"`
 }
 
-func (e *element) text(name string) string {
+func (e *xmlElement) childText(name string) string {
 	for i := range e.Inner {
 		if e.Inner[i].XMLName.Local == name {
 			return e.Inner[i].Text
@@ -57,8 +57,8 @@ func (e *element) text(name string) string {
 }
 
 // fillFromXML copies the results in an element and its descendants into the answer.
-func (a *answer) fill(e *element) {
-	p := part{ID: e.text("Id"), MessageID: e.text("MessageId"), ReceiptHandle: e.text("ReceiptHandle")}
+func (a *answer) fillFromXML(e *xmlElement) {
+	p := resultEntry{ID: e.childText("Id"), MessageID: e.childText("MessageId"), ReceiptHandle: e.childText("ReceiptHandle")}
 	switch e.XMLName.Local {
 	case "SendMessageResult":
 		a.MessageID = p.MessageID
@@ -70,7 +70,7 @@ func (a *answer) fill(e *element) {
 		a.Messages = append(a.Messages, p)
 	default:
 		for i := range e.Inner {
-			a.fill(&e.Inner[i])
+			a.fillFromXML(&e.Inner[i])
 		}
 	}
 }

@@ -15,13 +15,13 @@ import (
 
 // The actions that the gateway needs to understand. A batch action has the same name plus "Batch".
 const (
-	send      = "SendMessage"
-	receive   = "ReceiveMessage"
-	remove    = "DeleteMessage"
-	change    = "ChangeMessageVisibility"
-	create    = "CreateQueue"
-	configure = "SetQueueAttributes"
-	locate    = "GetQueueUrl"
+	actionSend             = "SendMessage"
+	actionReceive          = "ReceiveMessage"
+	actionDelete           = "DeleteMessage"
+	actionChangeVisibility = "ChangeMessageVisibility"
+	actionCreateQueue      = "CreateQueue"
+	actionSetAttributes    = "SetQueueAttributes"
+	actionGetQueueURL      = "GetQueueUrl"
 )
 
 // call holds the parts of a request that the gateway needs.
@@ -30,12 +30,12 @@ type call struct {
 	batch  bool
 
 	QueueURL string `json:"QueueUrl"`
-	item
-	Entries []item
+	requestEntry
+	Entries []requestEntry
 	// The query protocol has these names for Entries.
-	Sends   []item `json:"SendMessageBatchRequestEntry"`
-	Deletes []item `json:"DeleteMessageBatchRequestEntry"`
-	Changes []item `json:"ChangeMessageVisibilityBatchRequestEntry"`
+	Sends   []requestEntry `json:"SendMessageBatchRequestEntry"`
+	Deletes []requestEntry `json:"DeleteMessageBatchRequestEntry"`
+	Changes []requestEntry `json:"ChangeMessageVisibilityBatchRequestEntry"`
 
 	// These fields describe a queue that is created, changed or looked up.
 	QueueName  string
@@ -44,26 +44,26 @@ type call struct {
 }
 
 // requestEntry is the part of a request that concerns one message.
-type item struct {
+type requestEntry struct {
 	ID                string `json:"Id"`
 	MessageBody       string
 	MessageGroupID    string `json:"MessageGroupId"`
 	ReceiptHandle     string
 	VisibilityTimeout json.Number
-	MessageAttributes map[string]value
+	MessageAttributes map[string]attributeValue
 	// MessageAttribute is MessageAttributes in the query protocol.
 	MessageAttribute []struct {
 		Name  string
-		Value value
+		Value attributeValue
 	}
 }
 
-type value struct {
+type attributeValue struct {
 	StringValue string
 	BinaryValue []byte
 }
 
-func (v value) text() string {
+func (v attributeValue) text() string {
 	if v.BinaryValue != nil {
 		return string(v.BinaryValue)
 	}
@@ -71,7 +71,7 @@ func (v value) text() string {
 }
 
 // header returns the message attributes as text, or nil if there are none.
-func (i *item) header() map[string][]string {
+func (i *requestEntry) header() map[string][]string {
 	if len(i.MessageAttributes)+len(i.MessageAttribute) == 0 {
 		return nil
 	}
@@ -100,25 +100,25 @@ func isFIFO(queue string) bool { return strings.HasSuffix(queue, ".fifo") }
 // isJSON reports whether a request or response uses the JSON protocol.
 func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) }
 
-func (c *call) sends() bool { return c.action == send }
+func (c *call) isSend() bool { return c.action == actionSend }
 
 // isSerialized reports whether the gateway forwards only one such call at a time.
-func (c *call) alone() bool { return c.sends() || c.action == create }
+func (c *call) isSerialized() bool { return c.isSend() || c.action == actionCreateQueue }
 
 // addsNothing reports whether the call can add neither a message nor a queue.
-func (c *call) takes() bool {
+func (c *call) addsNothing() bool {
 	switch c.action {
-	case receive, remove, change, locate, "GetQueueAttributes", "ListQueues":
+	case actionReceive, actionDelete, actionChangeVisibility, actionGetQueueURL, "GetQueueAttributes", "ListQueues":
 		return true
 	}
 	return false
 }
 
 // queue returns the name of the queue that the call addresses.
-func (c *call) queue() string { return nameOf(c.QueueURL) }
+func (c *call) queue() string { return queueNameOf(c.QueueURL) }
 
 // queueNameOf returns the last part of a queue's URL.
-func nameOf(address string) string {
+func queueNameOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || address == "" {
 		return ""
@@ -127,15 +127,15 @@ func nameOf(address string) string {
 }
 
 // entries returns the entries of a batch, or the single entry of a plain request.
-func (c *call) items() []item {
+func (c *call) entries() []requestEntry {
 	if !c.batch {
-		return []item{c.item}
+		return []requestEntry{c.requestEntry}
 	}
 	return slices.Concat(c.Entries, c.Sends, c.Deletes, c.Changes)
 }
 
 // parseCall parses a request in either protocol. The result may have its action set even if there is an error.
-func callOf(r *http.Request, body []byte) (*call, error) {
+func parseCall(r *http.Request, body []byte) (*call, error) {
 	c := new(call)
 	_, action, named := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	if !named {
@@ -149,13 +149,13 @@ func callOf(r *http.Request, body []byte) (*call, error) {
 		if action = form.Get("Action"); form.Get("QueueUrl") == "" {
 			form.Set("QueueUrl", r.URL.Path) // some clients send the request to the queue's URL instead
 		}
-		if body, err = json.Marshal(treeOf(form)); err != nil {
+		if body, err = json.Marshal(formToTree(form)); err != nil {
 			return c, fmt.Errorf("read a form: %w", err)
 		}
 	}
 	c.action, c.batch = strings.CutSuffix(action, "Batch")
 	switch c.action {
-	case send, receive, remove, change, create, configure, locate:
+	case actionSend, actionReceive, actionDelete, actionChangeVisibility, actionCreateQueue, actionSetAttributes, actionGetQueueURL:
 		if err := json.Unmarshal(body, c); err != nil {
 			return c, fmt.Errorf("read a request %s: %w", action, err)
 		}
@@ -164,7 +164,7 @@ func callOf(r *http.Request, body []byte) (*call, error) {
 }
 
 // formToTree turns a form with names such as MessageAttribute.1.Name into nested maps and lists.
-func treeOf(form url.Values) any {
+func formToTree(form url.Values) any {
 	root := map[string]any{}
 	for name := range form {
 		node, words := root, strings.Split(name, ".")
@@ -180,15 +180,15 @@ func treeOf(form url.Values) any {
 			node[last] = form.Get(name)
 		}
 	}
-	return listed(root)
+	return numberedMapsToLists(root)
 }
 
 // numberedMapsToLists replaces each map whose keys are all numbers with a list.
-func listed(node map[string]any) any {
+func numberedMapsToLists(node map[string]any) any {
 	numbers := make([]int, 0, len(node))
 	for name, inner := range node {
 		if deeper, ok := inner.(map[string]any); ok {
-			node[name] = listed(deeper)
+			node[name] = numberedMapsToLists(deeper)
 		}
 		if n, err := strconv.Atoi(name); err == nil {
 			numbers = append(numbers, n)

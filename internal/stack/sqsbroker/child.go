@@ -31,7 +31,7 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 		return c.Start(ctx, proc.Spec{
 			Name: "elasticmq", Log: filepath.Join(o.Dir, "elasticmq.log"), MaxLog: o.MaxLog, Guard: o.Guard,
 			Argv: in.Command(append(flags, "-Dconfig.file="+file), "org.elasticmq.server.Main"),
-		}, c.answers)
+		}, c.awaitReady)
 	})
 }
 
@@ -46,41 +46,41 @@ rest-stats { enabled = false }
 }
 
 // awaitReady waits until the emulator answers, and then warms it up.
-func (c *child) answers(ctx context.Context, p *proc.Process) error {
-	asking := newClient(c.addr)
-	defer asking.close()
+func (c *child) awaitReady(ctx context.Context, p *proc.Process) error {
+	probe := newClient(c.addr)
+	defer probe.close()
 	if err := server.Await(ctx, p, func() error {
-		_, err := asking.queues(ctx)
+		_, err := probe.queues(ctx)
 		return err
 	}); err != nil {
 		return err
 	}
-	return exercise(ctx, asking)
+	return exercise(ctx, probe)
 }
 
 // managedService is a managed emulator as its clients see it. A crash shuts the gateway and
 // leaves the emulator's process running. The package comment explains why.
 type managedService struct {
 	*child
-	door *door
+	gateway *gateway
 }
 
 // Kill breaks all connections and refuses new ones. When it returns, no earlier request
 // can reach the emulator any more.
-func (m managedService) Kill() error { return m.door.shut() }
+func (m managedService) Kill() error { return m.gateway.shut() }
 
 // Restart accepts connections again, on the same port.
 func (m managedService) Restart(ctx context.Context) error {
 	if err := m.child.Check(); err != nil {
 		return fmt.Errorf("restart: what it held is lost: %w", err)
 	}
-	return m.door.open(ctx)
+	return m.gateway.open(ctx)
 }
 
 // Check returns an error if the emulator is not running or the gateway is shut.
 func (m managedService) Check() error {
 	err := m.child.Check()
-	if err == nil && !m.door.isOpen() {
+	if err == nil && !m.gateway.isOpen() {
 		return errors.New("sqs was killed: it takes no connections")
 	}
 	return err

@@ -16,78 +16,78 @@ const (
 	accessKey = "outboxtest"
 	secretKey = "outboxtest"
 	// fakeSignature replaces a real signature. Some emulators read the region from it.
-	unsigned = "AWS4-HMAC-SHA256 Credential=" + accessKey + "/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
+	fakeSignature = "AWS4-HMAC-SHA256 Credential=" + accessKey + "/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
 	// requestTimeout limits a request if the context has no earlier deadline.
-	answerPatience = 30 * time.Second
+	requestTimeout = 30 * time.Second
 	// maxQueuesPerPage is the most queues that SQS lists in one response.
-	queuesAtOnce = 1000
+	maxQueuesPerPage = 1000
 )
 
 // client sends the harness's own requests directly to the emulator, in the JSON protocol.
 type client struct {
-	to   string // host:port
+	addr string // host:port
 	http *http.Client
 }
 
 func newClient(to string) *client {
-	return &client{to: to, http: &http.Client{Transport: newTransport(), Timeout: answerPatience}}
+	return &client{addr: to, http: &http.Client{Transport: newTransport(), Timeout: requestTimeout}}
 }
 
 func (c *client) close() { c.http.CloseIdleConnections() }
 
 // apiError is an error response from the emulator.
-type refusal struct{ action, code, text string }
+type apiError struct{ action, code, text string }
 
-func (r *refusal) Error() string {
+func (r *apiError) Error() string {
 	return fmt.Sprintf("%s is refused: %s: %s", r.action, r.code, r.text)
 }
 
 // isAPIError reports whether err is an error response from the emulator.
-func refused(err error) bool {
-	_, ok := errors.AsType[*refusal](err)
+func isAPIError(err error) bool {
+	_, ok := errors.AsType[*apiError](err)
 	return ok
 }
 
 // isNoSuchQueue reports whether err means that the queue does not exist.
-func noQueue(err error) bool {
-	r, ok := errors.AsType[*refusal](err)
+func isNoSuchQueue(err error) bool {
+	r, ok := errors.AsType[*apiError](err)
 	return ok && (strings.Contains(r.code, "QueueDoesNotExist") || strings.Contains(r.code, "NonExistentQueue"))
 }
 
 // do sends a request and decodes the response into out, unless out is nil.
-func (c *client) ask(ctx context.Context, action string, in, out any) error {
+func (c *client) do(ctx context.Context, action string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return fmt.Errorf("write %s: %w", action, err)
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint(c.to)+"/", bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint(c.addr)+"/", bytes.NewReader(body))
 	if err != nil {
 		return fmt.Errorf("write %s: %w", action, err)
 	}
 	r.Header.Set("Content-Type", "application/x-amz-json-1.0")
 	r.Header.Set("X-Amz-Target", "AmazonSQS."+action)
-	r.Header.Set("Authorization", unsigned)
+	r.Header.Set("Authorization", fakeSignature)
 	response, err := c.http.Do(r)
 	if err != nil {
 		return fmt.Errorf("ask for %s: %w", action, err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	said, err := readAll(response.Body)
+	responseBody, err := readAll(response.Body)
 	if err != nil {
 		return fmt.Errorf("read the answer to %s: %w", action, err)
 	}
 	if response.StatusCode != http.StatusOK {
-		told := struct {
+		decoded := struct {
 			Type    string `json:"__type"`
 			Message string `json:"message"`
 		}{Type: response.Status}
-		_ = json.Unmarshal(said, &told) // if the body is not JSON, the status is enough
-		return &refusal{action, told.Type, told.Message}
+		_ = json.Unmarshal(responseBody, &decoded) // if the body is not JSON, the status is enough
+		return &apiError{action, decoded.Type, decoded.Message}
 	}
 	if out == nil {
 		return nil
 	}
-	if err := json.Unmarshal(said, out); err != nil {
+	if err := json.Unmarshal(responseBody, out); err != nil {
 		return fmt.Errorf("read the answer to %s: %w", action, err)
 	}
 	return nil
@@ -97,21 +97,21 @@ func (c *client) ask(ctx context.Context, action string, in, out any) error {
 func (c *client) queues(ctx context.Context) (map[string]string, error) {
 	all := map[string]string{}
 	for next := ""; ; {
-		in := map[string]any{"MaxResults": queuesAtOnce}
+		in := map[string]any{"MaxResults": maxQueuesPerPage}
 		if next != "" {
 			in["NextToken"] = next
 		}
-		var told struct {
+		var decoded struct {
 			QueueURLs []string `json:"QueueUrls"`
 			NextToken string
 		}
-		if err := c.ask(ctx, "ListQueues", in, &told); err != nil {
+		if err := c.do(ctx, "ListQueues", in, &decoded); err != nil {
 			return nil, err
 		}
-		for _, address := range told.QueueURLs {
-			all[nameOf(address)] = address
+		for _, address := range decoded.QueueURLs {
+			all[queueNameOf(address)] = address
 		}
-		if next = told.NextToken; next == "" || len(told.QueueURLs) == 0 {
+		if next = decoded.NextToken; next == "" || len(decoded.QueueURLs) == 0 {
 			return all, nil
 		}
 	}
@@ -119,17 +119,17 @@ func (c *client) queues(ctx context.Context) (map[string]string, error) {
 
 // create creates a queue and returns its URL.
 func (c *client) create(ctx context.Context, name string) (address string, err error) {
-	in := map[string]any{"QueueName": name, "Attributes": attributesOf(name)}
-	var told struct {
+	in := map[string]any{"QueueName": name, "Attributes": defaultAttributes(name)}
+	var decoded struct {
 		QueueURL string `json:"QueueUrl"`
 	}
-	err = c.ask(ctx, create, in, &told)
-	return told.QueueURL, err
+	err = c.do(ctx, actionCreateQueue, in, &decoded)
+	return decoded.QueueURL, err
 }
 
 // defaultAttributes returns the attributes with which the harness creates a queue. As in SQS, a name that ends in
 // .fifo means a FIFO queue. That queue deduplicates by id, or by content if a message has no id.
-func attributesOf(name string) map[string]string {
+func defaultAttributes(name string) map[string]string {
 	if !isFIFO(name) {
 		return map[string]string{}
 	}
@@ -138,8 +138,8 @@ func attributesOf(name string) map[string]string {
 
 // delete deletes the queue at a URL. A missing queue is not an error.
 func (c *client) delete(ctx context.Context, address string) error {
-	err := c.ask(ctx, "DeleteQueue", map[string]string{"QueueUrl": address}, nil)
-	if noQueue(err) {
+	err := c.do(ctx, "DeleteQueue", map[string]string{"QueueUrl": address}, nil)
+	if isNoSuchQueue(err) {
 		return nil
 	}
 	return err
@@ -158,7 +158,7 @@ func (c *client) deleteMatching(ctx context.Context, matches func(name string) b
 
 // makeVisible makes a received message visible again after a delay, rounded up to whole seconds. The emulator
 // refuses this if the message was deleted or received again.
-func (c *client) reveal(ctx context.Context, address, receipt string, after time.Duration) error {
+func (c *client) makeVisible(ctx context.Context, address, receipt string, after time.Duration) error {
 	seconds := int((after + time.Second - 1) / time.Second)
-	return c.ask(ctx, change, map[string]any{"QueueUrl": address, "ReceiptHandle": receipt, "VisibilityTimeout": seconds}, nil)
+	return c.do(ctx, actionChangeVisibility, map[string]any{"QueueUrl": address, "ReceiptHandle": receipt, "VisibilityTimeout": seconds}, nil)
 }

@@ -15,7 +15,7 @@ import (
 
 // queueState holds the attributes that the emulator reports for a queue. ElasticMQ counts on each request, so the
 // "approximate" numbers are exact.
-type state struct {
+type queueState struct {
 	Visible    int `json:"ApproximateNumberOfMessages,string"`
 	InFlight   int `json:"ApproximateNumberOfMessagesNotVisible,string"`
 	Delayed    int `json:"ApproximateNumberOfMessagesDelayed,string"`
@@ -25,56 +25,56 @@ type state struct {
 }
 
 // deadLetterQueue returns the name of the queue's dead-letter queue, or "" if it has none.
-func (s state) deadLetters() string {
-	var told struct {
+func (s queueState) deadLetterQueue() string {
+	var decoded struct {
 		Target string `json:"deadLetterTargetArn"`
 	}
-	_ = json.Unmarshal([]byte(s.Redrive), &told) // without a policy the target stays empty
-	return told.Target[strings.LastIndexByte(told.Target, ':')+1:]
+	_ = json.Unmarshal([]byte(s.Redrive), &decoded) // without a policy the target stays empty
+	return decoded.Target[strings.LastIndexByte(decoded.Target, ':')+1:]
 }
 
 // isEmpty reports whether the queue holds no messages.
-func (s state) empty() bool { return s.Visible+s.InFlight+s.Delayed == 0 }
+func (s queueState) isEmpty() bool { return s.Visible+s.InFlight+s.Delayed == 0 }
 
 // stateCache holds the last known states of a stream's queues. The zero value is ready to use.
-type sight struct {
+type stateCache struct {
 	mu      sync.Mutex
 	changes int64 // the gateway's change counter at the last query
-	there   map[string]string
-	states  map[string]state
+	urls    map[string]string
+	states  map[string]queueState
 }
 
 // queueStates returns the states of the queues by name. A waiting trial calls it many times a second, so it does
 // not ask again about an empty queue that cannot have changed. That is safe with a managed emulator, where
 // everything that fills a queue passes the gateway.
-func (s *Stream) look(ctx context.Context) (map[string]state, error) {
-	last := &s.sight
+func (s *Stream) queueStates(ctx context.Context) (map[string]queueState, error) {
+	last := &s.cache
 	last.mu.Lock()
 	defer last.mu.Unlock()
-	changes := s.s.door.changes.Load()
-	same := s.s.Own() && last.states != nil && changes == last.changes
-	if !same {
-		there, err := s.find(ctx)
+	changes := s.broker.gateway.changes.Load()
+	unchanged := s.broker.Own() && last.states != nil && changes == last.changes
+	if !unchanged {
+		existing, err := s.currentQueues(ctx)
 		if err != nil {
 			return nil, err
 		}
-		last.there = there
+		last.urls = existing
 	}
-	states := map[string]state{}
-	for name, address := range last.there {
-		if was, known := last.states[name]; same && known && was.empty() {
+	states := map[string]queueState{}
+	for name, address := range last.urls {
+		if was, known := last.states[name]; unchanged && known && was.isEmpty() {
 			states[name] = was
 			continue
 		}
-		var told struct{ Attributes state }
-		err := s.s.client.ask(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": address, "AttributeNames": []string{"All"}}, &told)
-		if noQueue(err) {
+		var decoded struct{ Attributes queueState }
+		err := s.broker.client.do(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": address, "AttributeNames": []string{"All"}}, &decoded)
+		if isNoSuchQueue(err) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("look at the queue %s: %w", name, err)
 		}
-		states[name] = told.Attributes
+		states[name] = decoded.Attributes
 	}
 	last.changes, last.states = changes, states
 	return states, nil
@@ -83,31 +83,31 @@ func (s *Stream) look(ctx context.Context) (map[string]state, error) {
 // Consumers lists the stream's queues. Each queue counts as one consumer, because its receivers have no names and
 // share the messages. Dead-letter queues are left out, because no consumer is expected to empty them.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
-	states, err := s.look(ctx)
+	states, err := s.queueStates(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the queues of %s: %w", s.Name(), err)
 	}
-	dead := map[string]bool{}
+	isDeadLetterQueue := map[string]bool{}
 	for _, q := range states {
-		dead[q.deadLetters()] = true
+		isDeadLetterQueue[q.deadLetterQueue()] = true
 	}
 	l := &s.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var list []broker.Consumer
 	for _, name := range slices.Sorted(maps.Keys(states)) {
-		if dead[name] {
+		if isDeadLetterQueue[name] {
 			continue
 		}
-		q, again := states[name], 0
-		for _, h := range l.held {
-			if h.queue == name && h.times > 1 {
-				again++
+		q, redelivered := states[name], 0
+		for _, h := range l.inFlight {
+			if h.queue == name && h.receiveCount > 1 {
+				redelivered++
 			}
 		}
 		list = append(list, broker.Consumer{
-			Name: name, Pending: q.Visible + q.Delayed, AckPending: q.InFlight, Redelivered: min(again, q.InFlight),
-			AckWait: max(time.Duration(q.Visibility)*time.Second, l.asked[name]), Durable: true, Attended: s.s.door.waiting(name, 0) > 0,
+			Name: name, Pending: q.Visible + q.Delayed, AckPending: q.InFlight, Redelivered: min(redelivered, q.InFlight),
+			AckWait: max(time.Duration(q.Visibility)*time.Second, l.maxVisibility[name]), Durable: true, Attended: s.broker.gateway.countReceivers(name, 0) > 0,
 		})
 	}
 	return list, nil
@@ -116,20 +116,20 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 // ForceRedelivery makes received and undeleted messages visible again within the given time. The time is rounded
 // up to whole seconds, the unit of SQS.
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
-	there, err := s.find(ctx)
+	existing, err := s.currentQueues(ctx)
 	if err != nil {
 		return fmt.Errorf("hasten the queues of %s: %w", s.Name(), err)
 	}
 	s.ledger.mu.Lock()
-	all := make([]held, 0, len(s.ledger.held))
-	for _, h := range s.ledger.held {
+	all := make([]inFlightMessage, 0, len(s.ledger.inFlight))
+	for _, h := range s.ledger.inFlight {
 		all = append(all, *h)
 	}
 	s.ledger.mu.Unlock()
 	for _, h := range all {
 		// The emulator refuses a message that was deleted or received again meanwhile. That message needs no
 		// redelivery.
-		if err := s.s.client.reveal(ctx, there[h.queue], h.receipt, within); err != nil && !refused(err) {
+		if err := s.broker.client.makeVisible(ctx, existing[h.queue], h.receipt, within); err != nil && !isAPIError(err) {
 			return fmt.Errorf("hasten the queue %s: %w", h.queue, err)
 		}
 	}

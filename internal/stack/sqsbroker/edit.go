@@ -8,7 +8,7 @@ import (
 
 // editRequest returns a request body after the function for its protocol has changed it. A body that cannot be
 // parsed stays unchanged, so that the emulator refuses it.
-func editRequest(body []byte, inJSON func(told map[string]any), inForm func(form url.Values)) []byte {
+func editRequest(body []byte, inJSON func(decoded map[string]any), inForm func(form url.Values)) []byte {
 	if isJSON(body) {
 		if changed, err := editJSON(body, inJSON); err == nil {
 			return changed
@@ -21,11 +21,11 @@ func editRequest(body []byte, inJSON func(told map[string]any), inForm func(form
 }
 
 // editJSON returns a JSON object after edit has changed it.
-func editJSON(body []byte, edit func(told map[string]any)) ([]byte, error) {
-	var told map[string]any
-	if err := json.Unmarshal(body, &told); err != nil {
+func editJSON(body []byte, edit func(decoded map[string]any)) ([]byte, error) {
+	var decoded map[string]any
+	if err := json.Unmarshal(body, &decoded); err != nil {
 		return nil, fmt.Errorf("read a message in JSON: %w", err)
 	}
-	edit(told)
-	return json.Marshal(told)
+	edit(decoded)
+	return json.Marshal(decoded)
 }

@@ -18,68 +18,68 @@ import (
 const (
 	// maxBodyBytes limits a request or a response. SQS accepts 1 MiB of messages in one request, and the query
 	// protocol may encode each byte as three.
-	maxPassing = 16 << 20
+	maxBodyBytes = 16 << 20
 	// forwardTimeout is longer than the longest long poll (20 s).
-	passPatience = time.Minute
+	forwardTimeout = time.Minute
 )
 
 var (
-	errShut    = errors.New("the door is shut")
-	errGone    = errors.New("the client is gone")
-	errTooLong = fmt.Errorf("more than %d bytes", maxPassing)
+	errShut       = errors.New("the door is shut")
+	errClientGone = errors.New("the client is gone")
+	errTooLong    = fmt.Errorf("more than %d bytes", maxBodyBytes)
 )
 
 // gateway is the HTTP server that all clients go through. It accepts no connections between [gateway.shut] and
 // [gateway.open].
-type door struct {
-	client  *client // for the gateway's own requests to the emulator
-	through *http.Client
+type gateway struct {
+	client *client // for the gateway's own requests to the emulator
+	http   *http.Client
 	// observe is called for each forwarded call, before the client gets its response. An error means that the call
 	// could not be parsed, or that no response came.
 	observe func(*call, *answer, error)
 	// rewriteCreate returns the body to forward in place of a CreateQueue request.
-	prepare func(context.Context, *call, []byte) []byte
+	rewriteCreate func(context.Context, *call, []byte) []byte
 
 	// turn is a lock with one token. A send, a CreateQueue and shutting the gateway each hold it.
 	turn chan struct{}
 	// inFlight counts the requests in progress, which can outlive their connections. They end with ctx.
-	passing sync.WaitGroup
-	ctx     context.Context
-	end     context.CancelFunc
+	inFlight sync.WaitGroup
+	ctx      context.Context
+	cancel   context.CancelFunc
 
 	mu     sync.Mutex
 	addr   string
-	life   *life // nil while the gateway is shut
+	period *openPeriod // nil while the gateway is shut
 	closed bool
 
-	troubles troubles
+	failures batchFailures
 	receipts receipts
-	scopes   scopes
+	scopes   deduplicationScopes
 	// changes counts the forwarded calls that may have added something to a queue.
 	changes atomic.Int64
 
 	// receivers counts the clients that wait for messages, by queue. It has its own lock, because shut holds mu
 	// while it waits for a send.
-	waitsMu sync.Mutex
-	waits   map[string]int
+	receiversMu sync.Mutex
+	receivers   map[string]int
 }
 
 // openPeriod is the gateway's HTTP server from one call of open to the next call of shut.
-type life struct {
-	door   *door
-	server *http.Server
-	served chan error
-	ended  chan struct{}
+type openPeriod struct {
+	gateway *gateway
+	server  *http.Server
+	served  chan error
+	ended   chan struct{}
 }
 
-func newDoor(c *client, observe func(*call, *answer, error), prepare func(context.Context, *call, []byte) []byte) *door {
-	d := &door{client: c, through: &http.Client{Transport: newTransport()}, observe: observe, prepare: prepare, turn: make(chan struct{}, 1), addr: loopback + ":0", waits: map[string]int{}}
-	d.ctx, d.end = context.WithCancel(context.Background())
+func newGateway(c *client, observe func(*call, *answer, error), rewriteCreate func(context.Context, *call, []byte) []byte) *gateway {
+	d := &gateway{client: c, http: &http.Client{Transport: newTransport()}, observe: observe, rewriteCreate: rewriteCreate, turn: make(chan struct{}, 1), addr: loopback + ":0", receivers: map[string]int{}}
+	d.ctx, d.cancel = context.WithCancel(context.Background())
 	return d
 }
 
 // open starts accepting connections, on the previous port if there was one.
-func (d *door) open(ctx context.Context) error {
+func (d *gateway) open(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -90,25 +90,25 @@ func (d *door) open(ctx context.Context) error {
 		return fmt.Errorf("open the door to the broker: %w", err)
 	}
 	d.addr = listener.Addr().String()
-	l := &life{door: d, served: make(chan error, 1), ended: make(chan struct{})}
-	l.server = &http.Server{Handler: l, ErrorLog: log.New(io.Discard, "", 0), ConnContext: d.troubles.connected, ConnState: d.troubles.changed}
-	d.life = l
+	l := &openPeriod{gateway: d, served: make(chan error, 1), ended: make(chan struct{})}
+	l.server = &http.Server{Handler: l, ErrorLog: log.New(io.Discard, "", 0), ConnContext: d.failures.connContext, ConnState: d.failures.connState}
+	d.period = l
 	go func() { l.served <- l.server.Serve(listener) }() // shut waits for this goroutine
 	return nil
 }
 
-func (d *door) isOpen() bool {
+func (d *gateway) isOpen() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.life != nil
+	return d.period != nil
 }
 
 // shut breaks every connection. It waits for a send that has already reached the emulator, so that the ledger has
 // it. No later send reaches the emulator.
-func (d *door) shut() error {
+func (d *gateway) shut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	l := d.life
+	l := d.period
 	if l == nil {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (d *door) shut() error {
 	if served := <-l.served; !errors.Is(served, http.ErrServerClosed) {
 		err = errors.Join(err, served)
 	}
-	d.life = nil
+	d.period = nil
 	if err != nil {
 		return fmt.Errorf("shut the door to the broker: %w", err)
 	}
@@ -127,37 +127,37 @@ func (d *door) shut() error {
 }
 
 // close shuts the gateway for good and waits for all requests in progress.
-func (d *door) close() error {
+func (d *gateway) close() error {
 	err := d.shut()
 	d.mu.Lock()
 	d.closed = true
 	d.mu.Unlock()
-	d.end()
-	d.passing.Wait()
-	d.through.CloseIdleConnections()
+	d.cancel()
+	d.inFlight.Wait()
+	d.http.CloseIdleConnections()
 	return err
 }
 
 // admit reports whether a request may be forwarded. If so, the caller must call inFlight.Done.
-func (d *door) enter() bool {
+func (d *gateway) admit() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.closed {
-		d.passing.Add(1)
+		d.inFlight.Add(1)
 	}
 	return !d.closed
 }
 
 // countReceivers adds delta to the number of clients that wait for a queue's messages, and returns the new number.
-func (d *door) waiting(queue string, change int) int {
-	d.waitsMu.Lock()
-	defer d.waitsMu.Unlock()
-	d.waits[queue] += change
-	return d.waits[queue]
+func (d *gateway) countReceivers(queue string, delta int) int {
+	d.receiversMu.Lock()
+	defer d.receiversMu.Unlock()
+	d.receivers[queue] += delta
+	return d.receivers[queue]
 }
 
 // awaitSends waits until every send that reached the gateway before the call is in the ledger.
-func (d *door) settle(ctx context.Context) error {
+func (d *gateway) awaitSends(ctx context.Context) error {
 	// A channel serves its waiters in order, so all earlier sends come first.
 	select {
 	case d.turn <- struct{}{}:
@@ -169,25 +169,25 @@ func (d *door) settle(ctx context.Context) error {
 }
 
 // ServeHTTP forwards a request. If the emulator does not answer, the gateway breaks the client's connection.
-func (l *life) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !l.door.enter() {
+func (l *openPeriod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !l.gateway.admit() {
 		panic(http.ErrAbortHandler)
 	}
-	defer l.door.passing.Done()
+	defer l.gateway.inFlight.Done()
 	body, err := readAll(r.Body)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
-	said, err := l.pass(r, body)
+	response, err := l.handle(r, body)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
-	maps.Copy(w.Header(), said.header)
-	for _, ofConnection := range []string{"Connection", "Keep-Alive", "Transfer-Encoding", "Content-Length"} {
-		w.Header().Del(ofConnection)
+	maps.Copy(w.Header(), response.header)
+	for _, hopByHop := range []string{"Connection", "Keep-Alive", "Transfer-Encoding", "Content-Length"} {
+		w.Header().Del(hopByHop)
 	}
-	w.WriteHeader(said.status)
-	_, _ = w.Write(said.body) // it does not matter if the client has gone
+	w.WriteHeader(response.status)
+	_, _ = w.Write(response.body) // it does not matter if the client has gone
 }
 
 // reply is a complete HTTP response from the emulator.
@@ -199,16 +199,16 @@ type reply struct {
 
 // handle forwards a request and records the result. Once a request has reached the emulator, handle waits for the
 // response even if the client has gone, because SQS would also carry it out.
-func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
-	d := l.door
-	ctx, cancel := context.WithTimeout(d.ctx, passPatience)
+func (l *openPeriod) handle(r *http.Request, body []byte) (*reply, error) {
+	d := l.gateway
+	ctx, cancel := context.WithTimeout(d.ctx, forwardTimeout)
 	defer cancel()
-	c, unread := callOf(r, body)
-	if c.action == receive {
-		d.waiting(c.queue(), +1)
-		defer d.waiting(c.queue(), -1)
+	c, parseErr := parseCall(r, body)
+	if c.action == actionReceive {
+		d.countReceivers(c.queue(), +1)
+		defer d.countReceivers(c.queue(), -1)
 	}
-	if c.alone() {
+	if c.isSerialized() {
 		select {
 		case d.turn <- struct{}{}:
 			defer func() { <-d.turn }()
@@ -221,41 +221,41 @@ func (l *life) pass(r *http.Request, body []byte) (*reply, error) {
 		return nil, errShut
 	default:
 	}
-	said, err := d.serve(ctx, c, r, body)
-	if !c.takes() {
+	response, err := d.serveLikeSQS(ctx, c, r, body)
+	if !c.addsNothing() {
 		d.changes.Add(1)
 	}
 	if err != nil {
-		if c.sends() {
+		if c.isSend() {
 			d.observe(c, nil, err) // the emulator may have accepted the message
 		}
 		return nil, err
 	}
-	if said.status != http.StatusOK {
-		return said, nil
+	if response.status != http.StatusOK {
+		return response, nil
 	}
-	a, err := answerOf(c, said.body)
-	d.receipts.note(c.queue(), a.Messages)
-	d.observe(c, a, errors.Join(unread, err))
+	a, err := parseAnswer(c, response.body)
+	d.receipts.record(c.queue(), a.Messages)
+	d.observe(c, a, errors.Join(parseErr, err))
 	select {
 	case <-l.ended:
 	case <-r.Context().Done():
 	default:
-		return said, nil
+		return response, nil
 	}
 	// The client that asked for these messages has gone. SQS would hide them until their visibility timeout ends,
 	// and the trial would have to wait for that.
 	for _, m := range a.Messages {
-		if err := d.client.reveal(ctx, c.QueueURL, m.ReceiptHandle, 0); err != nil {
+		if err := d.client.makeVisible(ctx, c.QueueURL, m.ReceiptHandle, 0); err != nil {
 			break // the messages then stay hidden, as they would in SQS
 		}
 	}
-	return nil, errGone
+	return nil, errClientGone
 }
 
 // forward sends a client's request to the emulator.
-func (d *door) ask(ctx context.Context, r *http.Request, body []byte) (*reply, error) {
-	out, err := http.NewRequestWithContext(ctx, r.Method, endpoint(d.client.to)+r.URL.RequestURI(), bytes.NewReader(body))
+func (d *gateway) forward(ctx context.Context, r *http.Request, body []byte) (*reply, error) {
+	out, err := http.NewRequestWithContext(ctx, r.Method, endpoint(d.client.addr)+r.URL.RequestURI(), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -263,18 +263,18 @@ func (d *door) ask(ctx context.Context, r *http.Request, body []byte) (*reply, e
 	out.Header.Del("Connection")
 	out.Header.Del("Accept-Encoding") // the gateway must be able to read the response
 	out.Host = r.Host                 // the emulator builds queue URLs from the host
-	response, err := d.through.Do(out)
+	response, err := d.http.Do(out)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	said, err := readAll(response.Body)
-	return &reply{response.StatusCode, response.Header, said}, err
+	responseBody, err := readAll(response.Body)
+	return &reply{response.StatusCode, response.Header, responseBody}, err
 }
 
 func readAll(r io.Reader) ([]byte, error) {
-	body, err := io.ReadAll(io.LimitReader(r, maxPassing+1))
-	if err == nil && len(body) > maxPassing {
+	body, err := io.ReadAll(io.LimitReader(r, maxBodyBytes+1))
+	if err == nil && len(body) > maxBodyBytes {
 		err = errTooLong
 	}
 	return body, err
@@ -283,5 +283,5 @@ func readAll(r io.Reader) ([]byte, error) {
 // newTransport returns a transport that drops idle connections before the emulator does, which is after one
 // minute.
 func newTransport() *http.Transport {
-	return &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: passPatience / 2, DisableCompression: true}
+	return &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: forwardTimeout / 2, DisableCompression: true}
 }

@@ -15,15 +15,15 @@ type seen struct {
 	err  error
 }
 
-// doorTo opens a door to an emulator that answers as told.
-func doorTo(t *testing.T, answers http.HandlerFunc) (*door, <-chan seen) {
+// gatewayTo opens a door to an emulator that answers as told.
+func gatewayTo(t *testing.T, answers http.HandlerFunc) (*gateway, <-chan seen) {
 	t.Helper()
 	emulator := httptest.NewServer(answers)
 	t.Cleanup(emulator.Close)
 	c := newClient(strings.TrimPrefix(emulator.URL, "http://"))
 	t.Cleanup(c.close)
 	observed := make(chan seen, 10)
-	d := newDoor(c, func(c *call, _ *answer, err error) { observed <- seen{c, err} }, func(_ context.Context, _ *call, body []byte) []byte { return body })
+	d := newGateway(c, func(c *call, _ *answer, err error) { observed <- seen{c, err} }, func(_ context.Context, _ *call, body []byte) []byte { return body })
 	if err := d.open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -36,17 +36,17 @@ func doorTo(t *testing.T, answers http.HandlerFunc) (*door, <-chan seen) {
 }
 
 // sendTo sends a message through a door, on a connection of its own.
-func sendTo(d *door) error {
+func sendTo(d *gateway) error {
 	c := newClient(d.addr)
 	defer c.close()
-	return c.ask(context.Background(), send, map[string]string{"QueueUrl": "http://x/0/orders", "MessageBody": "a"}, nil)
+	return c.do(context.Background(), actionSend, map[string]string{"QueueUrl": "http://x/0/orders", "MessageBody": "a"}, nil)
 }
 
 // While a send is with the emulator the broker is not dead: what was killed accepts
 // nothing more.
 func TestShutWaitsForSends(t *testing.T) {
 	entered, shut := make(chan struct{}), make(chan error, 1)
-	d, observed := doorTo(t, func(w http.ResponseWriter, _ *http.Request) {
+	d, observed := gatewayTo(t, func(w http.ResponseWriter, _ *http.Request) {
 		close(entered)
 		select {
 		case err := <-shut:
@@ -80,15 +80,15 @@ func TestShutWaitsForSends(t *testing.T) {
 // A send that the emulator does not answer is not answered, and the ledger says that it
 // does not know.
 func TestUnansweredSend(t *testing.T) {
-	d, observed := doorTo(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	if err := sendTo(d); err == nil || refused(err) {
+	d, observed := gatewayTo(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	if err := sendTo(d); err == nil || isAPIError(err) {
 		t.Errorf("the client is told %v", err)
 	}
 	s := <-observed
 	if s.err == nil {
 		t.Fatal("nothing is wrong")
 	}
-	stream := &Stream{s: &SQS{door: d}, Names: []string{"orders"}}
+	stream := &Stream{broker: &SQS{gateway: d}, Names: []string{"orders"}}
 	stream.ledger.observe(s.call, nil, s.err)
 	if log, err := stream.Log(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "not known what became of a message") {
 		t.Errorf("the log is %+v, %v", log, err)
@@ -104,15 +104,15 @@ func FuzzCallAndAnswer(f *testing.F) {
 		if target != "" {
 			r.Header.Set("X-Amz-Target", target)
 		}
-		c, unread := callOf(r, []byte(body))
-		a, err := answerOf(c, []byte(said))
+		c, unread := parseCall(r, []byte(body))
+		a, err := parseAnswer(c, []byte(said))
 		if unread == nil {
 			unread = err
 		}
 		var l ledger
 		l.observe(c, a, unread)
 		l.observe(c, a, unread)
-		if n := len(l.messages); n > 0 && (!c.sends() || unread != nil) || n > 2*len(c.items()) {
+		if n := len(l.messages); n > 0 && (!c.isSend() || unread != nil) || n > 2*len(c.entries()) {
 			t.Errorf("%s makes %d messages: %v", c.action, n, unread)
 		}
 	})

@@ -38,8 +38,8 @@ func exercise(ctx context.Context, c *client) error {
 		return err
 	}
 	return errors.Join(
-		c.ask(ctx, send, map[string]any{"QueueUrl": queue, "MessageBody": "exercise"}, nil),
-		c.ask(ctx, receive, map[string]any{"QueueUrl": queue, "WaitTimeSeconds": 1}, nil),
-		c.ask(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": queue, "AttributeNames": []string{"All"}}, nil),
+		c.do(ctx, actionSend, map[string]any{"QueueUrl": queue, "MessageBody": "exercise"}, nil),
+		c.do(ctx, actionReceive, map[string]any{"QueueUrl": queue, "WaitTimeSeconds": 1}, nil),
+		c.do(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": queue, "AttributeNames": []string{"All"}}, nil),
 		c.delete(ctx, queue))
 }

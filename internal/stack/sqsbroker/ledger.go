@@ -18,15 +18,15 @@ type ledger struct {
 	broken   error           // set once the ledger can no longer be trusted
 
 	// inFlight holds the received and undeleted messages by id.
-	held map[string]*held
+	inFlight map[string]*inFlightMessage
 	// maxVisibility is the longest visibility timeout that a client has asked for, by queue.
-	asked map[string]time.Duration
+	maxVisibility map[string]time.Duration
 }
 
 // inFlightMessage is a message that was received and not deleted.
-type held struct {
+type inFlightMessage struct {
 	queue, receipt string
-	times          int
+	receiveCount   int
 }
 
 // observe records a forwarded call. An error means that the call could not be parsed, or that no response came.
@@ -34,36 +34,36 @@ func (l *ledger) observe(c *call, a *answer, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case err != nil && c.sends():
+	case err != nil && c.isSend():
 		l.broken = fmt.Errorf("it is not known what became of a message: %w", err)
 	case err != nil:
-	case c.action == send:
-		l.sent(c, a)
-	case c.action == receive:
-		l.received(c, a)
-	case c.action == remove:
-		for _, i := range l.succeeded(c, a) {
-			delete(l.held, l.find(i.ReceiptHandle))
+	case c.action == actionSend:
+		l.recordSend(c, a)
+	case c.action == actionReceive:
+		l.recordReceive(c, a)
+	case c.action == actionDelete:
+		for _, i := range l.successfulEntries(c, a) {
+			delete(l.inFlight, l.idOfReceipt(i.ReceiptHandle))
 		}
-	case c.action == change:
-		for _, i := range l.succeeded(c, a) {
-			l.ask(c.queue(), i)
+	case c.action == actionChangeVisibility:
+		for _, i := range l.successfulEntries(c, a) {
+			l.recordVisibility(c.queue(), i)
 		}
 	}
 }
 
 // successfulEntries returns the entries of a call that did not fail.
-func (l *ledger) succeeded(c *call, a *answer) []item {
-	return slices.DeleteFunc(c.items(), func(i item) bool {
-		return c.batch && slices.ContainsFunc(a.Failed, func(p part) bool { return p.ID == i.ID })
+func (l *ledger) successfulEntries(c *call, a *answer) []requestEntry {
+	return slices.DeleteFunc(c.entries(), func(i requestEntry) bool {
+		return c.batch && slices.ContainsFunc(a.Failed, func(p resultEntry) bool { return p.ID == i.ID })
 	})
 }
 
-func (l *ledger) sent(c *call, a *answer) {
+func (l *ledger) recordSend(c *call, a *answer) {
 	if l.ids == nil {
 		l.ids = map[string]bool{}
 	}
-	for _, i := range l.succeeded(c, a) {
+	for _, i := range l.successfulEntries(c, a) {
 		id := a.MessageID
 		for _, p := range a.Successful {
 			if p.ID == i.ID {
@@ -83,37 +83,37 @@ func (l *ledger) sent(c *call, a *answer) {
 	}
 }
 
-func (l *ledger) received(c *call, a *answer) {
-	if l.held == nil {
-		l.held = map[string]*held{}
+func (l *ledger) recordReceive(c *call, a *answer) {
+	if l.inFlight == nil {
+		l.inFlight = map[string]*inFlightMessage{}
 	}
 	if len(a.Messages) > 0 {
-		l.ask(c.queue(), c.item)
+		l.recordVisibility(c.queue(), c.requestEntry)
 	}
 	for _, m := range a.Messages {
-		h := l.held[m.MessageID]
+		h := l.inFlight[m.MessageID]
 		if h == nil {
-			h = &held{queue: c.queue()}
-			l.held[m.MessageID] = h
+			h = &inFlightMessage{queue: c.queue()}
+			l.inFlight[m.MessageID] = h
 		}
 		h.receipt = m.ReceiptHandle
-		h.times++
+		h.receiveCount++
 	}
 }
 
 // recordVisibility records the visibility timeout that a client asks for, if any.
-func (l *ledger) ask(queue string, i item) {
+func (l *ledger) recordVisibility(queue string, i requestEntry) {
 	if seconds, err := i.VisibilityTimeout.Int64(); err == nil {
-		if l.asked == nil {
-			l.asked = map[string]time.Duration{}
+		if l.maxVisibility == nil {
+			l.maxVisibility = map[string]time.Duration{}
 		}
-		l.asked[queue] = max(l.asked[queue], time.Duration(seconds)*time.Second)
+		l.maxVisibility[queue] = max(l.maxVisibility[queue], time.Duration(seconds)*time.Second)
 	}
 }
 
 // idOfReceipt returns the id of the message that was last received with this receipt handle.
-func (l *ledger) find(receipt string) string {
-	for id, h := range l.held {
+func (l *ledger) idOfReceipt(receipt string) string {
+	for id, h := range l.inFlight {
 		if h.receipt == receipt {
 			return id
 		}

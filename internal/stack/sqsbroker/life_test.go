@@ -54,11 +54,11 @@ func testQueues(t *testing.T, s *SQS) {
 			t.Fatal(err)
 		}
 	}
-	there, err := s.client.queues(t.Context())
-	if err != nil || len(there) != 1 || there["other"] == "" {
-		t.Errorf("there are %v, %v", there, err)
+	existing, err := s.client.queues(t.Context())
+	if err != nil || len(existing) != 1 || existing["other"] == "" {
+		t.Errorf("there are %v, %v", existing, err)
 	}
-	for _, address := range there {
+	for _, address := range existing {
 		if err := s.client.delete(t.Context(), address); err != nil {
 			t.Error(err)
 		}
@@ -119,7 +119,7 @@ func testGone(t *testing.T, s *SQS) {
 		_, err := c.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: queue, WaitTimeSeconds: 20, VisibilityTimeout: 600})
 		waits <- err
 	}()
-	for s.door.waiting(stream.Topic(), 0) == 0 {
+	for s.gateway.countReceivers(stream.Topic(), 0) == 0 {
 		time.Sleep(10 * time.Millisecond)
 	}
 	leave()
@@ -136,7 +136,7 @@ func testStrangers(t *testing.T, s *SQS) {
 	if list, err := s.Strangers(t.Context(), nil); err != nil || len(list) != 0 {
 		t.Fatalf("without strangers there are %q, %v", list, err)
 	}
-	for _, addr := range []string{s.Addr(), s.client.to} {
+	for _, addr := range []string{s.Addr(), s.client.addr} {
 		host, port, err := net.SplitHostPort(addr)
 		if err != nil {
 			t.Fatal(err)

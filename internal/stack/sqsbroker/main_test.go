@@ -93,11 +93,11 @@ func connect(t *testing.T, a broker.Address, more ...func(*sqs.Options)) *sqs.Cl
 // urlOf asks for the URL of a queue, as a target does.
 func urlOf(t *testing.T, c *sqs.Client, queue string) *string {
 	t.Helper()
-	told, err := c.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: &queue})
+	decoded, err := c.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: &queue})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return told.QueueUrl
+	return decoded.QueueUrl
 }
 
 func publish(t *testing.T, c *sqs.Client, queue *string, bodies ...string) {
@@ -143,7 +143,7 @@ func bodies(t *testing.T, s *Stream, from uint64) string {
 // A broker given by URL keeps what is not ours.
 func testGiven(t *testing.T, s *SQS) {
 	o := options(t)
-	o.URL = strings.Replace(endpoint(s.client.to), "http", "sqs", 1)
+	o.URL = strings.Replace(endpoint(s.client.addr), "http", "sqs", 1)
 	given, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -173,14 +173,14 @@ func testGiven(t *testing.T, s *SQS) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{stream.Name(): "", "theirs": "it is not ours"} {
-		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.to), name))
+		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.addr), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}
 	}
-	there, err := s.client.queues(t.Context())
-	if err != nil || there["theirs"] == "" || there[stream.Name()] != "" || there[stream.Name()+"_kitchen"] != "" {
-		t.Errorf("there are %v, %v", there, err)
+	existing, err := s.client.queues(t.Context())
+	if err != nil || existing["theirs"] == "" || existing[stream.Name()] != "" || existing[stream.Name()+"_kitchen"] != "" {
+		t.Errorf("there are %v, %v", existing, err)
 	}
 	_, strangers := given.Strangers(t.Context(), nil)
 	if !errors.Is(given.Kill(), server.ErrNotOurs) || !errors.Is(given.Restart(t.Context()), server.ErrNotOurs) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {

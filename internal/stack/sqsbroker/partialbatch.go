@@ -28,53 +28,53 @@ const (
 )
 
 // batchFailures tracks the queues whose next batch loses one entry. The zero value is ready to use.
-type troubles struct {
-	mu      sync.Mutex
-	callers map[net.Conn]map[string]bool // the queues that each connection has used
-	queues  map[string]bool
+type batchFailures struct {
+	mu         sync.Mutex
+	connQueues map[net.Conn]map[string]bool // the queues that each connection has used
+	queues     map[string]bool
 }
 
 // connQueuesKey is the context key for the set of queues that a request's connection has used.
-type callerKey struct{}
+type connQueuesKey struct{}
 
 // connContext is the ConnContext hook of the [http.Server].
-func (t *troubles) connected(ctx context.Context, conn net.Conn) context.Context {
+func (t *batchFailures) connContext(ctx context.Context, conn net.Conn) context.Context {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.callers == nil {
-		t.callers, t.queues = map[net.Conn]map[string]bool{}, map[string]bool{}
+	if t.connQueues == nil {
+		t.connQueues, t.queues = map[net.Conn]map[string]bool{}, map[string]bool{}
 	}
-	t.callers[conn] = map[string]bool{}
-	return context.WithValue(ctx, callerKey{}, t.callers[conn])
+	t.connQueues[conn] = map[string]bool{}
+	return context.WithValue(ctx, connQueuesKey{}, t.connQueues[conn])
 }
 
 // connState is the ConnState hook of the [http.Server].
-func (t *troubles) changed(conn net.Conn, state http.ConnState) {
+func (t *batchFailures) connState(conn net.Conn, state http.ConnState) {
 	if state != http.StateClosed {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.Copy(t.queues, t.callers[conn])
-	delete(t.callers, conn)
+	maps.Copy(t.queues, t.connQueues[conn])
+	delete(t.connQueues, conn)
 }
 
 // forget cancels the pending failures of the matching queues.
-func (t *troubles) over(match func(queue string) bool) {
+func (t *batchFailures) forget(match func(queue string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.queues, func(queue string, _ bool) bool { return match(queue) })
 }
 
 // shouldRefuseEntry records that a client uses a queue, and reports whether an entry of this call must be refused.
-func (t *troubles) refuses(ctx context.Context, c *call) bool {
+func (t *batchFailures) shouldRefuseEntry(ctx context.Context, c *call) bool {
 	queue := cmp.Or(c.QueueName, c.queue())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if asked, known := ctx.Value(callerKey{}).(map[string]bool); known && queue != "" {
+	if asked, known := ctx.Value(connQueuesKey{}).(map[string]bool); known && queue != "" {
 		asked[queue] = true
 	}
-	if !c.sends() || !c.batch || !t.queues[queue] {
+	if !c.isSend() || !c.batch || !t.queues[queue] {
 		return false
 	}
 	delete(t.queues, queue)
@@ -82,28 +82,28 @@ func (t *troubles) refuses(ctx context.Context, c *call) bool {
 }
 
 // forwardPartialBatch forwards a batch without one entry, and reports that entry as failed.
-func (d *door) askForLess(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
-	rest, id, left := withoutOne(body, isFIFO(c.queue()))
+func (d *gateway) forwardPartialBatch(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
+	rest, id, left := removeEntry(body, isFIFO(c.queue()))
 	if id == "" {
-		return d.ask(ctx, r, body)
+		return d.forward(ctx, r, body)
 	}
-	said := success(send+"Batch", isJSON(body))
+	response := successReply(actionSend+"Batch", isJSON(body))
 	if left > 0 {
 		var err error
-		if said, err = d.ask(ctx, r, rest); err != nil || said.status != http.StatusOK {
-			return said, err
+		if response, err = d.forward(ctx, r, rest); err != nil || response.status != http.StatusOK {
+			return response, err
 		}
 	}
 	var err error
-	said.body, err = withRefused(said.body, id)
-	return said, err
+	response.body, err = addFailedEntry(response.body, id)
+	return response, err
 }
 
 // removeEntry removes the first or the last entry from a batch. It returns the new body, the removed entry's id
 // and the number of remaining entries. The id is empty if the batch has no entries.
-func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
-	inJSON := func(told map[string]any) {
-		entries, _ := told["Entries"].([]any)
+func removeEntry(body []byte, last bool) (rest []byte, id string, left int) {
+	inJSON := func(decoded map[string]any) {
+		entries, _ := decoded["Entries"].([]any)
 		if len(entries) == 0 {
 			return
 		}
@@ -114,7 +114,7 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 		}
 		entry, _ := entries[out].(map[string]any)
 		id, _ = entry["Id"].(string)
-		told["Entries"] = slices.Delete(entries, out, out+1)
+		decoded["Entries"] = slices.Delete(entries, out, out+1)
 	}
 	inForm := func(form url.Values) {
 		at := func(n int) string { return fmt.Sprintf("SendMessageBatchRequestEntry.%d.", n) }
@@ -149,11 +149,11 @@ func withoutOne(body []byte, last bool) (rest []byte, id string, left int) {
 }
 
 // addFailedEntry adds a refused entry to the response to a batch.
-func withRefused(body []byte, id string) ([]byte, error) {
+func addFailedEntry(body []byte, id string) ([]byte, error) {
 	if isJSON(body) {
-		return editJSON(body, func(told map[string]any) {
-			failed, _ := told["Failed"].([]any)
-			told["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedCode, "Message": refusedText, "SenderFault": false})
+		return editJSON(body, func(decoded map[string]any) {
+			failed, _ := decoded["Failed"].([]any)
+			decoded["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedCode, "Message": refusedText, "SenderFault": false})
 		})
 	}
 	var name bytes.Buffer

@@ -19,12 +19,12 @@ func testMadeAgain(t *testing.T, s *SQS) {
 		"orders.fifo": {"VisibilityTimeout": "60", "FifoQueue": "true"},
 	} {
 		for range 2 { // each of its processes does it
-			made, err := c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Attributes: attributes})
+			created, err := c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Attributes: attributes})
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
-			if want := urlOf(t, c, name); *made.QueueUrl != *want {
-				t.Errorf("%s is at %s, not %s", name, *made.QueueUrl, *want)
+			if want := urlOf(t, c, name); *created.QueueUrl != *want {
+				t.Errorf("%s is at %s, not %s", name, *created.QueueUrl, *want)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func testProxy(t *testing.T, s *SQS) {
 	}
 	var mu sync.Mutex
 	labels, tags := map[string]int{}, map[string][]uint64{}
-	var carried []string
+	var proxiedIDs []string
 	fired := make(chan wire.Firing, 1)
 	board := wire.New(wire.Options{
 		Fired: func(f wire.Firing) { fired <- f },
@@ -43,7 +43,7 @@ func testProxy(t *testing.T, s *SQS) {
 			defer mu.Unlock()
 			labels[o.What+" "+o.Label]++
 			if m := o.Event.Message; m != nil {
-				carried = append(carried, fmt.Sprint(o.Label, " ", m.Subject, " ", string(m.Data), " ", m.Header["event-id"]))
+				proxiedIDs = append(proxiedIDs, fmt.Sprint(o.Label, " ", m.Subject, " ", string(m.Data), " ", m.Header["event-id"]))
 				tags[o.Label] = append(tags[o.Label], m.Tag)
 			}
 		},
@@ -98,8 +98,8 @@ func testProxy(t *testing.T, s *SQS) {
 		t.Errorf("%d connections could not be read", labels["opaque "])
 	}
 	for _, want := range []string{"publish " + stream.Topic() + " a [e1]", "deliver " + stream.Topic() + " a [e1]"} {
-		if !slices.Contains(carried, want) {
-			t.Errorf("%q is not in %q", want, carried)
+		if !slices.Contains(proxiedIDs, want) {
+			t.Errorf("%q is not in %q", want, proxiedIDs)
 		}
 	}
 	for _, tag := range tags["deliver"] {

@@ -13,7 +13,7 @@ import (
 const invalidReceipt = "ReceiptHandleIsInvalid"
 
 // failedEntryPattern matches a failed batch entry in the query protocol, and captures its id.
-var failedEntry = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</Id>.*?</BatchResultErrorEntry>`)
+var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</Id>.*?</BatchResultErrorEntry>`)
 
 // receipts remembers the receipt handles that clients have received, so that the gateway can answer a deletion as
 // SQS does.
@@ -22,75 +22,75 @@ var failedEntry = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</I
 // does when a response is lost. A standard queue also accepts the handle of an earlier receive, and may then keep
 // the message. A FIFO queue refuses such a handle as expired. The zero value is ready to use.
 type receipts struct {
-	mu   sync.Mutex
-	good map[inQueue]bool   // keyed by receipt handle
-	last map[inQueue]string // the newest handle for each message id
+	mu    sync.Mutex
+	valid map[queueKey]bool   // keyed by receipt handle
+	last  map[queueKey]string // the newest handle for each message id
 }
 
 // queueKey is a name that is unique only within one queue.
-type inQueue struct{ queue, name string }
+type queueKey struct{ queue, name string }
 
-func (r *receipts) note(queue string, received []part) {
+func (r *receipts) record(queue string, received []resultEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.good == nil {
-		r.good, r.last = map[inQueue]bool{}, map[inQueue]string{}
+	if r.valid == nil {
+		r.valid, r.last = map[queueKey]bool{}, map[queueKey]string{}
 	}
 	for _, m := range received {
-		if message := (inQueue{queue, m.MessageID}); isFIFO(queue) {
-			delete(r.good, inQueue{queue, r.last[message]})
+		if message := (queueKey{queue, m.MessageID}); isFIFO(queue) {
+			delete(r.valid, queueKey{queue, r.last[message]})
 			r.last[message] = m.ReceiptHandle
 		}
-		r.good[inQueue{queue, m.ReceiptHandle}] = true
+		r.valid[queueKey{queue, m.ReceiptHandle}] = true
 	}
 }
 
 func (r *receipts) forget(match func(queue string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.good, func(in inQueue, _ bool) bool { return match(in.queue) })
-	maps.DeleteFunc(r.last, func(in inQueue, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(r.valid, func(in queueKey, _ bool) bool { return match(in.queue) })
+	maps.DeleteFunc(r.last, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
 // acceptRepeatedDeletes turns the errors in a response to a deletion into successes, where SQS would report
 // success.
-func (r *receipts) forgive(c *call, said *reply) (err error) {
-	if !bytes.Contains(said.body, []byte(invalidReceipt)) {
+func (r *receipts) acceptRepeatedDeletes(c *call, response *reply) (err error) {
+	if !bytes.Contains(response.body, []byte(invalidReceipt)) {
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	good := func(id string) bool {
-		return slices.ContainsFunc(c.items(), func(i item) bool { return i.ID == id && r.good[inQueue{c.queue(), i.ReceiptHandle}] })
+	isValid := func(id string) bool {
+		return slices.ContainsFunc(c.entries(), func(i requestEntry) bool { return i.ID == id && r.valid[queueKey{c.queue(), i.ReceiptHandle}] })
 	}
 	switch {
-	case c.batch && isJSON(said.body):
-		said.body, err = withSucceeded(said.body, good)
+	case c.batch && isJSON(response.body):
+		response.body, err = markSucceeded(response.body, isValid)
 	case c.batch:
-		said.body = failedEntry.ReplaceAllFunc(said.body, func(entry []byte) []byte {
-			if id := string(failedEntry.FindSubmatch(entry)[1]); good(html.UnescapeString(id)) {
+		response.body = failedEntryPattern.ReplaceAllFunc(response.body, func(entry []byte) []byte {
+			if id := string(failedEntryPattern.FindSubmatch(entry)[1]); isValid(html.UnescapeString(id)) {
 				return []byte("<DeleteMessageBatchResultEntry><Id>" + id + "</Id></DeleteMessageBatchResultEntry>")
 			}
 			return entry
 		})
-	case good(c.ID):
-		*said = *success(remove, isJSON(said.body))
+	case isValid(c.ID):
+		*response = *successReply(actionDelete, isJSON(response.body))
 	}
 	return err
 }
 
 // markSucceeded moves the valid entries of a JSON batch response from Failed to Successful.
-func withSucceeded(body []byte, good func(id string) bool) ([]byte, error) {
-	return editJSON(body, func(told map[string]any) {
-		failed, _ := told["Failed"].([]any)
-		told["Failed"] = slices.DeleteFunc(failed, func(e any) bool {
+func markSucceeded(body []byte, isValid func(id string) bool) ([]byte, error) {
+	return editJSON(body, func(decoded map[string]any) {
+		failed, _ := decoded["Failed"].([]any)
+		decoded["Failed"] = slices.DeleteFunc(failed, func(e any) bool {
 			entry, _ := e.(map[string]any)
 			id, _ := entry["Id"].(string)
-			if good(id) {
-				successful, _ := told["Successful"].([]any)
-				told["Successful"] = append(successful, map[string]any{"Id": id})
+			if isValid(id) {
+				successful, _ := decoded["Successful"].([]any)
+				decoded["Successful"] = append(successful, map[string]any{"Id": id})
 			}
-			return good(id)
+			return isValid(id)
 		})
 	})
 }

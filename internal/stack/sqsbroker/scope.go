@@ -16,38 +16,38 @@ const (
 	scopeAttribute = "DeduplicationScope"
 	groupScope     = "messageGroup"
 	// maxDeduplicationID is the length of the longest deduplication id that SQS accepts.
-	mostID = 128
+	maxDeduplicationID = 128
 )
 
 // scopedIDPattern matches a deduplication id that the gateway has generated.
-var scopedID = regexp.MustCompile(`scoped-[0-9a-f]+`)
+var scopedIDPattern = regexp.MustCompile(`scoped-[0-9a-f]+`)
 
 // deduplicationScopes tracks the FIFO queues that deduplicate within each message group. The emulator always
 // deduplicates across the whole queue, and would drop events that SQS keeps. So the gateway replaces each id with
 // a hash of the group and the id, and restores the original id for receivers. The zero value is ready to use.
-type scopes struct {
+type deduplicationScopes struct {
 	mu      sync.Mutex
 	byGroup map[string]bool
-	ids     map[inQueue]string // the client's id for each generated id
+	ids     map[queueKey]string // the client's id for each generated id
 }
 
 // set records the scope of a queue. An empty scope changes nothing.
-func (s *scopes) set(queue, scope string) {
+func (s *deduplicationScopes) set(queue, scope string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byGroup == nil {
-		s.byGroup, s.ids = map[string]bool{}, map[inQueue]string{}
+		s.byGroup, s.ids = map[string]bool{}, map[queueKey]string{}
 	}
 	if scope != "" && isFIFO(queue) {
 		s.byGroup[queue] = scope == groupScope
 	}
 }
 
-func (s *scopes) forget(match func(queue string) bool) {
+func (s *deduplicationScopes) forget(match func(queue string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.byGroup, func(queue string, _ bool) bool { return match(queue) })
-	maps.DeleteFunc(s.ids, func(in inQueue, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(s.ids, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
 // withoutScope removes the deduplication scope and the related throughput limit from a SetQueueAttributes request
@@ -63,47 +63,47 @@ func withoutScope(c *call, body []byte) []byte {
 }
 
 // scopeIDs replaces the deduplication ids in a send, if the queue deduplicates by group.
-func (s *scopes) narrow(queue string, body []byte) []byte {
+func (s *deduplicationScopes) scopeIDs(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.byGroup[queue] {
 		return body
 	}
-	return withIDs(body, func(field func(string) string) string {
+	return withDeduplicationIDs(body, func(field func(string) string) string {
 		// For a message without an id, SQS uses the hash of the content.
-		theirs := cmp.Or(field("MessageDeduplicationId"), fmt.Sprintf("%x", sha256.Sum256([]byte(field("MessageBody")))))
-		if len(theirs) > mostID || strings.ContainsFunc(theirs, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return theirs // the emulator must refuse this invalid id
+		clientID := cmp.Or(field("MessageDeduplicationId"), fmt.Sprintf("%x", sha256.Sum256([]byte(field("MessageBody")))))
+		if len(clientID) > maxDeduplicationID || strings.ContainsFunc(clientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
+			return clientID // the emulator must refuse this invalid id
 		}
-		ours := fmt.Sprintf("scoped-%x", sha256.Sum256([]byte(field("MessageGroupId")+" "+theirs)))
-		s.ids[inQueue{queue, ours}] = theirs
-		return ours
+		scopedID := fmt.Sprintf("scoped-%x", sha256.Sum256([]byte(field("MessageGroupId")+" "+clientID)))
+		s.ids[queueKey{queue, scopedID}] = clientID
+		return scopedID
 	})
 }
 
 // restoreIDs puts the senders' deduplication ids back into received messages.
-func (s *scopes) restore(queue string, body []byte) []byte {
+func (s *deduplicationScopes) restoreIDs(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return scopedID.ReplaceAllFunc(body, func(ours []byte) []byte {
-		switch theirs, known := s.ids[inQueue{queue, string(ours)}]; {
+	return scopedIDPattern.ReplaceAllFunc(body, func(scopedID []byte) []byte {
+		switch clientID, known := s.ids[queueKey{queue, string(scopedID)}]; {
 		case !known:
-			return ours
+			return scopedID
 		case isJSON(body):
-			return []byte(strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(theirs))
+			return []byte(strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(clientID))
 		default:
-			return []byte(html.EscapeString(theirs))
+			return []byte(html.EscapeString(clientID))
 		}
 	})
 }
 
 // withDeduplicationIDs sets the deduplication id of each message in a send, in either protocol. The function idOf
 // computes the id from the message's fields.
-func withIDs(body []byte, idOf func(field func(name string) string) string) []byte {
-	inJSON := func(told map[string]any) {
-		entries, batch := told["Entries"].([]any)
+func withDeduplicationIDs(body []byte, idOf func(field func(name string) string) string) []byte {
+	inJSON := func(decoded map[string]any) {
+		entries, batch := decoded["Entries"].([]any)
 		if !batch {
-			entries = []any{told}
+			entries = []any{decoded}
 		}
 		for _, e := range entries {
 			if entry, ok := e.(map[string]any); ok {

@@ -8,44 +8,44 @@ import (
 )
 
 // serveLikeSQS forwards a call to the emulator, and corrects the differences between the emulator and SQS.
-func (d *door) serve(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
+func (d *gateway) serveLikeSQS(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
 	switch c.action {
-	case create:
-		body = d.prepare(ctx, c, body)
-	case configure:
+	case actionCreateQueue:
+		body = d.rewriteCreate(ctx, c, body)
+	case actionSetAttributes:
 		body = withoutScope(c, body)
-	case send:
-		body = d.scopes.narrow(c.queue(), body)
+	case actionSend:
+		body = d.scopes.scopeIDs(c.queue(), body)
 	}
-	if d.troubles.refuses(r.Context(), c) {
-		return d.askForLess(ctx, c, r, body)
+	if d.failures.shouldRefuseEntry(r.Context(), c) {
+		return d.forwardPartialBatch(ctx, c, r, body)
 	}
-	said, err := d.ask(ctx, r, body)
+	response, err := d.forward(ctx, r, body)
 	if err != nil {
 		return nil, err
 	}
 	switch c.action {
-	case create, configure:
-		if said.status == http.StatusOK {
+	case actionCreateQueue, actionSetAttributes:
+		if response.status == http.StatusOK {
 			d.scopes.set(cmp.Or(c.QueueName, c.queue()), c.attributes()[scopeAttribute])
 		}
-	case receive:
-		said.body = d.scopes.restore(c.queue(), said.body)
-	case remove:
-		err = d.receipts.forgive(c, said)
+	case actionReceive:
+		response.body = d.scopes.restoreIDs(c.queue(), response.body)
+	case actionDelete:
+		err = d.receipts.acceptRepeatedDeletes(c, response)
 	}
-	return said, err
+	return response, err
 }
 
 // forget drops the gateway's state for the matching queues, after they were deleted.
-func (d *door) forget(match func(queue string) bool) {
-	d.troubles.over(match)
+func (d *gateway) forget(match func(queue string) bool) {
+	d.failures.forget(match)
 	d.receipts.forget(match)
 	d.scopes.forget(match)
 }
 
 // successReply returns an empty successful response to an action.
-func success(action string, inJSON bool) *reply {
+func successReply(action string, inJSON bool) *reply {
 	if inJSON {
 		return &reply{http.StatusOK, http.Header{"Content-Type": {"application/x-amz-json-1.0"}}, []byte(`{}`)}
 	}

@@ -39,7 +39,7 @@ func testDeletedTwice(t *testing.T, s *SQS) {
 		_, err := c.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: queue, MessageBody: &name, MessageGroupId: group})
 		must(t, err)
 		earlier := *take(t, c, queue, 1)[0].ReceiptHandle
-		must(t, s.client.reveal(t.Context(), *queue, earlier, 0))
+		must(t, s.client.makeVisible(t.Context(), *queue, earlier, 0))
 		newest := *take(t, c, queue, 1)[0].ReceiptHandle
 		for handle, want := range map[string]bool{newest: true, earlier: group == nil, "made#up": false} {
 			for range 2 {
@@ -47,11 +47,11 @@ func testDeletedTwice(t *testing.T, s *SQS) {
 					t.Errorf("%s, %s: %v", name, handle, err)
 				}
 			}
-			told, err := c.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: queue, Entries: []types.DeleteMessageBatchRequestEntry{
+			decoded, err := c.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: queue, Entries: []types.DeleteMessageBatchRequestEntry{
 				{Id: aws.String("a"), ReceiptHandle: aws.String("no#handle")}, {Id: aws.String("b"), ReceiptHandle: &handle},
 			}})
-			if err != nil || (len(told.Successful) == 1) != want || len(told.Successful)+len(told.Failed) != 2 {
-				t.Errorf("%s, %s in a batch: %+v, %v", name, handle, told, err)
+			if err != nil || (len(decoded.Successful) == 1) != want || len(decoded.Successful)+len(decoded.Failed) != 2 {
+				t.Errorf("%s, %s in a batch: %+v, %v", name, handle, decoded, err)
 			}
 			for form, succeeded := range map[string]string{
 				"Action=DeleteMessage&": "200OK<DeleteMessageResponse",

@@ -42,12 +42,12 @@ import (
 // SQS is the job's broker.
 type SQS struct {
 	broker.Base
-	client *client
-	door   *door
+	client  *client
+	gateway *gateway
 
-	mu      sync.Mutex
-	streams []*Stream // the streams that exist now
-	ahead   map[string]*ahead
+	mu         sync.Mutex
+	streams    []*Stream // the streams that exist now
+	precreated map[string]*precreatedQueue
 }
 
 // Start starts the emulator or connects to an external one, and opens the gateway. The context limits only the
@@ -57,8 +57,8 @@ type SQS struct {
 // The URL of an external emulator is sqs://host:port or http://host:port. That emulator must accept any
 // credentials. Clients reach it through the gateway too.
 func Start(ctx context.Context, o server.Options) (*SQS, error) {
-	s := &SQS{Base: broker.NewBase(brokers.SQS, o), ahead: map[string]*ahead{}}
-	var to string
+	s := &SQS{Base: broker.NewBase(brokers.SQS, o), precreated: map[string]*precreatedQueue{}}
+	var emulatorAddr string
 	var emulator *child
 	if o.URL == "" {
 		in, err := javaServer().Install(ctx, o)
@@ -68,26 +68,26 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 		if emulator, err = startChild(ctx, in, o); err != nil {
 			return nil, err
 		}
-		to, s.ServerVersion = emulator.addr, in.Version
+		emulatorAddr, s.ServerVersion = emulator.addr, in.Version
 	} else {
 		u, err := url.Parse(o.URL)
 		if err != nil || u.Hostname() == "" || u.User != nil {
 			return nil, fmt.Errorf("read the broker's URL %s: write it as sqs://host:port", server.RedactURL(o.URL))
 		}
-		to = s.HostPort(u)
+		emulatorAddr = s.HostPort(u)
 	}
-	s.client = newClient(to)
-	s.door = newDoor(s.client, s.observe, s.yield)
+	s.client = newClient(emulatorAddr)
+	s.gateway = newGateway(s.client, s.observe, s.rewriteCreate)
 	if emulator != nil {
-		s.Started = managedService{emulator, s.door}
+		s.Started = managedService{emulator, s.gateway}
 	}
 	if _, err := s.client.queues(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", to, err), s.Close())
+		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", emulatorAddr, err), s.Close())
 	}
-	if err := s.door.open(ctx); err != nil {
+	if err := s.gateway.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	s.ServerAddr = s.door.addr
+	s.ServerAddr = s.gateway.addr
 	return s, nil
 }
 
@@ -96,36 +96,36 @@ func (s *SQS) observe(c *call, a *answer, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, stream := range s.streams {
-		if stream.takes(c.queue()) {
+		if stream.includes(c.queue()) {
 			stream.ledger.observe(c, a, err)
 		}
 	}
 }
 
 // register adds a stream, with the queues that the harness created for it.
-func (s *SQS) enlist(stream *Stream, made map[string]*ahead) {
+func (s *SQS) register(stream *Stream, created map[string]*precreatedQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.Copy(s.ahead, made)
+	maps.Copy(s.precreated, created)
 	s.streams = append(s.streams, stream)
-	s.door.forget(stream.Fits) // earlier queues may have had the same names
-	for name := range made {
-		s.door.scopes.set(name, stream.scope)
+	s.gateway.forget(stream.Fits) // earlier queues may have had the same names
+	for name := range created {
+		s.gateway.scopes.set(name, stream.scope)
 	}
 }
 
-func (s *SQS) enlisted(stream *Stream) bool {
+func (s *SQS) isRegistered(stream *Stream) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Contains(s.streams, stream)
 }
 
-func (s *SQS) dismiss(stream *Stream) {
+func (s *SQS) unregister(stream *Stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
-	s.door.forget(stream.takes)
-	maps.DeleteFunc(s.ahead, func(name string, _ *ahead) bool { return stream.Fits(name) })
+	s.gateway.forget(stream.includes)
+	maps.DeleteFunc(s.precreated, func(name string, _ *precreatedQueue) bool { return stream.Fits(name) })
 }
 
 // Codec implements [broker.Broker].
@@ -134,23 +134,23 @@ func (s *SQS) Codec() func() frame.Conversation {
 }
 
 // URL returns the endpoint for clients: http://host:port.
-func (s *SQS) URL() string { return endpoint(s.door.addr) }
+func (s *SQS) URL() string { return endpoint(s.gateway.addr) }
 
 func endpoint(addr string) string { return "http://" + addr }
 
 // UnproxiedConnections implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
-func (s *SQS) Strangers(ctx context.Context, carried []uint64) ([]string, error) {
-	atGateway, err := s.Base.Strangers(ctx, carried)
+func (s *SQS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
+	atGateway, err := s.Base.Strangers(ctx, proxiedIDs)
 	if err != nil {
 		return nil, err
 	}
-	atEmulator, err := server.Strangers(s.client.to)
+	atEmulator, err := server.Strangers(s.client.addr)
 	return append(atGateway, atEmulator...), err
 }
 
 // Close closes the gateway and stops a managed emulator, whose messages are then lost.
 func (s *SQS) Close() error {
-	err := s.door.close()
+	err := s.gateway.close()
 	s.client.close()
 	return errors.Join(err, s.End())
 }

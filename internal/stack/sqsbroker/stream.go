@@ -21,88 +21,88 @@ import (
 // queue. A name with * covers every matching queue as soon as that exists.
 type Stream struct {
 	broker.Names
-	s       *SQS
-	named   bool   // the layout names the queues
-	scope   string // the deduplication scope of the FIFO queues that the harness creates
-	before  map[string]bool
-	release func()
-	ledger  ledger
-	sight   sight
+	broker        *SQS
+	namedByLayout bool   // the layout names the queues
+	scope         string // the deduplication scope of the FIFO queues that the harness creates
+	preexisting   map[string]bool
+	release       func()
+	ledger        ledger
+	cache         stateCache
 }
 
 // NewStream creates the layout's queues, or one queue with a generated name. On a managed emulator it first
 // deletes existing queues with those names, because a client of the previous trial may have recreated them.
 func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	stream := &Stream{s: s, Names: l.Topics, named: len(l.Topics) > 0, scope: l.DeduplicationScope, before: map[string]bool{}, release: func() {}}
-	if !stream.named {
-		name, release, err := s.ReserveStream(endpoint(s.client.to))
+	stream := &Stream{broker: s, Names: l.Topics, namedByLayout: len(l.Topics) > 0, scope: l.DeduplicationScope, preexisting: map[string]bool{}, release: func() {}}
+	if !stream.namedByLayout {
+		name, release, err := s.ReserveStream(endpoint(s.client.addr))
 		if err != nil {
 			return nil, err
 		}
 		stream.Names, stream.release = []string{name}, release
 	}
-	if err := stream.make(ctx); err != nil {
+	if err := stream.create(ctx); err != nil {
 		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(stream.Names, ", "), err)
 	}
 	return stream, nil
 }
 
-func (s *Stream) make(ctx context.Context) error {
-	there, err := s.s.client.queues(ctx)
+func (s *Stream) create(ctx context.Context) error {
+	existing, err := s.broker.client.queues(ctx)
 	if err != nil {
 		return err
 	}
-	for name, address := range there {
+	for name, address := range existing {
 		switch {
-		case !s.named || !s.Fits(name):
-			s.before[name] = true
-		case !s.s.Own():
+		case !s.namedByLayout || !s.Fits(name):
+			s.preexisting[name] = true
+		case !s.broker.Own():
 			return fmt.Errorf("the queue %s is there already, on a broker given by URL", name)
 		default:
-			if err := s.s.client.delete(ctx, address); err != nil {
+			if err := s.broker.client.delete(ctx, address); err != nil {
 				return err
 			}
 		}
 	}
-	made := map[string]*ahead{}
+	created := map[string]*precreatedQueue{}
 	for _, name := range s.Plain() {
-		address, err := s.s.client.create(ctx, name)
+		address, err := s.broker.client.create(ctx, name)
 		if err != nil {
 			return err
 		}
-		made[name] = &ahead{address: address}
+		created[name] = &precreatedQueue{address: address}
 	}
-	s.s.enlist(s, made)
+	s.broker.register(s, created)
 	return nil
 }
 
 // includes reports whether a queue is part of the stream.
-func (s *Stream) takes(queue string) bool {
-	return s.Fits(queue) || !s.named && (s.s.Own() && !s.before[queue] || belongs(queue, s.Name()))
+func (s *Stream) includes(queue string) bool {
+	return s.Fits(queue) || !s.namedByLayout && (s.broker.Own() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
 }
 
 // isNamedAfter reports whether a queue's name begins with base and an underscore.
-func belongs(queue, ours string) bool { return strings.HasPrefix(queue, ours+"_") }
+func isNamedAfter(queue, base string) bool { return strings.HasPrefix(queue, base+"_") }
 
 // currentQueues returns the URLs of the stream's existing queues by name.
-func (s *Stream) find(ctx context.Context) (map[string]string, error) {
-	there, err := s.s.client.queues(ctx)
-	maps.DeleteFunc(there, func(name, _ string) bool { return !s.takes(name) })
-	return there, err
+func (s *Stream) currentQueues(ctx context.Context) (map[string]string, error) {
+	existing, err := s.broker.client.queues(ctx)
+	maps.DeleteFunc(existing, func(name, _ string) bool { return !s.includes(name) })
+	return existing, err
 }
 
 // Address implements [broker.Stream]. An empty addr means the gateway's own address. User and Password are the
 // access key and its secret, and emulators accept any. The URL does not contain them, because clients do not read
 // them from there.
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.Address{URL: endpoint(cmp.Or(addr, s.s.door.addr)), User: accessKey, Password: secretKey}
+	return broker.Address{URL: endpoint(cmp.Or(addr, s.broker.gateway.addr)), User: accessKey, Password: secretKey}
 }
 
 // Log returns the messages that the queues accepted, in the emulator's order. Each message appears once, however
 // often it was received and even if it was deleted. Log waits for the sends in progress. A message that a client
 // moved to another queue counts as sent only to the first queue.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
-	if err := s.s.door.settle(ctx); err != nil {
+	if err := s.broker.gateway.awaitSends(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of %s: %w", s.Name(), err)
 	}
 	l := &s.ledger
@@ -118,13 +118,13 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 
 // Drop deletes the stream's queues. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
-	if !s.s.enlisted(s) {
+	if !s.broker.isRegistered(s) {
 		return nil
 	}
-	if err := s.s.client.deleteMatching(ctx, s.takes); err != nil {
+	if err := s.broker.client.deleteMatching(ctx, s.includes); err != nil {
 		return fmt.Errorf("drop the queues of %s: %w", s.Name(), err)
 	}
-	s.s.dismiss(s)
+	s.broker.unregister(s)
 	s.release()
 	return nil
 }
@@ -134,7 +134,7 @@ func (s *Stream) Drop(ctx context.Context) error {
 func Drop(ctx context.Context, queue server.Thing) error {
 	c := newClient(strings.TrimPrefix(queue.URL, endpoint("")))
 	defer c.close()
-	if err := c.deleteMatching(ctx, func(name string) bool { return name == queue.Name || belongs(name, queue.Name) }); err != nil {
+	if err := c.deleteMatching(ctx, func(name string) bool { return name == queue.Name || isNamedAfter(name, queue.Name) }); err != nil {
 		return fmt.Errorf("drop the queue %s: %w", queue.Name, err)
 	}
 	return nil
