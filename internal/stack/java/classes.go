@@ -16,7 +16,7 @@ import (
 // classArchive returns the path of the class data archive for this Java and these jars. The archive is kept in the
 // cache folder. If it does not exist yet, train creates it: train runs the server with the given flag, uses the
 // server, and stops it with [StopGracefully].
-func Classes(program, libs, cache string, train func(flag string) error) (archive string, err error) {
+func classArchive(program, libs, cache string, train func(flag string) error) (archive string, err error) {
 	name, err := fingerprint(program, libs)
 	if err != nil {
 		return "", fmt.Errorf("look at what the server is started from: %w", err)
@@ -37,7 +37,7 @@ func Classes(program, libs, cache string, train func(flag string) error) (archiv
 
 // StopGracefully sends SIGTERM and waits, because Java writes the class archive only on a normal exit. If the
 // context ends first, the process is killed.
-func End(ctx context.Context, p *proc.Process) error {
+func StopGracefully(ctx context.Context, p *proc.Process) error {
 	if err := p.Signal(syscall.SIGTERM); err != nil {
 		return errors.Join(err, p.Kill())
 	}

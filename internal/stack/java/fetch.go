@@ -14,11 +14,11 @@ import (
 )
 
 // Jar names a Maven artifact.
-type Archive struct{ Group, Artifact, Version string }
+type Jar struct{ Group, Artifact, Version string }
 
 // fetchJars returns the folder in the cache that holds the jars and their dependencies. The first time, the user's
 // mvn downloads them from the repositories that it is configured with.
-func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive) (libs string, err error) {
+func fetchJars(ctx context.Context, cache string, o server.Options, list ...Jar) (libs string, err error) {
 	libs = filepath.Join(cache, "libs")
 	if _, err := os.Stat(libs); err == nil {
 		return libs, nil
@@ -28,7 +28,7 @@ func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive)
 		return "", err
 	}
 	pom, partial := filepath.Join(cache, "pom.xml"), filepath.Join(cache, "partial")
-	if err := errors.Join(os.RemoveAll(partial), os.WriteFile(pom, []byte(project(list)), 0o600)); err != nil {
+	if err := errors.Join(os.RemoveAll(partial), os.WriteFile(pom, []byte(mavenProject(list)), 0o600)); err != nil {
 		return "", fmt.Errorf("prepare the cache folder: %w", err)
 	}
 	o.Log.Info("fetching archives by mvn, once for all runs", "first", list[0].Artifact, "version", list[0].Version, "to", libs)
@@ -43,7 +43,7 @@ func Fetch(ctx context.Context, cache string, o server.Options, list ...Archive)
 }
 
 // mavenProject returns a pom.xml that depends on the jars.
-func project(list []Archive) string {
+func mavenProject(list []Jar) string {
 	var b strings.Builder
 	b.WriteString(`<project>
   <modelVersion>4.0.0</modelVersion>

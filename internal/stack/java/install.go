@@ -21,7 +21,7 @@ type Server struct {
 	// Name is the product's name, for messages.
 	Name string
 	// Jars are downloaded with their dependencies. The first jar is the server's own.
-	Archives []Archive
+	Jars []Jar
 	// HomeVariable, if set, names an environment variable. That variable can point to an
 	// unpacked server, whose libs folder then replaces the download.
 	HomeVariable string
@@ -48,13 +48,13 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	missing := func(way string, err error) error {
 		return &server.MissingError{
 			What: s.Name, Tried: []server.Attempt{{Way: way, Err: err}},
-			Mend: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", Least, s.Alternative),
+			Mend: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minVersion, s.Alternative),
 		}
 	}
 	if in.program, err = Find(ctx); err != nil {
-		return in, missing(fmt.Sprintf("Java %d or newer", Least), err)
+		return in, missing(fmt.Sprintf("Java %d or newer", minVersion), err)
 	}
-	cache, unlock, err := lockCache(ctx, strings.ToLower(s.Name)+"-"+s.Archives[0].Version)
+	cache, unlock, err := lockCache(ctx, strings.ToLower(s.Name)+"-"+s.Jars[0].Version)
 	if err != nil {
 		return in, err
 	}
@@ -63,15 +63,15 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	if home := os.Getenv(s.HomeVariable); home != "" {
 		way, in.libs = "the libs folder of "+s.HomeVariable, filepath.Join(home, "libs")
 	} else {
-		in.libs, err = Fetch(ctx, cache, o, s.Archives...)
+		in.libs, err = fetchJars(ctx, cache, o, s.Jars...)
 	}
 	if err == nil {
-		in.Version, err = jarVersion(in.libs, s.Archives[0].Artifact)
+		in.Version, err = jarVersion(in.libs, s.Jars[0].Artifact)
 	}
 	if err != nil {
 		return in, missing(way, err)
 	}
-	if in.classes, err = Classes(in.program, in.libs, cache, func(flag string) error { return s.Train(ctx, in, o, flag) }); err != nil {
+	if in.classes, err = classArchive(in.program, in.libs, cache, func(flag string) error { return s.Train(ctx, in, o, flag) }); err != nil {
 		o.Log.Warn(s.Name+" will start slowly", "err", err)
 	}
 	return in, nil

@@ -13,9 +13,9 @@ import (
 )
 
 // minVersion is the oldest Java that the servers run on.
-const Least = 17
+const minVersion = 17
 
-var version = regexp.MustCompile(`version "(\d+)`)
+var versionPattern = regexp.MustCompile(`version "(\d+)`)
 
 // Find returns the java program in JAVA_HOME, or else on the PATH. It returns an error if that Java is too old.
 func Find(ctx context.Context) (program string, err error) {
@@ -26,15 +26,15 @@ func Find(ctx context.Context) (program string, err error) {
 	if program, err = exec.LookPath(name); err != nil {
 		return "", err
 	}
-	said, err := exec.CommandContext(ctx, program, "-XX:TieredStopAtLevel=1", "-version").CombinedOutput()
+	output, err := exec.CommandContext(ctx, program, "-XX:TieredStopAtLevel=1", "-version").CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("%s -version: %w: %s", program, err, server.LastLines(string(said)))
+		return "", fmt.Errorf("%s -version: %w: %s", program, err, server.LastLines(string(output)))
 	}
-	found := version.FindStringSubmatch(string(said))
-	if found == nil {
-		return "", fmt.Errorf("%s -version says %.80q", program, said)
+	match := versionPattern.FindStringSubmatch(string(output))
+	if match == nil {
+		return "", fmt.Errorf("%s -version says %.80q", program, output)
 	}
-	if major, _ := strconv.Atoi(found[1]); major < Least {
+	if major, _ := strconv.Atoi(match[1]); major < minVersion {
 		return "", fmt.Errorf("%s is Java %d", program, major)
 	}
 	return program, nil

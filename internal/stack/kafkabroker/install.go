@@ -23,7 +23,7 @@ const homeVariable = "KAFKA_HOME"
 func javaServer() java.Server {
 	return java.Server{
 		Name: "Kafka", HomeVariable: homeVariable, Train: train,
-		Archives: []java.Archive{
+		Jars: []java.Jar{
 			{Group: "org.apache.kafka", Artifact: "kafka_2.13", Version: "4.4.0"},
 			{Group: "org.slf4j", Artifact: "slf4j-simple", Version: "1.7.36"},
 		},
@@ -43,7 +43,7 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	if err != nil {
 		return err
 	}
-	return errors.Join(exercise(ctx, c.addr), java.End(ctx, c.Process()), os.RemoveAll(dir))
+	return errors.Join(exercise(ctx, c.addr), java.StopGracefully(ctx, c.Process()), os.RemoveAll(dir))
 }
 
 // exercise publishes and consumes one record, so that Java loads the classes for both.

@@ -12,7 +12,7 @@ import (
 func javaServer() java.Server {
 	return java.Server{
 		Name: "ElasticMQ", Train: train,
-		Archives:    []java.Archive{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
+		Jars:        []java.Jar{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
 		Alternative: "or give the URL of an SQS emulator: sqs://host:port",
 	}
 }
@@ -27,7 +27,7 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	if err != nil {
 		return err
 	}
-	return java.End(ctx, c.Process())
+	return java.StopGracefully(ctx, c.Process())
 }
 
 // exercise sends and receives one message, so that Java loads the classes for both. Otherwise the first clients
