@@ -17,24 +17,24 @@ func (n Names) Name() string { return n[0] }
 func (n Names) Topics() []string { return n }
 
 // Literals returns the names that are not patterns.
-func (n Names) Plain() []string {
+func (n Names) Literals() []string {
 	return slices.DeleteFunc(slices.Clone(n), func(name string) bool { return strings.Contains(name, "*") })
 }
 
 // Topic returns the topic that publishers should use: the first literal name, or else a name that matches the
 // first pattern.
 func (n Names) Topic() string {
-	if plain := n.Plain(); len(plain) > 0 {
+	if plain := n.Literals(); len(plain) > 0 {
 		return plain[0]
 	}
 	return strings.ReplaceAll(n[0], "*", "event")
 }
 
 // Matches reports whether a name or pattern in the list covers the topic.
-func (n Names) Fits(topic string) bool {
+func (n Names) Matches(topic string) bool {
 	return slices.ContainsFunc(n, func(name string) bool {
 		// Topic names cannot contain the other characters that are special to path.Match.
-		fits, err := path.Match(name, topic)
-		return err == nil && fits
+		matches, err := path.Match(name, topic)
+		return err == nil && matches
 	})
 }

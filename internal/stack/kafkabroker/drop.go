@@ -56,7 +56,7 @@ func (s *Stream) drop(ctx context.Context) error {
 	}
 	var ours []string
 	for name, t := range existing {
-		if s.Fits(name) || s.broker.Own() && !s.preexisting[t.ID] {
+		if s.Matches(name) || s.broker.Own() && !s.preexisting[t.ID] {
 			ours = append(ours, name)
 		}
 	}

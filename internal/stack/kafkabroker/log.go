@@ -155,7 +155,7 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 
 // checkTopicsExist returns an error if the harness created topics for the stream and none is left.
 func (s *Stream) checkTopicsExist(topics []kadm.TopicDetail) error {
-	if len(topics) == 0 && len(s.Plain()) == len(s.Names) {
+	if len(topics) == 0 && len(s.Literals()) == len(s.Names) {
 		return errors.New("its topics are not there")
 	}
 	return nil

@@ -65,7 +65,7 @@ func (s *Stream) create(ctx context.Context) error {
 	}
 	var stale []string
 	for name, t := range existing {
-		if !s.Fits(name) {
+		if !s.Matches(name) {
 			s.preexisting[t.ID] = true
 			continue
 		}
@@ -77,7 +77,7 @@ func (s *Stream) create(ctx context.Context) error {
 	if err := deleteTopics(ctx, admin, stale...); err != nil {
 		return err
 	}
-	return createTopics(ctx, admin, s.Plain()...)
+	return createTopics(ctx, admin, s.Literals()...)
 }
 
 // currentTopics returns the existing topics that belong to the stream.
@@ -89,7 +89,7 @@ func (s *Stream) currentTopics(ctx context.Context, admin *kadm.Client) ([]kadm.
 	var found []kadm.TopicDetail
 	for _, t := range existing.Sorted() {
 		own := s.broker.Own() && !s.namedByLayout && !s.preexisting[t.ID]
-		if t.Err == nil && (own || s.Fits(t.Topic)) {
+		if t.Err == nil && (own || s.Matches(t.Topic)) {
 			found = append(found, t)
 		}
 	}

@@ -108,7 +108,7 @@ func (s *SQS) register(stream *Stream, created map[string]*precreatedQueue) {
 	defer s.mu.Unlock()
 	maps.Copy(s.precreated, created)
 	s.streams = append(s.streams, stream)
-	s.gateway.forget(stream.Fits) // earlier queues may have had the same names
+	s.gateway.forget(stream.Matches) // earlier queues may have had the same names
 	for name := range created {
 		s.gateway.scopes.set(name, stream.scope)
 	}
@@ -125,7 +125,7 @@ func (s *SQS) unregister(stream *Stream) {
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
 	s.gateway.forget(stream.includes)
-	maps.DeleteFunc(s.precreated, func(name string, _ *precreatedQueue) bool { return stream.Fits(name) })
+	maps.DeleteFunc(s.precreated, func(name string, _ *precreatedQueue) bool { return stream.Matches(name) })
 }
 
 // Codec implements [broker.Broker].

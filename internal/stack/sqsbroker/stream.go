@@ -54,7 +54,7 @@ func (s *Stream) create(ctx context.Context) error {
 	}
 	for name, address := range existing {
 		switch {
-		case !s.namedByLayout || !s.Fits(name):
+		case !s.namedByLayout || !s.Matches(name):
 			s.preexisting[name] = true
 		case !s.broker.Own():
 			return fmt.Errorf("the queue %s is there already, on a broker given by URL", name)
@@ -65,7 +65,7 @@ func (s *Stream) create(ctx context.Context) error {
 		}
 	}
 	created := map[string]*precreatedQueue{}
-	for _, name := range s.Plain() {
+	for _, name := range s.Literals() {
 		address, err := s.broker.client.create(ctx, name)
 		if err != nil {
 			return err
@@ -78,7 +78,7 @@ func (s *Stream) create(ctx context.Context) error {
 
 // includes reports whether a queue is part of the stream.
 func (s *Stream) includes(queue string) bool {
-	return s.Fits(queue) || !s.namedByLayout && (s.broker.Own() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
+	return s.Matches(queue) || !s.namedByLayout && (s.broker.Own() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
 }
 
 // isNamedAfter reports whether a queue's name begins with base and an underscore.
