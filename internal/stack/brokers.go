@@ -41,8 +41,8 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		return s.launchBroker(ctx, d, server.Options{URL: o.Broker})
 	}
 	missing := &server.MissingError{
-		What: string(d.Kind) + " in a container",
-		Mend: "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
+		Server: string(d.Kind) + " in a container",
+		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
 	if o.Broker != Container {
 		b, err := s.launchBroker(ctx, d, server.Options{})
@@ -52,7 +52,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	}
 	b, err := s.startBrokerContainer(ctx, d)
 	if err != nil {
-		missing.Tried = append(missing.Tried, server.Attempt{Way: "a container", Err: err})
+		missing.Attempts = append(missing.Attempts, server.Attempt{Way: "a container", Err: err})
 		return nil, missing
 	}
 	return b, nil

@@ -110,7 +110,7 @@ func standIn(ctx context.Context) error {
 func dataDir(s *Stack) string { return filepath.Join(s.Dir(), "postgres") }
 
 func postgresPID(s *Stack) int {
-	return s.Postgres.Started.(interface{ Process() *proc.Process }).Process().Pid()
+	return s.Postgres.Managed.(interface{ Process() *proc.Process }).Process().Pid()
 }
 
 func schema(ctx context.Context, conn *pgx.Conn) error {

@@ -13,7 +13,7 @@ import (
 func TestMissing(t *testing.T) {
 	_, err := Start(t.Context(), Options{Postgres: Local, PostgresBin: t.TempDir(), Role: noRole})
 	var missing *server.MissingError
-	if !errors.Is(err, server.ErrMissing) || !errors.As(err, &missing) || len(missing.Tried) != 1 {
+	if !errors.Is(err, server.ErrMissing) || !errors.As(err, &missing) || len(missing.Attempts) != 1 {
 		t.Fatalf("got %v", err)
 	}
 	for _, want := range []string{"no Postgres to be had:\n  binaries of this machine: ", "\n  mend: name the folder that holds initdb and postgres"} {

@@ -153,7 +153,7 @@ func (s *Stack) makeDir() error {
 	if err != nil {
 		return fmt.Errorf("the path of the stack's folder: %w", err)
 	}
-	if s.release, err = server.Undo(s.options.Guard, undoRemoveAll, dir); err != nil {
+	if s.release, err = server.RegisterUndo(s.options.Guard, undoRemoveAll, dir); err != nil {
 		return err
 	}
 	s.dir = dir

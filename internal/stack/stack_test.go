@@ -153,7 +153,7 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 		t.Error("what is given is not own")
 	}
 	for _, err := range []error{given.Postgres.Kill(), given.Postgres.Restart(t.Context()), given.Broker.Kill(), given.Broker.Restart(t.Context())} {
-		if !errors.Is(err, server.ErrNotOurs) {
+		if !errors.Is(err, server.ErrNotManaged) {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -14,7 +14,7 @@ const UnknownVersion = "unknown"
 
 // Base implements the methods of [Broker] that are the same for most brokers.
 type Base struct {
-	server.Life
+	server.Handle
 	// ServerAddr is the host:port at which clients reach the server without a proxy.
 	ServerAddr    string
 	ServerVersion string
@@ -24,7 +24,7 @@ type Base struct {
 
 // NewBase returns the base of a broker that is about to be started or connected to.
 func NewBase(kind brokers.Kind, o server.Options) Base {
-	return Base{Life: server.Life{Options: o}, ServerVersion: UnknownVersion, kind: kind}
+	return Base{Handle: server.Handle{Options: o}, ServerVersion: UnknownVersion, kind: kind}
 }
 
 // Descriptor implements [Broker].
@@ -42,7 +42,7 @@ func (b *Base) Strangers(context.Context, []uint64) ([]string, error) {
 	if !b.Own() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
 	}
-	return server.Strangers(b.Addr())
+	return server.UnproxiedConnections(b.Addr())
 }
 
 // ReserveStream is [server.Handle.Reserve] for a stream of this broker.

@@ -20,7 +20,7 @@ type Driver struct {
 	// also knows the codec for its protocol.
 	Start func(context.Context, server.Options) (broker.Broker, error)
 	// Drop removes a stream that a killed harness has left on an external server.
-	Drop func(context.Context, server.Thing) error
+	Drop func(context.Context, server.Resource) error
 	// Consume runs the built-in consumer until the context ends.
 	Consume func(context.Context, broker.Subscription) error
 }

@@ -47,8 +47,8 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	defer cancel()
 	missing := func(way string, err error) error {
 		return &server.MissingError{
-			What: s.Name, Tried: []server.Attempt{{Way: way, Err: err}},
-			Mend: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minVersion, s.Alternative),
+			Server: s.Name, Attempts: []server.Attempt{{Way: way, Err: err}},
+			Fix: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minVersion, s.Alternative),
 		}
 	}
 	if in.program, err = Find(ctx); err != nil {
@@ -99,7 +99,7 @@ func lockCache(ctx context.Context, name string) (folder string, unlock func(), 
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return "", nil, fmt.Errorf("make the cache folder: %w", err)
 	}
-	if unlock, err = server.Lock(ctx, filepath.Join(folder, "lock")); err != nil {
+	if unlock, err = server.LockFile(ctx, filepath.Join(folder, "lock")); err != nil {
 		return "", nil, fmt.Errorf("wait for another run that prepares %s: %w", name, err)
 	}
 	return folder, unlock, nil

@@ -40,11 +40,11 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 			return err
 		}
 		c.addr = server.Loopback(p.clients)
-		return c.Start(ctx, first, server.Listens(c.addr))
+		return c.Start(ctx, first, server.WhenListening(c.addr))
 	})
 }
 
 // Restart implements [server.Managed].
 func (c *child) Restart(ctx context.Context) error {
-	return c.Start(ctx, c.spec, server.Listens(c.addr))
+	return c.Start(ctx, c.spec, server.WhenListening(c.addr))
 }

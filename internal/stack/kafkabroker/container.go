@@ -32,7 +32,7 @@ var imageVersionPattern = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 	return server.OnFreePorts(ctx, portCount, func(free []int) error {
 		p := portsOf(free)
-		c, err := server.Contain(ctx, o.Engine, engine.Spec{
+		c, err := server.StartContainer(ctx, o.Engine, engine.Spec{
 			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clients: p.clients},
 			Entrypoint: []string{"sh", "-c", containerEntrypoint, propertiesPath(containerDir)}, Command: []string{},
 			Env: []string{"KAFKA_HEAP_OPTS=-Xms64m -Xmx256m"},
@@ -45,7 +45,7 @@ func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 		if err != nil {
 			return err
 		}
-		k.Started, k.ServerAddr = c, c.Container().Addr(p.clients)
+		k.Managed, k.ServerAddr = c, c.Container().Addr(p.clients)
 		if found := imageVersionPattern.FindStringSubmatch(o.Image); found != nil {
 			k.ServerVersion = found[1]
 		}

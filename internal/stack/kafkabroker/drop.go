@@ -14,7 +14,7 @@ import (
 )
 
 // Drop deletes a topic that a killed harness has left on an external broker.
-func Drop(ctx context.Context, topic server.Thing) error {
+func Drop(ctx context.Context, topic server.Resource) error {
 	addr := strings.TrimPrefix(topic.URL, urlOf(""))
 	client, err := dial(addr)
 	if err != nil {

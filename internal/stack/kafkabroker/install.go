@@ -48,7 +48,7 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 
 // exercise publishes and consumes one record, so that Java loads the classes for both.
 func exercise(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	const topic = "exercise"
 	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics(),

@@ -89,7 +89,7 @@ func (k *Kafka) startLocal(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	k.Started, k.ServerAddr, k.ServerVersion = c, c.addr, in.Version
+	k.Managed, k.ServerAddr, k.ServerVersion = c, c.addr, in.Version
 	return nil
 }
 
@@ -99,7 +99,7 @@ func (k *Kafka) connect(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	node, err := k.awaitNodeID(ctx, client)
 	if err != nil {
@@ -139,7 +139,7 @@ func (k *Kafka) awaitNodeID(ctx context.Context, client *kgo.Client) (node int32
 // dial returns a client that connects on first use.
 func dial(addr string) (*kgo.Client, error) {
 	return kgo.NewClient(
-		kgo.SeedBrokers(addr), kgo.ClientID(server.Application), kgo.DisableClientMetrics(), kgo.MetadataMinAge(minRetryDelay),
+		kgo.SeedBrokers(addr), kgo.ClientID(server.ClientName), kgo.DisableClientMetrics(), kgo.MetadataMinAge(minRetryDelay),
 		kgo.RetryBackoffFn(func(tries int) time.Duration { return min(minRetryDelay<<min(tries, 10), maxRetryDelay) }),
 	)
 }
@@ -182,7 +182,7 @@ func urlOf(addr string) string { return "kafka://" + addr }
 
 // Restart restarts the broker and reconnects the harness's client.
 func (k *Kafka) Restart(ctx context.Context) error {
-	if err := k.Life.Restart(ctx); err != nil {
+	if err := k.Handle.Restart(ctx); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	return k.connect(ctx)
@@ -191,5 +191,5 @@ func (k *Kafka) Restart(ctx context.Context) error {
 // Close disconnects and stops a managed broker.
 func (k *Kafka) Close() error {
 	k.disconnect()
-	return k.End()
+	return k.Stop()
 }

@@ -93,7 +93,7 @@ func publish(t *testing.T, c *kgo.Client, records ...*kgo.Record) {
 func testCrash(t *testing.T, k *Kafka) {
 	s := freshStream(t, k)
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: s.Topic(), Value: []byte("m1")})
-	pid, addr := k.Started.(*child).Process().Pid(), k.Addr()
+	pid, addr := k.Managed.(*child).Process().Pid(), k.Addr()
 	if err := k.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func testGiven(t *testing.T, k *Kafka) {
 		t.Errorf("there are %v, %v", existing.Names(), err)
 	}
 	_, strangers := given.Strangers(t.Context(), nil)
-	if !errors.Is(given.Kill(), server.ErrNotOurs) || !errors.Is(given.Restart(t.Context()), server.ErrNotOurs) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
+	if !errors.Is(given.Kill(), server.ErrNotManaged) || !errors.Is(given.Restart(t.Context()), server.ErrNotManaged) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
 		t.Error("a given broker is treated as ours")
 	}
 }
@@ -203,7 +203,7 @@ func TestMissing(t *testing.T) {
 			t.Setenv("XDG_CACHE_HOME", t.TempDir())
 			t.Setenv(homeVariable, c.home)
 			_, err := Start(t.Context(), options(t))
-			if missing, ok := errors.AsType[*server.MissingError](err); !ok || !strings.Contains(err.Error(), c.want) || missing.Mend == "" {
+			if missing, ok := errors.AsType[*server.MissingError](err); !ok || !strings.Contains(err.Error(), c.want) || missing.Fix == "" {
 				t.Errorf("got %v", err)
 			}
 		})

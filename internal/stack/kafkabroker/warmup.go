@@ -20,7 +20,7 @@ func (k *Kafka) warmUp(ctx context.Context) error {
 	if !k.Own() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	if err := retryWhileRetriable(ctx, k.Done(), k.initTransactions); err != nil {
 		return fmt.Errorf("prepare the broker for transactions: %w", errors.Join(err, k.Check()))
@@ -33,7 +33,7 @@ func (k *Kafka) warmUp(ctx context.Context) error {
 
 func (k *Kafka) initTransactions(ctx context.Context) error {
 	begin := kmsg.NewPtrInitProducerIDRequest()
-	begin.TransactionalID, begin.TransactionTimeoutMillis = kmsg.StringPtr(server.Application), 1000
+	begin.TransactionalID, begin.TransactionTimeoutMillis = kmsg.StringPtr(server.ClientName), 1000
 	answer, err := begin.RequestWith(ctx, k.client)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func (k *Kafka) initTransactions(ctx context.Context) error {
 
 // initGroups asks for the offsets of a group that does not exist.
 func (k *Kafka) initGroups(ctx context.Context) error {
-	_, err := kadm.NewClient(k.client).FetchOffsets(ctx, server.Application)
+	_, err := kadm.NewClient(k.client).FetchOffsets(ctx, server.ClientName)
 	return err
 }
 

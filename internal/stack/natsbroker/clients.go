@@ -82,7 +82,7 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 	for _, c := range answer.Data.Connections {
 		page = append(page, Client{
 			ID: c.CID, Name: c.Name, Addr: net.JoinHostPort(c.IP, strconv.Itoa(c.Port)),
-			FromHarness: c.Name == server.Application,
+			FromHarness: c.Name == server.ClientName,
 		})
 	}
 	return page, answer.Data.Total, nil

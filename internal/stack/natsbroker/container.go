@@ -23,13 +23,13 @@ const (
 func (n *NATS) startContainer(ctx context.Context, o server.Options) error {
 	c := newConfig(containerStore)
 	text := accountsConfig(c)
-	text["server_name"], text["port"] = server.Application, nats.DefaultPort
+	text["server_name"], text["port"] = server.ClientName, nats.DefaultPort
 	text["jetstream"] = map[string]any{"store_dir": c.Store, "max_memory_store": maxMemory, "max_file_store": maxStore}
 	file, err := json.Marshal(text)
 	if err != nil {
 		return fmt.Errorf("write the broker's configuration: %w", err)
 	}
-	container, err := server.Contain(ctx, o.Engine, engine.Spec{
+	container, err := server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "nats", Image: o.Image, Command: []string{"--config", containerConfig}, Ports: map[int]int{nats.DefaultPort: 0},
 		Files: map[string]engine.File{containerConfig: {Text: file, Mode: 0o644}},
 		Log:   filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},

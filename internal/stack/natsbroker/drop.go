@@ -25,8 +25,8 @@ func (s *Stream) Drop(ctx context.Context) error {
 }
 
 // Drop deletes a stream that a killed harness has left on an external server.
-func Drop(ctx context.Context, stream server.Thing) error {
-	conn, err := nats.Connect(stream.URL, nats.Name(server.Application))
+func Drop(ctx context.Context, stream server.Resource) error {
+	conn, err := nats.Connect(stream.URL, nats.Name(server.ClientName))
 	if err != nil {
 		return fmt.Errorf("connect to %s to drop the stream %s: %w", server.RedactURL(stream.URL), stream.Name, err)
 	}

@@ -117,7 +117,7 @@ func startNATS(c config) (*server.Server, error) {
 		// The original error is not included, because it may quote a password.
 		return nil, errors.New("make the broker: it refuses its accounts")
 	}
-	options.ServerName, options.Host, options.Port = ours.Application, "127.0.0.1", c.Port
+	options.ServerName, options.Host, options.Port = ours.ClientName, "127.0.0.1", c.Port
 	if c.Port == 0 {
 		options.Port = server.RANDOM_PORT
 	}
@@ -130,9 +130,9 @@ func startNATS(c config) (*server.Server, error) {
 	}
 	s.ConfigureLogger()
 	go s.Start() // Start returns at once, and Shutdown stops what it started
-	if !s.ReadyForConnections(ours.StartPatience) {
+	if !s.ReadyForConnections(ours.StartTimeout) {
 		s.Shutdown()
-		return nil, fmt.Errorf("the broker does not listen on port %d within %v: is it taken?", c.Port, ours.StartPatience)
+		return nil, fmt.Errorf("the broker does not listen on port %d within %v: is it taken?", c.Port, ours.StartTimeout)
 	}
 	return s, nil
 }

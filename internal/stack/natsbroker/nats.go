@@ -67,8 +67,8 @@ func (n *NATS) useExternal(address string) error {
 }
 
 // adopt records a managed server that has just started.
-func (n *NATS) adopt(o server.Own, addr string, c config) {
-	n.Started, n.ServerAddr, n.systemLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
+func (n *NATS) adopt(o server.Managed, addr string, c config) {
+	n.Managed, n.ServerAddr, n.systemLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
 	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
 }
 
@@ -105,7 +105,7 @@ func (n *NATS) connect(ctx context.Context) error {
 }
 
 func dial(ctx context.Context, address *url.URL) (*nats.Conn, error) {
-	options := []nats.Option{nats.Name(server.Application), nats.MaxReconnects(-1), nats.ReconnectWait(20 * time.Millisecond)}
+	options := []nats.Option{nats.Name(server.ClientName), nats.MaxReconnects(-1), nats.ReconnectWait(20 * time.Millisecond)}
 	if deadline, ok := ctx.Deadline(); ok {
 		options = append(options, nats.Timeout(max(time.Until(deadline), time.Millisecond)))
 	}
@@ -144,7 +144,7 @@ func (n *NATS) URL() string { return n.address.String() }
 
 // Restart restarts the server and reconnects the harness's clients.
 func (n *NATS) Restart(ctx context.Context) error {
-	if err := n.Life.Restart(ctx); err != nil {
+	if err := n.Handle.Restart(ctx); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	return n.connect(ctx)
@@ -153,5 +153,5 @@ func (n *NATS) Restart(ctx context.Context) error {
 // Close disconnects and stops a managed server.
 func (n *NATS) Close() error {
 	n.disconnect()
-	return n.End()
+	return n.Stop()
 }

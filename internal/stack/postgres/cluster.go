@@ -90,7 +90,7 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 	}
 	// The server's shared memory segment survives a kill -9, so the guard must know about it before the server
 	// starts.
-	if c.release, err = server.Undo(c.Guard, undoSegment, c.data); err != nil {
+	if c.release, err = server.RegisterUndo(c.Guard, undoSegment, c.data); err != nil {
 		return err
 	}
 	if c.Seed != nil {
@@ -122,7 +122,7 @@ func (c *cluster) Restart(ctx context.Context) error {
 		// The backends start their own sessions and wipe their environment, so only their parent identifies them.
 		Tree: true,
 	}, func(ctx context.Context, p *proc.Process) error {
-		return server.Await(ctx, p, func() error { return c.checkReady(p.Pid()) })
+		return server.PollUntilReady(ctx, p, func() error { return c.checkReady(p.Pid()) })
 	})
 }
 

@@ -18,7 +18,7 @@ const (
 )
 
 // startContainer starts a server in a container, with the same settings as a local cluster.
-func (p *Server) startContainer(ctx context.Context, o Options, password string) (*server.Contained, error) {
+func (p *Server) startContainer(ctx context.Context, o Options, password string) (*server.Containerized, error) {
 	e, err := o.FindEngine(ctx)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (p *Server) startContainer(ctx context.Context, o Options, password string)
 	delete(settings, "log_timezone")
 	command := append([]string{"postgres"}, settingFlags(settings, o.Settings)...)
 	image := cmp.Or(o.Image, postgresImage)
-	c, err := server.Contain(ctx, e, engine.Spec{
+	c, err := server.StartContainer(ctx, e, engine.Spec{
 		Name: "postgres", Image: image, Command: command, Ports: map[int]int{postgresPort: 0},
 		Env: []string{
 			"POSTGRES_USER=" + server.User, "POSTGRES_PASSWORD=" + password, "POSTGRES_DB=postgres",

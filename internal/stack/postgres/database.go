@@ -119,7 +119,7 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 			coalesce(application_name, ''), backend_type
 		FROM pg_stat_activity
 		WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
-		ORDER BY pid`, server.Application)
+		ORDER BY pid`, server.ClientName)
 }
 
 // IsBlockedBy reports whether one of the waiters waits, directly or through other sessions, for a lock that one of

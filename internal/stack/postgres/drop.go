@@ -27,7 +27,7 @@ const (
 func Undoers() map[string]proc.Undoer {
 	return map[string]proc.Undoer{
 		undoSegment: func(_ context.Context, data string) error { return removeSegment(data) },
-		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Thing) error {
+		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Resource) error {
 			config, err := pgx.ParseConfig(database.URL)
 			if err != nil {
 				return fmt.Errorf("read the URL of the server of database %s", database.Name)

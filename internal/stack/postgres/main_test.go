@@ -196,7 +196,7 @@ func testTaken(t *testing.T, p *Server) {
 	if err := p.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	c := p.Started.(*cluster)
+	c := p.Managed.(*cluster)
 	port := c.port
 	c.port = l.Addr().(*net.TCPAddr).Port
 	if err := c.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "already in use") {

@@ -43,7 +43,7 @@ type Options struct {
 
 // Server is a job's PostgreSQL server.
 type Server struct {
-	server.Life
+	server.Handle
 	config  *pgx.ConnConfig // connects to the administrative database
 	url     string          // config as a URL, for the guard
 	version string
@@ -63,7 +63,7 @@ type Server struct {
 // Start starts a server or connects to an external one. The context limits only the start.
 // The caller closes the server.
 func Start(ctx context.Context, o Options) (*Server, error) {
-	p := &Server{Life: server.Life{Options: o.Options}}
+	p := &Server{Handle: server.Handle{Options: o.Options}}
 	var err error
 	if server.IsURL(o.Where) {
 		err = p.useExternal(o.Where)
@@ -139,7 +139,7 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 	case way == server.Container:
 		fix = "see to the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
 	}
-	return &server.MissingError{What: "Postgres", Tried: tried, Mend: fix}
+	return &server.MissingError{Server: "Postgres", Attempts: tried, Fix: fix}
 }
 
 // startCluster creates a local cluster and starts it.
@@ -158,13 +158,13 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 }
 
 // adopt records a managed server that has just started.
-func (p *Server) adopt(o server.Own, addr, password string) error {
+func (p *Server) adopt(o server.Managed, addr, password string) error {
 	address := managedURL(addr, password)
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
 		return errors.Join(fmt.Errorf("read our own URL: %w", err), o.Close())
 	}
-	p.Started, p.config, p.url = o, markAsHarness(config), address
+	p.Managed, p.config, p.url = o, markAsHarness(config), address
 	return nil
 }
 
@@ -173,7 +173,7 @@ func managedURL(addr, password string) string { return urlOf(server.User, passwo
 
 // markAsHarness sets the application name by which the harness recognizes its own sessions.
 func markAsHarness(config *pgx.ConnConfig) *pgx.ConnConfig {
-	config.RuntimeParams["application_name"] = server.Application
+	config.RuntimeParams["application_name"] = server.ClientName
 	return config
 }
 
@@ -224,5 +224,5 @@ func (p *Server) Close() error {
 	for _, a := range []*adminConn{p.monitorConn, p.createConn, p.dropConn} {
 		a.close()
 	}
-	return errors.Join(err, p.End())
+	return errors.Join(err, p.Stop())
 }

@@ -21,7 +21,7 @@ func testDatabases(t *testing.T, p *Server) {
 		began := time.Now()
 		db := freshDatabase(t, p)
 		t.Logf("database %d after %v", i, time.Since(began).Round(100*time.Microsecond))
-		if names[db.Name] || !strings.HasPrefix(db.Name, server.Prefix) {
+		if names[db.Name] || !strings.HasPrefix(db.Name, server.NamePrefix) {
 			t.Errorf("its name is %s", db.Name)
 		}
 		names[db.Name] = true

@@ -75,7 +75,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 		return err
 	}
 	// An interrupted initdb leaves its backend's shared memory behind.
-	release, err := server.Undo(c.Guard, undoSegment, data)
+	release, err := server.RegisterUndo(c.Guard, undoSegment, data)
 	if err != nil {
 		return err
 	}

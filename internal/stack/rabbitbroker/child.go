@@ -52,7 +52,7 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 	}); err != nil {
 		return err
 	}
-	r.Started, r.traceOnRestart = c, c.writeConfig
+	r.Managed, r.traceOnRestart = c, c.writeConfig
 	return nil
 }
 
@@ -67,12 +67,12 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	if err := c.mapper.Start(ctx, proc.Spec{
 		Name: mapperProgram, Argv: []string{c.programs.mapper, "-port", strconv.Itoa(c.ports.mapper), "-address", "127.0.0.1"},
 		Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
-	}, server.Listens(server.Loopback(c.ports.mapper))); err != nil {
+	}, server.WhenListening(server.Loopback(c.ports.mapper))); err != nil {
 		return err
 	}
 	c.trimmed = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
-	if err != nil && c.trimmed && ctx.Err() == nil && !server.Taken(c.ports.amqp, c.ports.management, c.ports.distribution) {
+	if err != nil && c.trimmed && ctx.Err() == nil && !server.AnyPortTaken(c.ports.amqp, c.ports.management, c.ports.distribution) {
 		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
 		c.trimmed = false
 		err = c.Restart(ctx)
@@ -97,12 +97,12 @@ func (c *child) Restart(ctx context.Context) error {
 		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog,
 		Guard: c.options.Guard, Secrets: []string{c.password, c.cookie},
 	}, func(ctx context.Context, p *proc.Process) error {
-		if err := server.Listens(server.Loopback(c.ports.amqp))(ctx, p); err != nil {
+		if err := server.WhenListening(server.Loopback(c.ports.amqp))(ctx, p); err != nil {
 			return err
 		}
 		// Another program could be listening on that port, so the server must confirm that the listener is its
 		// own.
-		return server.Await(ctx, p, func() error {
+		return server.PollUntilReady(ctx, p, func() error {
 			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(c.ports.amqp), nil, nil)
 		})
 	})

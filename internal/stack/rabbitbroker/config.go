@@ -104,4 +104,4 @@ func (c *child) environment() []string {
 	return env
 }
 
-func (c *child) node() string { return server.Application + "@localhost" }
+func (c *child) node() string { return server.ClientName + "@localhost" }

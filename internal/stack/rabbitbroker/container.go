@@ -18,7 +18,7 @@ const (
 
 // containerServer is a managed server in a container.
 type containerServer struct {
-	*server.Contained
+	*server.Containerized
 	password string
 }
 
@@ -26,7 +26,7 @@ type containerServer struct {
 func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	b := containerServer{password: rand.Text()}
 	var err error
-	b.Contained, err = server.Contain(ctx, o.Engine, engine.Spec{
+	b.Containerized, err = server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "rabbitmq", Image: o.Image, Ports: map[int]int{defaultPort: 0, managementPort: 0},
 		Env:   []string{"RABBITMQ_LOGS=-"},
 		Files: map[string]engine.File{containerConfig: b.config(nil), containerPlugins: {Text: []byte(enabledPlugins), Mode: 0o644}},
@@ -45,7 +45,7 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	r.Started, r.traceOnRestart = b, b.writeConfig
+	r.Managed, r.traceOnRestart = b, b.writeConfig
 	return nil
 }
 

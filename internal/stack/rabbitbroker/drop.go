@@ -9,7 +9,7 @@ import (
 )
 
 // Drop deletes a virtual host that a killed harness has left on an external server.
-func Drop(ctx context.Context, vhost server.Thing) error {
+func Drop(ctx context.Context, vhost server.Resource) error {
 	var r RabbitMQ
 	if err := r.useExternal(vhost.URL); err != nil {
 		return err

@@ -59,8 +59,8 @@ func findPrograms(look func(string) (string, error), places []string) (p program
 	p = programs{server: find(serverProgram, debianServer), mapper: find(mapperProgram)}
 	if slices.Contains([]string{p.server, p.mapper}, "") {
 		return p, &server.MissingError{
-			What: "RabbitMQ", Tried: tried,
-			Mend: "install it (apt-get install rabbitmq-server, brew install rabbitmq), or give the URL of a server: amqp://user:password@host:port",
+			Server: "RabbitMQ", Attempts: tried,
+			Fix: "install it (apt-get install rabbitmq-server, brew install rabbitmq), or give the URL of a server: amqp://user:password@host:port",
 		}
 	}
 	return p, nil

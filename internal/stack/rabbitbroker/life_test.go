@@ -118,17 +118,17 @@ func testGuarded(t *testing.T, g *proc.Guard) {
 
 // testSecrets looks into what the tests before have filled.
 func testSecrets(t *testing.T, r *RabbitMQ) {
-	text, err := os.ReadFile(r.Started.(*child).log)
+	text, err := os.ReadFile(r.Managed.(*child).log)
 	if err != nil || len(text) == 0 {
 		t.Fatalf("the log: %d bytes, %v", len(text), err)
 	}
-	for _, secret := range []string{r.Started.(*child).password, r.Started.(*child).cookie} {
+	for _, secret := range []string{r.Managed.(*child).password, r.Managed.(*child).cookie} {
 		if strings.Contains(string(text), secret) {
 			t.Error("the log holds a secret")
 		}
 	}
 	for _, name := range []string{configFile, cookieFile} {
-		if info, err := os.Stat(r.Started.(*child).path(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
+		if info, err := os.Stat(r.Managed.(*child).path(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s may be read by others: %v, %v", name, info, err)
 		}
 	}
@@ -162,10 +162,10 @@ func testGiven(t *testing.T, own *RabbitMQ) {
 	if r.Own() || r.Check() != nil || r.URL() != own.URL() || r.Version() != own.Version() {
 		t.Errorf("it is %s at %s", r.Version(), r.URL())
 	}
-	if err := r.Kill(); !errors.Is(err, server.ErrNotOurs) {
+	if err := r.Kill(); !errors.Is(err, server.ErrNotManaged) {
 		t.Errorf("killed: %v", err)
 	}
-	if err := r.Restart(t.Context()); !errors.Is(err, server.ErrNotOurs) {
+	if err := r.Restart(t.Context()); !errors.Is(err, server.ErrNotManaged) {
 		t.Errorf("restarted: %v", err)
 	}
 	if _, err := r.Strangers(t.Context(), nil); !errors.Is(err, server.ErrUnknown) {
@@ -196,7 +196,7 @@ func given(t *testing.T, r *RabbitMQ) (names []string) {
 		t.Fatal(err)
 	}
 	for _, v := range all {
-		if strings.HasPrefix(v.Name, server.Prefix+"given_") {
+		if strings.HasPrefix(v.Name, server.NamePrefix+"given_") {
 			names = append(names, v.Name)
 		}
 	}
@@ -233,7 +233,7 @@ func TestMissing(t *testing.T) {
 	nothing := func(string) (string, error) { return "", fs.ErrNotExist }
 	_, err := findPrograms(nothing, []string{"/somewhere"})
 	var missing *server.MissingError
-	if !errors.As(err, &missing) || len(missing.Tried) != 2 || !errors.Is(err, server.ErrMissing) || !strings.Contains(err.Error(), "apt-get install rabbitmq-server") {
+	if !errors.As(err, &missing) || len(missing.Attempts) != 2 || !errors.Is(err, server.ErrMissing) || !strings.Contains(err.Error(), "apt-get install rabbitmq-server") {
 		t.Errorf("got %v", err)
 	}
 	homebrew := func(name string) (string, error) {

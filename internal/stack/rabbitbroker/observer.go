@@ -21,7 +21,7 @@ const (
 	traceExchange = "amq.rabbitmq.trace"
 	// observerQueue collects those copies. It is durable, so that after a crash it exists before any client
 	// connects.
-	observerQueue = server.Prefix + "observer"
+	observerQueue = server.NamePrefix + "observer"
 	// markerTimeout limits the wait for a marker if the context has no earlier deadline.
 	markerTimeout = 30 * time.Second
 	// heartbeat is the heartbeat interval of the observer's connection. If the broker stalls for twice as long,
@@ -109,7 +109,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 // dial connects to a virtual host.
 func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, error) {
 	properties := amqp.NewConnectionProperties()
-	properties.SetClientConnectionName(server.Application)
+	properties.SetClientConnectionName(server.ClientName)
 	u := *r.address
 	u.Path = "/"
 	return amqp.DialConfig(u.String(), amqp.Config{
@@ -121,7 +121,7 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 			}
 			// The deadline covers the handshake. The library clears it afterwards.
 			deadline, ok := ctx.Deadline()
-			if limit := time.Now().Add(server.StartPatience); !ok || limit.Before(deadline) {
+			if limit := time.Now().Add(server.StartTimeout); !ok || limit.Before(deadline) {
 				deadline = limit
 			}
 			return conn, conn.SetDeadline(deadline)

@@ -32,7 +32,7 @@ func TestAPortIsTaken(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := r.Started.Close(); err != nil {
+			if err := r.Managed.Close(); err != nil {
 				t.Error(err)
 			}
 			if chosen != 2 {

@@ -134,7 +134,7 @@ func (r *RabbitMQ) URL() string { return r.address.String() }
 // Kill sends SIGKILL to a managed server. It waits until the server is dead and the ledgers have everything that
 // it had sent. For an external server the error wraps server.ErrNotManaged.
 func (r *RabbitMQ) Kill() error {
-	if err := r.Life.Kill(); err != nil {
+	if err := r.Handle.Kill(); err != nil {
 		return err
 	}
 	for _, v := range r.currentVhosts() {
@@ -155,7 +155,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	for i, v := range vhosts {
 		names[i] = v.name
 	}
-	if err := errors.Join(r.traceOnRestart(ctx, names), r.Life.Restart(ctx)); err != nil {
+	if err := errors.Join(r.traceOnRestart(ctx, names), r.Handle.Restart(ctx)); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	for _, v := range vhosts {
@@ -188,7 +188,7 @@ func (r *RabbitMQ) Close() error {
 	r.endWork()
 	r.work.Wait()
 	defer r.api.close()
-	err := r.End()
+	err := r.Stop()
 	if !r.Own() && spare != nil && spare.vhost != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 		defer cancel()

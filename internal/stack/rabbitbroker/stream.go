@@ -102,7 +102,7 @@ func (s *Stream) applyDeliveryLimit(ctx context.Context) error {
 		return nil
 	}
 	limitPolicy := policy{Pattern: "^(" + strings.Join(names, "|") + ")$", ApplyTo: "queues", Definition: map[string]any{"delivery-limit": defaultDeliveryLimit}}
-	return s.broker.api.setPolicy(ctx, s.name, server.Application, limitPolicy)
+	return s.broker.api.setPolicy(ctx, s.name, server.ClientName, limitPolicy)
 }
 
 // Name returns the name of the virtual host.

@@ -18,11 +18,11 @@ type Child struct {
 }
 
 // ReadyFunc waits until a newly started process is ready to serve, or returns why it is not.
-type Ready func(ctx context.Context, p *proc.Process) error
+type ReadyFunc func(ctx context.Context, p *proc.Process) error
 
 // Start starts the process and waits until it is ready. After an error the process is not running.
-func (c *Child) Start(ctx context.Context, spec proc.Spec, ready Ready) error {
-	ctx, cancel := context.WithTimeout(ctx, StartPatience)
+func (c *Child) Start(ctx context.Context, spec proc.Spec, ready ReadyFunc) error {
+	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
 	p, err := proc.Start(ctx, spec)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c *Child) Start(ctx context.Context, spec proc.Spec, ready Ready) error {
 }
 
 // PollUntilReady calls probe until it succeeds, the process exits or the context ends.
-func Await(ctx context.Context, p *proc.Process, probe func() error) error {
+func PollUntilReady(ctx context.Context, p *proc.Process, probe func() error) error {
 	for {
 		err := probe()
 		if err == nil {
@@ -48,15 +48,15 @@ func Await(ctx context.Context, p *proc.Process, probe func() error) error {
 			return fmt.Errorf("it %s", p.State())
 		case <-ctx.Done():
 			return fmt.Errorf("it does not get ready: %w: %w", ctx.Err(), err)
-		case <-time.After(probePause):
+		case <-time.After(probeInterval):
 		}
 	}
 }
 
 // WhenListening returns a ReadyFunc that waits until addr accepts connections.
-func Listens(addr string) Ready {
+func WhenListening(addr string) ReadyFunc {
 	return func(ctx context.Context, p *proc.Process) error {
-		return Await(ctx, p, func() error {
+		return PollUntilReady(ctx, p, func() error {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 			if err != nil {
 				return err

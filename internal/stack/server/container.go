@@ -16,14 +16,14 @@ import (
 
 const (
 	// probeTimeout limits one readiness probe. probeInterval is the pause between two probes.
-	probePatience = 5 * time.Second
-	probePause    = 20 * time.Millisecond
+	probeTimeout  = 5 * time.Second
+	probeInterval = 20 * time.Millisecond
 	// slowStartNotice is how long a start may take before the log says what the harness is waiting for.
-	slowStart = 10 * time.Second
+	slowStartNotice = 10 * time.Second
 )
 
 // Containerized is a managed server in a container.
-type Contained struct {
+type Containerized struct {
 	container *engine.Container
 	image     string
 	log       *slog.Logger
@@ -32,24 +32,24 @@ type Contained struct {
 
 // StartContainer starts a server in a container and calls ready until it succeeds. An accepted connection does not
 // prove readiness, because the engine accepts connections on the server's behalf.
-func Contain(ctx context.Context, e *engine.Engine, s engine.Spec, ready func(ctx context.Context, c *engine.Container) error) (*Contained, error) {
+func StartContainer(ctx context.Context, e *engine.Engine, s engine.Spec, ready func(ctx context.Context, c *engine.Container) error) (*Containerized, error) {
 	container, err := e.Start(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	c := &Contained{container: container, image: s.Image, log: e.Log(), ready: ready}
-	if err := c.await(ctx); err != nil {
+	c := &Containerized{container: container, image: s.Image, log: e.Log(), ready: ready}
+	if err := c.awaitReady(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s in a container of %s: %w", s.Name, s.Image, err), container.Remove())
 	}
 	return c, nil
 }
 
-func (c *Contained) await(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, StartPatience)
+func (c *Containerized) awaitReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	slow := time.After(slowStart)
+	slow := time.After(slowStartNotice)
 	for {
-		probe, done := context.WithTimeout(ctx, probePatience)
+		probe, done := context.WithTimeout(ctx, probeTimeout)
 		err := c.ready(probe, c.container)
 		done()
 		if err == nil {
@@ -62,30 +62,30 @@ func (c *Contained) await(ctx context.Context) error {
 			return fmt.Errorf("it does not get ready: %w: %w: %s", ctx.Err(), err, LastLines(c.container.Tail()))
 		case <-slow:
 			c.log.Info("still waiting until the server in a container answers", "server", c.container.Name(), "image", c.image, "why", err)
-		case <-time.After(probePause):
+		case <-time.After(probeInterval):
 		}
 	}
 }
 
 // Container returns the container that the server runs in.
-func (c *Contained) Container() *engine.Container { return c.container }
+func (c *Containerized) Container() *engine.Container { return c.container }
 
 // Done implements [Managed].
-func (c *Contained) Done() <-chan struct{} { return c.container.Done() }
+func (c *Containerized) Done() <-chan struct{} { return c.container.Done() }
 
 // Kill implements [Managed].
-func (c *Contained) Kill() error { return c.container.Kill() }
+func (c *Containerized) Kill() error { return c.container.Kill() }
 
 // Restart implements [Managed].
-func (c *Contained) Restart(ctx context.Context) error {
+func (c *Containerized) Restart(ctx context.Context) error {
 	if err := c.container.Restart(ctx); err != nil {
 		return err
 	}
-	return c.await(ctx)
+	return c.awaitReady(ctx)
 }
 
 // Check implements [Managed].
-func (c *Contained) Check() error {
+func (c *Containerized) Check() error {
 	if state := c.container.State(); state.Exited {
 		return fmt.Errorf("the container of %s %s: %s", c.container.Name(), state, LastLines(c.container.Tail()))
 	}
@@ -93,7 +93,7 @@ func (c *Contained) Check() error {
 }
 
 // Close removes the container with its data.
-func (c *Contained) Close() error { return c.container.Remove() }
+func (c *Containerized) Close() error { return c.container.Remove() }
 
 // ExpectGreeting connects to addr, sends request, and checks that the answer begins with want.
 func ExpectGreeting(ctx context.Context, addr, request, want string) error {

@@ -12,17 +12,17 @@ var (
 	// ErrUnknown means that the harness cannot get some information, usually from an external server.
 	ErrUnknown = errors.New("a server given by URL does not tell")
 	// ErrNotManaged means that a fault tried to kill or restart an external server.
-	ErrNotOurs = errors.New("the server was given by URL: the harness does not kill what it did not start")
+	ErrNotManaged = errors.New("the server was given by URL: the harness does not kill what it did not start")
 )
 
 // MissingError means that a server cannot be started on this machine. It wraps ErrMissing.
 type MissingError struct {
 	// Server names the missing server, for example Postgres.
-	What string
+	Server string
 	// Attempts lists the ways that were tried, in order.
-	Tried []Attempt
+	Attempts []Attempt
 	// Fix tells the user what to install or which flag to pass.
-	Mend string
+	Fix string
 }
 
 // Attempt is one way of getting a server, and the reason why it failed.
@@ -34,17 +34,17 @@ type Attempt struct {
 // Error puts each attempt on its own line.
 func (e *MissingError) Error() string {
 	var text strings.Builder
-	text.WriteString("no " + e.What + " to be had:")
-	for _, a := range e.Tried {
+	text.WriteString("no " + e.Server + " to be had:")
+	for _, a := range e.Attempts {
 		text.WriteString("\n  " + a.Way + ": " + strings.ReplaceAll(a.Err.Error(), "\n", "\n    "))
 	}
-	return text.String() + "\n  mend: " + e.Mend
+	return text.String() + "\n  mend: " + e.Fix
 }
 
 // Unwrap returns ErrMissing and the error of each attempt.
 func (e *MissingError) Unwrap() []error {
 	errs := []error{ErrMissing}
-	for _, a := range e.Tried {
+	for _, a := range e.Attempts {
 		errs = append(errs, a.Err)
 	}
 	return errs

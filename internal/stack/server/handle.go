@@ -8,7 +8,7 @@ import (
 )
 
 // Managed is a server that the harness started, as local processes or as a container.
-type Own interface {
+type Managed interface {
 	// Kill sends SIGKILL and waits until the server is dead. It does nothing if the server is already dead.
 	Kill() error
 	// Restart starts the killed server on the same port and data, and waits until it accepts connections.
@@ -22,9 +22,9 @@ type Own interface {
 }
 
 // Handle controls a server, whether it is managed or external, and names what the run creates on it.
-type Life struct {
+type Handle struct {
 	// Managed is nil for an external server.
-	Started Own
+	Managed Managed
 	// Options are what the server was started or found with.
 	Options Options
 
@@ -32,65 +32,65 @@ type Life struct {
 }
 
 // NewName returns a name that nothing else has on the server.
-func (l *Life) NewName() string {
-	return Prefix + l.Options.RunID + "_" + strconv.FormatInt(l.serial.Add(1), 10)
+func (l *Handle) NewName() string {
+	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.serial.Add(1), 10)
 }
 
 // Reserve names a database or stream that the caller is about to create. On an external
 // server, which the guard reaches by url, it also asks the guard to drop that resource if
 // the harness dies. The caller calls release after it has dropped the resource itself.
-func (l *Life) Reserve(undoKind, url string) (name string, release func(), err error) {
+func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err error) {
 	name = l.NewName()
 	if l.Own() {
 		return name, func() {}, nil // the resource goes with the server's data
 	}
-	arg, err := json.Marshal(Thing{URL: url, Name: name})
+	arg, err := json.Marshal(Resource{URL: url, Name: name})
 	if err == nil {
-		release, err = Undo(l.Options.Guard, undoKind, string(arg))
+		release, err = RegisterUndo(l.Options.Guard, undoKind, string(arg))
 	}
 	return name, release, err
 }
 
 // IsManaged reports whether the harness started the server. Kill and Restart work only then.
-func (l *Life) Own() bool { return l.Started != nil }
+func (l *Handle) Own() bool { return l.Managed != nil }
 
 // Kill sends SIGKILL to a managed server and waits until it is dead. For an external server it returns
 // [ErrNotManaged].
-func (l *Life) Kill() error {
+func (l *Handle) Kill() error {
 	if !l.Own() {
-		return ErrNotOurs
+		return ErrNotManaged
 	}
-	return l.Started.Kill()
+	return l.Managed.Kill()
 }
 
 // Restart kills a managed server, starts it on the same ports and data, and waits until it accepts connections.
-func (l *Life) Restart(ctx context.Context) error {
+func (l *Handle) Restart(ctx context.Context) error {
 	if err := l.Kill(); err != nil {
 		return err
 	}
-	return l.Started.Restart(ctx)
+	return l.Managed.Restart(ctx)
 }
 
 // Check returns an error if a managed server is not running.
-func (l *Life) Check() error {
+func (l *Handle) Check() error {
 	if !l.Own() {
 		return nil
 	}
-	return l.Started.Check()
+	return l.Managed.Check()
 }
 
 // Done is closed when a managed server has exited. It is nil for an external server.
-func (l *Life) Done() <-chan struct{} {
+func (l *Handle) Done() <-chan struct{} {
 	if !l.Own() {
 		return nil
 	}
-	return l.Started.Done()
+	return l.Managed.Done()
 }
 
 // Stop stops a managed server for good. It does nothing for an external server.
-func (l *Life) End() error {
+func (l *Handle) Stop() error {
 	if !l.Own() {
 		return nil
 	}
-	return l.Started.Close()
+	return l.Managed.Close()
 }

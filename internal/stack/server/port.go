@@ -29,14 +29,14 @@ func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) erro
 			return err
 		}
 		// The other program may have released the port already. Then only the error shows the conflict.
-		if !Taken(ports...) && !errors.Is(err, engine.ErrPortTaken) && !strings.Contains(err.Error(), "already in use") {
+		if !AnyPortTaken(ports...) && !errors.Is(err, engine.ErrPortTaken) && !strings.Contains(err.Error(), "already in use") {
 			return err
 		}
 	}
 }
 
 // AnyPortTaken reports whether a program is listening on one of the ports.
-func Taken(ports ...int) bool {
+func AnyPortTaken(ports ...int) bool {
 	return slices.ContainsFunc(ports, func(port int) bool {
 		l, err := net.Listen("tcp", Loopback(port))
 		return err != nil || l.Close() != nil

@@ -18,15 +18,15 @@ import (
 
 const (
 	// NamePrefix begins the name of everything that the harness creates on a server.
-	Prefix = "outboxtest_"
+	NamePrefix = "outboxtest_"
 	// ClientName is the name that the harness's own connections give to a server.
-	Application = "outboxtest"
+	ClientName = "outboxtest"
 	// User is the only user of a managed server.
 	User = "outboxtest"
 	// StartTimeout limits a start, including the recovery after a kill. RabbitMQ and Kafka need several seconds of
 	// processor time, which can take minutes on a busy machine. A server that cannot start usually exits, so the
 	// harness rarely waits this long.
-	StartPatience = 3 * time.Minute
+	StartTimeout = 3 * time.Minute
 )
 
 // The ways to start a server.

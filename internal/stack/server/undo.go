@@ -10,20 +10,20 @@ import (
 )
 
 // Resource is a database or stream that the harness created on an external server.
-type Thing struct {
+type Resource struct {
 	URL  string `json:"url"`
 	Name string `json:"name"`
 }
 
 // Undoer adapts a function that drops a resource to the guard. The result refuses to drop anything whose name does
 // not begin with [NamePrefix].
-func Undoer(drop func(context.Context, Thing) error) proc.Undoer {
+func Undoer(drop func(context.Context, Resource) error) proc.Undoer {
 	return func(ctx context.Context, arg string) error {
-		var t Thing
+		var t Resource
 		if err := json.Unmarshal([]byte(arg), &t); err != nil {
 			return fmt.Errorf("read what to undo: %w", err)
 		}
-		if !strings.HasPrefix(t.Name, Prefix) {
+		if !strings.HasPrefix(t.Name, NamePrefix) {
 			return fmt.Errorf("refuse to drop %q: it is not ours", t.Name)
 		}
 		return drop(ctx, t)
@@ -32,7 +32,7 @@ func Undoer(drop func(context.Context, Thing) error) proc.Undoer {
 
 // RegisterUndo registers a cleanup task with the guard, if there is a guard. The caller calls release when nothing
 // is left to clean up.
-func Undo(g *proc.Guard, kind, arg string) (release func(), err error) {
+func RegisterUndo(g *proc.Guard, kind, arg string) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil
 	}

@@ -9,12 +9,12 @@ import (
 // connection to the broker by" and the process's name. The proxies and the harness's own clients run in this
 // process, so every connection in the list has bypassed the proxies. On systems other than Linux the error wraps
 // ErrUnknown.
-func Strangers(addr string) ([]string, error) {
+func UnproxiedConnections(addr string) ([]string, error) {
 	to, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("list the connections to %s: %w", addr, err)
 	}
-	names, err := strangers(to.AddrPort())
+	names, err := foreignClients(to.AddrPort())
 	if err != nil {
 		return nil, fmt.Errorf("list the connections to %s: %w", addr, err)
 	}

@@ -16,61 +16,61 @@ import (
 const (
 	// A socket counts as foreign only if it is seen in scanCount scans, scanInterval apart. A child that was just
 	// forked from the harness holds the harness's sockets for a moment.
-	looks     = 4
-	lookPause = 5 * time.Millisecond
+	scanCount    = 4
+	scanInterval = 5 * time.Millisecond
 )
 
 // foreignClients returns the name of the process behind each connection to an address, except the connections of
 // this process. A name is empty if it cannot be read.
-func strangers(to netip.AddrPort) ([]string, error) {
-	var others []string
-	for look := range looks {
-		if look > 0 {
-			time.Sleep(lookPause)
+func foreignClients(to netip.AddrPort) ([]string, error) {
+	var suspects []string
+	for scan := range scanCount {
+		if scan > 0 {
+			time.Sleep(scanInterval)
 		}
 		// List the connections before this process's sockets. A socket that opens between the two steps is then
 		// not a suspect, and a socket that closes is gone in the next scan.
-		sockets, err := clientsOf(to)
+		sockets, err := clientSockets(to)
 		if err != nil {
 			return nil, err
 		}
-		if look > 0 {
-			sockets = slices.DeleteFunc(sockets, func(s string) bool { return !slices.Contains(others, s) })
+		if scan > 0 {
+			sockets = slices.DeleteFunc(sockets, func(s string) bool { return !slices.Contains(suspects, s) })
 		}
 		ours, err := socketsOf("self")
 		if err != nil {
 			return nil, err
 		}
-		others = slices.DeleteFunc(sockets, func(s string) bool { return slices.Contains(ours, s) })
-		if len(others) == 0 {
+		suspects = slices.DeleteFunc(sockets, func(s string) bool { return slices.Contains(ours, s) })
+		if len(suspects) == 0 {
 			return nil, nil
 		}
 	}
-	names := holders(others) // this is slow, so the connections are checked again afterwards
-	still, err := clientsOf(to)
+	names := socketOwners(suspects) // this is slow, so the connections are checked again afterwards
+	stillOpen, err := clientSockets(to)
 	if err != nil {
 		return nil, err
 	}
-	var strangers []string
+	var clients []string
 	for i, name := range names {
-		if slices.Contains(still, others[i]) {
-			strangers = append(strangers, name)
+		if slices.Contains(stillOpen, suspects[i]) {
+			clients = append(clients, name)
 		}
 	}
-	return strangers, nil
+	return clients, nil
 }
 
 // clientSockets returns the inodes of the local sockets that are connected to an address. It prefers netlink,
 // because the tables in /proc also list every connection of the last minute.
-func clientsOf(to netip.AddrPort) ([]string, error) {
-	if all, err := diagnose(to); err == nil {
+func clientSockets(to netip.AddrPort) ([]string, error) {
+	if all, err := clientSocketsByNetlink(to); err == nil {
 		return all, nil
 	}
-	return listed(to)
+	return clientSocketsFromProc(to)
 }
 
 // clientSocketsFromProc is clientSockets by way of the tables in /proc/net.
-func listed(to netip.AddrPort) ([]string, error) {
+func clientSocketsFromProc(to netip.AddrPort) ([]string, error) {
 	var all []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		text, err := os.ReadFile(table)
@@ -81,7 +81,7 @@ func listed(to netip.AddrPort) ([]string, error) {
 			return nil, err
 		}
 		for line := range strings.Lines(string(text)) {
-			if inode, ok := clientOf(line, to); ok {
+			if inode, ok := parseTCPLine(line, to); ok {
 				all = append(all, inode)
 			}
 		}
@@ -91,7 +91,7 @@ func listed(to netip.AddrPort) ([]string, error) {
 
 // parseTCPLine reads a line of /proc/net/tcp (see the kernel's proc_net_tcp.txt). The fields are the line number,
 // the local address, the remote address and the state. The tenth field is the inode.
-func clientOf(line string, to netip.AddrPort) (inode string, ok bool) {
+func parseTCPLine(line string, to netip.AddrPort) (inode string, ok bool) {
 	const established, closed = "01", "0" // a socket with inode 0 no longer has an owner
 	fields := strings.Fields(line)
 	if len(fields) < 10 || fields[3] != established || fields[9] == closed {
@@ -138,7 +138,7 @@ func socketsOf(process string) ([]string, error) {
 }
 
 // socketOwners returns, for each socket, the name of a process that has it open.
-func holders(sockets []string) []string {
+func socketOwners(sockets []string) []string {
 	names := make([]string, len(sockets))
 	processes, _ := filepath.Glob("/proc/[0-9]*") // only a malformed pattern is an error
 	for _, p := range processes {

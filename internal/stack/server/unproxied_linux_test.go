@@ -102,7 +102,7 @@ func listen(t *testing.T, network, at string) string {
 
 func expectStrangers(t *testing.T, addr string, want ...string) {
 	t.Helper()
-	if got, err := Strangers(addr); err != nil || !slices.Equal(got, want) {
+	if got, err := UnproxiedConnections(addr); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }
@@ -118,11 +118,11 @@ func TestStrangers(t *testing.T) {
 	name, end := connectFrom(t, addr)
 	// Both ways to ask see both connections.
 	to := netip.MustParseAddrPort(addr)
-	told, err := diagnose(to)
+	told, err := clientSocketsByNetlink(to)
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := listed(to)
+	read, err := clientSocketsFromProc(to)
 	slices.Sort(told)
 	slices.Sort(read)
 	if err != nil || len(told) != 2 || !slices.Equal(told, read) {

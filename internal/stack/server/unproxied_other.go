@@ -8,6 +8,6 @@ import (
 	"runtime"
 )
 
-func strangers(netip.AddrPort) ([]string, error) {
+func foreignClients(netip.AddrPort) ([]string, error) {
 	return nil, fmt.Errorf("%s does not say whose a socket is: %w", runtime.GOOS, ErrUnknown)
 }

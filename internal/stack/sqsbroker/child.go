@@ -49,7 +49,7 @@ rest-stats { enabled = false }
 func (c *child) awaitReady(ctx context.Context, p *proc.Process) error {
 	probe := newClient(c.addr)
 	defer probe.close()
-	if err := server.Await(ctx, p, func() error {
+	if err := server.PollUntilReady(ctx, p, func() error {
 		_, err := probe.queues(ctx)
 		return err
 	}); err != nil {

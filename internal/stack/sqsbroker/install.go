@@ -21,7 +21,7 @@ func javaServer() java.Server {
 // cores with Java 17, a start takes 3.4 s of processor time without the class archive and 1.9 s with it.
 func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing the classes of ElasticMQ, once for all runs")
-	ctx, cancel := context.WithTimeout(ctx, server.StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	c, err := startChild(ctx, in, o, flag)
 	if err != nil {

@@ -266,7 +266,7 @@ func testCrashWhileSending(t *testing.T, s *SQS) {
 
 // An emulator that dies has lost what it held, and nobody is told otherwise.
 func testDeath(t *testing.T, s *SQS) {
-	if err := s.Started.(managedService).child.Kill(); err != nil {
+	if err := s.Managed.(managedService).child.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Check(); err == nil || !strings.Contains(err.Error(), "elasticmq was ended by the signal: killed") {

@@ -183,7 +183,7 @@ func testGiven(t *testing.T, s *SQS) {
 		t.Errorf("there are %v, %v", existing, err)
 	}
 	_, strangers := given.Strangers(t.Context(), nil)
-	if !errors.Is(given.Kill(), server.ErrNotOurs) || !errors.Is(given.Restart(t.Context()), server.ErrNotOurs) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
+	if !errors.Is(given.Kill(), server.ErrNotManaged) || !errors.Is(given.Restart(t.Context()), server.ErrNotManaged) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
 		t.Error("a given broker is treated as ours")
 	}
 }
@@ -217,7 +217,7 @@ func TestMissing(t *testing.T) {
 		t.Setenv("JAVA_HOME", "")
 		t.Setenv("XDG_CACHE_HOME", t.TempDir())
 		_, err := Start(t.Context(), options(t))
-		if missing, ok := errors.AsType[*server.MissingError](err); !ok || !strings.Contains(err.Error(), want) || missing.Mend == "" {
+		if missing, ok := errors.AsType[*server.MissingError](err); !ok || !strings.Contains(err.Error(), want) || missing.Fix == "" {
 			t.Errorf("got %v", err)
 		}
 	}

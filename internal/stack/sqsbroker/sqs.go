@@ -79,7 +79,7 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	s.client = newClient(emulatorAddr)
 	s.gateway = newGateway(s.client, s.observe, s.rewriteCreate)
 	if emulator != nil {
-		s.Started = managedService{emulator, s.gateway}
+		s.Managed = managedService{emulator, s.gateway}
 	}
 	if _, err := s.client.queues(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", emulatorAddr, err), s.Close())
@@ -144,7 +144,7 @@ func (s *SQS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, err
 	if err != nil {
 		return nil, err
 	}
-	atEmulator, err := server.Strangers(s.client.addr)
+	atEmulator, err := server.UnproxiedConnections(s.client.addr)
 	return append(atGateway, atEmulator...), err
 }
 
@@ -152,5 +152,5 @@ func (s *SQS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, err
 func (s *SQS) Close() error {
 	err := s.gateway.close()
 	s.client.close()
-	return errors.Join(err, s.End())
+	return errors.Join(err, s.Stop())
 }

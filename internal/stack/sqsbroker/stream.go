@@ -131,7 +131,7 @@ func (s *Stream) Drop(ctx context.Context) error {
 
 // Drop deletes a queue that a killed harness has left on an external server, and the queues
 // that were named after it.
-func Drop(ctx context.Context, queue server.Thing) error {
+func Drop(ctx context.Context, queue server.Resource) error {
 	c := newClient(strings.TrimPrefix(queue.URL, endpoint("")))
 	defer c.close()
 	if err := c.deleteMatching(ctx, func(name string) bool { return name == queue.Name || isNamedAfter(name, queue.Name) }); err != nil {
