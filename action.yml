@@ -1,24 +1,24 @@
 name: outboxtest
-description: Finds the events that a transactional outbox loses, makes up or applies twice when processes die and connections break
+description: Kills the processes of a transactional outbox and breaks its connections, to find lost, ghost and duplicated events
 
 inputs:
   manifest:
     description: The path of the manifest, or the name of a built-in target
     default: outbox.yaml
   budget:
-    description: End the sweep after this long. What had no turn is told, and does not fail the job. Empty for no bound
+    description: The time limit for the sweep. Untested cells are reported and do not fail the job. An empty value means no limit
     default: 10m
   shard:
-    description: Take one part of the cells, such as 1/4
+    description: The part of the cells to run, such as 1/4
     default: ""
   flags:
-    description: More flags of "outboxtest run", with spaces between them
+    description: More flags for "outboxtest run", separated by spaces
     default: ""
   known:
     description: The path of a list of known failures, which do not fail the job
     default: ""
   merge:
-    description: The folder with the artifacts of all shards. They are joined, and nothing is run
+    description: The folder with the artifacts of all shards. The action then merges their results and runs no sweep
     default: ""
 
 runs:
@@ -32,7 +32,7 @@ runs:
       run: |
         mkdir -p .outboxtest/found
         part=$(printf %s "${MANIFEST#./}${SHARD:+ $SHARD}" | LC_ALL=C tr -c 'A-Za-z0-9_' -)
-        # The same sources are built once for each image, whatever their version is called.
+        # The cache key hashes the sources, so each runner image builds them once, whichever tag or branch the job names.
         cd "$GITHUB_ACTION_PATH" || exit
         source=${ImageOS:-}$(find . -name .git -prune -o -type f -print | LC_ALL=C sort | tr '\n' '\0' | xargs -0 cat | git hash-object --stdin)
         printf '%s\n' "part=$part" "source=$source" >>"$GITHUB_OUTPUT"
@@ -46,7 +46,7 @@ runs:
     - name: Install outboxtest
       shell: bash
       env:
-        # Go fetches the version that go.mod asks for, whichever the job has.
+        # Go downloads the toolchain that go.mod requires if the job has another version.
         GOTOOLCHAIN: auto
         GOFLAGS: ""
       run: |
@@ -83,7 +83,7 @@ runs:
           [ -e "$scenario" ] || continue
           status=0
           outboxtest replay --target "$MANIFEST" --junit .outboxtest/junit.xml --html .outboxtest/report.html -- "$scenario" || status=$?
-          # What is still there is told at once. Whatever else a replay came to is left to the run.
+          # A violation that still occurs fails the job at once. After any other result, the sweep decides.
           [ "$status" -ne 1 ] || exit 1
         done
 
@@ -114,7 +114,7 @@ runs:
       if: ${{ !cancelled() && inputs.merge == '' }}
       shell: bash
       run: |
-        # A run that came to no result has not shown that anything is mended.
+        # A run without a result does not show that the old failures are fixed, so they are kept.
         if [ -e .outboxtest/result.json ]; then
           rm -f .outboxtest/found/*.yaml
           [ ! -d .outboxtest/failures ] || find .outboxtest/failures -name '*.yaml' -exec cp {} .outboxtest/found ';'

@@ -18,16 +18,21 @@ const schemaFile = "../../docs/manifest.schema.json"
 
 var rewrite = flag.Bool("rewrite", false, "write docs/manifest.schema.json anew")
 
+// manual returns the reference of the manifest's keys, followed by the pages that give the details.
 func manual(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/manifest.md")
-	if err != nil {
-		t.Fatal(err)
+	var all strings.Builder
+	for _, page := range []string{"manifest", "roles", "events", "timeouts", "claims", "nats", "rabbitmq", "kafka", "sqs"} {
+		text, err := os.ReadFile("../../docs/" + page + ".md")
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.Write(text)
 	}
-	return string(text)
+	return all.String()
 }
 
-// examples are those of docs/manifest.md.
+// examples returns the example manifests of the manual.
 func examples(t *testing.T) []string {
 	t.Helper()
 	var texts []string
@@ -36,12 +41,12 @@ func examples(t *testing.T) []string {
 		texts = append(texts, text)
 	}
 	if len(texts) != 6 {
-		t.Fatalf("the page has %d examples", len(texts))
+		t.Fatalf("the manual has %d examples", len(texts))
 	}
 	return texts
 }
 
-// TestExamples loads every example of docs/manifest.md as it stands there.
+// TestExamples loads every example of the manual unchanged.
 func TestExamples(t *testing.T) {
 	for _, text := range examples(t) {
 		path := written(t, text)
@@ -75,8 +80,8 @@ func eachStruct(visit func(reflect.Type)) {
 	walk(reflect.TypeFor[Manifest]())
 }
 
-// TestManualIsWhole: every key, claim, broker, template and variable is on the
-// page, and every row of the page is a key.
+// TestManualIsWhole checks that the manual names every key, claim, broker, template and variable,
+// and that every row in its tables of keys is a real key.
 func TestManualIsWhole(t *testing.T) {
 	page := manual(t)
 	keys := map[string][]string{}
@@ -102,12 +107,12 @@ func TestManualIsWhole(t *testing.T) {
 	}
 	for _, name := range want {
 		if !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("the page does not name %s", name)
+			t.Errorf("the manual does not name %s", name)
 		}
 	}
 	for _, name := range slices.Concat(requestNames([]string{"NAME"}).list, processNames(Process{Files: map[string]string{"a": ""}}).list) {
 		if !strings.Contains(page, "`{{"+name+"}}`") {
-			t.Errorf("the page does not name {{%s}}", name)
+			t.Errorf("the manual does not name {{%s}}", name)
 		}
 	}
 }
