@@ -1,11 +1,10 @@
-// Command brokertable runs the demonstration on every broker and writes what came of it
-// into the last column of the table of brokers in docs/brokers.md.
+// Command brokertable runs outboxtest demo on every broker and writes the results into the last column of the
+// table in docs/brokers.md.
 //
-// The rows of the table say which brokers there are. What it writes it reads off the
-// demonstration's JSON, so that the table can claim nothing that did not happen.
+// The table's rows decide which brokers run. The counts come from the demo's JSON result, so the table can only
+// report what really happened.
 //
-// The exit status is 0 when everything came as expected on every broker, else 1: the rows
-// say then what did not.
+// The exit status is 0 if every target got its expected verdict on every broker, and 1 otherwise.
 package main
 
 import (
@@ -30,7 +29,7 @@ func main() {
 		os.Exit(3)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := write(ctx, os.Args[1], os.Args[2])
+	err := updateTable(ctx, os.Args[1], os.Args[2])
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "brokertable:", err)
@@ -38,16 +37,16 @@ func main() {
 	}
 }
 
-// row finds the rows of the table: the kind of a broker, and what is to be written.
-var row = regexp.MustCompile("(?m)^(\\| `\\{kind: ([a-z]+)\\}`.*\\| )[^|\n]*( \\|)$")
+// brokerRow matches a row of the table. It captures the broker's kind and the text around the last cell.
+var brokerRow = regexp.MustCompile("(?m)^(\\| `\\{kind: ([a-z]+)\\}`.*\\| )[^|\n]*( \\|)$")
 
-// write runs the demonstrations one after another, and writes each row as it comes.
-func write(ctx context.Context, command, path string) error {
+// updateTable runs the demo on one broker after another, and saves the page after each broker.
+func updateTable(ctx context.Context, command, path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	rows := row.FindAllSubmatch(text, -1)
+	rows := brokerRow.FindAllSubmatch(text, -1)
 	if len(rows) == 0 {
 		return fmt.Errorf("%s has no table whose rows begin with a broker, such as | `{kind: nats}`", path)
 	}
@@ -55,15 +54,15 @@ func write(ctx context.Context, command, path string) error {
 	for _, r := range rows {
 		kind := string(r[2])
 		fmt.Fprintln(os.Stderr, "brokertable:", kind)
-		d, err := demonstrate(ctx, command, kind)
+		d, err := runDemo(ctx, command, kind)
 		if err != nil {
 			return fmt.Errorf("%s: %w", kind, err)
 		}
-		came := sum(d)
+		summary := summarize(d)
 		if d.Verdict != properties.Pass {
-			errs = append(errs, fmt.Errorf("%s: %s", kind, came))
+			errs = append(errs, fmt.Errorf("%s: %s", kind, summary))
 		}
-		text = replace(text, kind, came)
+		text = replaceResult(text, kind, summary)
 		if err := os.WriteFile(path, text, 0o644); err != nil {
 			return err
 		}
@@ -71,20 +70,19 @@ func write(ctx context.Context, command, path string) error {
 	return errors.Join(errs...)
 }
 
-// replace writes what came into the row of a broker.
-func replace(text []byte, kind, came string) []byte {
-	return row.ReplaceAllFunc(text, func(line []byte) []byte {
-		parts := row.FindSubmatch(line)
+// replaceResult writes a result into the last cell of a broker's row.
+func replaceResult(text []byte, kind, summary string) []byte {
+	return brokerRow.ReplaceAllFunc(text, func(line []byte) []byte {
+		parts := brokerRow.FindSubmatch(line)
 		if string(parts[2]) != kind {
 			return line
 		}
-		return []byte(string(parts[1]) + came + string(parts[3]))
+		return []byte(string(parts[1]) + summary + string(parts[3]))
 	})
 }
 
-// demonstrate runs the demonstration on a broker, which may end with another status than
-// 0: its result says why.
-func demonstrate(ctx context.Context, command, kind string) (d report.Demo, err error) {
+// runDemo runs the demo on a broker. A nonzero exit status is not an error if the demo wrote a result.
+func runDemo(ctx context.Context, command, kind string) (d report.Demo, err error) {
 	dir, err := os.MkdirTemp("", "brokertable-")
 	if err != nil {
 		return d, err
@@ -94,25 +92,25 @@ func demonstrate(ctx context.Context, command, kind string) (d report.Demo, err 
 	cmd := exec.CommandContext(ctx, command, "demo", "--broker", kind, "--json", result)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
-	ran := cmd.Run()
+	runErr := cmd.Run()
 	if ctx.Err() != nil {
-		return d, errors.New("interrupted; the rows of the brokers that were through are written")
+		return d, errors.New("interrupted; the rows of the finished brokers are written")
 	}
 	text, err := os.ReadFile(result)
 	if err != nil {
-		return d, errors.Join(ran, err)
+		return d, errors.Join(runErr, err)
 	}
 	if err := json.Unmarshal(text, &d); err != nil {
 		return d, fmt.Errorf("read the result: %w", err)
 	}
 	if len(d.Targets) == 0 {
-		return d, errors.Join(ran, errors.New("the demonstration had no targets"))
+		return d, errors.Join(runErr, errors.New("the demonstration had no targets"))
 	}
 	return d, nil
 }
 
-// sum is what came of a demonstration, for a cell of the table.
-func sum(d report.Demo) string {
+// summarize returns the text of the table cell for a demo's result.
+func summarize(d report.Demo) string {
 	var references, passed, mutants, caught int
 	for _, r := range d.Targets {
 		outcome := report.OutcomeOf(r)
