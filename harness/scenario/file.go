@@ -19,8 +19,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/whole"
 )
 
-// longest bounds what is read of a file, in bytes, as of a manifest.
-const longest = 1 << 20
+// maxFileBytes bounds what is read of a file, in bytes, as of a manifest.
+const maxFileBytes = 1 << 20
 
 // The shapes of the file; the types of the package stay free of its spelling.
 type file struct {
@@ -49,13 +49,13 @@ type fileFault struct {
 	Then  faults.Then `yaml:"then,omitempty"`
 }
 
-// barePoint finds points that are not in single quotes. In YAML the "#1" of a
+// unquotedPointPattern finds points that are not in single quotes. In YAML the "#1" of a
 // bare point would begin a comment and silently cut the point short, so Parse
 // quotes them first.
-var barePoint = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
+var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
 
 func quotePoints(data []byte) []byte {
-	return barePoint.ReplaceAllFunc(data, func(p []byte) []byte {
+	return unquotedPointPattern.ReplaceAllFunc(data, func(p []byte) []byte {
 		if p[0] == '\'' {
 			return p
 		}
@@ -91,7 +91,7 @@ func Parse(data []byte) (Scenario, error) {
 
 func parseFaults(from []fileFault) (list []faults.Fault, err error) {
 	for i, ff := range from {
-		fault, err := ff.fault()
+		fault, err := ff.toFault()
 		if err != nil {
 			return nil, fmt.Errorf("faults: fault %d: %w", i+1, err)
 		}
@@ -103,7 +103,7 @@ func parseFaults(from []fileFault) (list []faults.Fault, err error) {
 // Load reads the scenario file at path; a relative manifest path in it is made
 // relative to the working directory.
 func Load(path string) (Scenario, error) {
-	data, err := read(path)
+	data, err := readLimited(path)
 	if err != nil {
 		return Scenario{}, fmt.Errorf("read the scenario: %w", err)
 	}
@@ -117,15 +117,15 @@ func Load(path string) (Scenario, error) {
 	return s, nil
 }
 
-func read(path string) ([]byte, error) {
+func readLimited(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, longest+1))
-	if err == nil && len(data) > longest {
-		err = fmt.Errorf("%s: it is longer than %d MiB, and a scenario has a page or two: see docs/scenario.md", path, longest>>20)
+	data, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	if err == nil && len(data) > maxFileBytes {
+		err = fmt.Errorf("%s: it is longer than %d MiB, and a scenario has a page or two: see docs/scenario.md", path, maxFileBytes>>20)
 	}
 	return data, err
 }
@@ -179,7 +179,7 @@ func Format(s Scenario, comment ...string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-func (ff fileFault) fault() (f faults.Fault, err error) {
+func (ff fileFault) toFault() (f faults.Fault, err error) {
 	f.Then = ff.Then
 	if clock, ok := strings.CutPrefix(ff.At, "clock "); ok {
 		if f.Clock, err = time.ParseDuration(strings.TrimSpace(clock)); err != nil {

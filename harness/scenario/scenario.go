@@ -28,8 +28,8 @@ const (
 	Batch Pace = "batch"
 )
 
-// afterMost bounds [Step.After].
-const afterMost = 100
+// maxAfter bounds [Step.After].
+const maxAfter = 100
 
 // Order is one order of the workload: a token that no other order has, and the
 // customer it is for.
@@ -38,8 +38,8 @@ type Order struct {
 	Customer string `yaml:"customer,omitempty"`
 }
 
-// pauseMost bounds [Step.Blocked] and [Step.Open].
-const pauseMost = time.Minute
+// maxPause bounds [Step.Blocked] and [Step.Open].
+const maxPause = time.Minute
 
 // Step is one step of a workload; exactly one field is set, but for After, Blocked, Crossed and Open.
 type Step struct {
@@ -94,11 +94,11 @@ type Scenario struct {
 
 // Orders returns the tokens that the workloads place, and those they abort.
 func (s Scenario) Orders() (placed, aborted []string) {
-	return tokens(s.steps())
+	return orderTokens(s.steps())
 }
 
-// tokens are those that the steps place, and those they abort.
-func tokens(steps []Step) (placed, aborted []string) {
+// orderTokens are those that the steps place, and those they abort.
+func orderTokens(steps []Step) (placed, aborted []string) {
 	for _, step := range steps {
 		switch {
 		case step.Place != nil:
@@ -106,7 +106,7 @@ func tokens(steps []Step) (placed, aborted []string) {
 		case step.Abort != nil:
 			aborted = append(aborted, step.Abort.Order)
 		default:
-			p, a := tokens(step.Apart())
+			p, a := orderTokens(step.Apart())
 			placed, aborted = append(placed, p...), append(aborted, a...)
 		}
 	}
@@ -136,8 +136,8 @@ func (s Scenario) Pause() (sum time.Duration) {
 
 // Validate reports the first thing that is wrong with a workload or a fault.
 func (s Scenario) Validate() error {
-	if s.Replicas < 0 || s.Replicas > manifest.MostReplicas {
-		return fmt.Errorf("replicas: %d is out of range; write 1 to %d", s.Replicas, manifest.MostReplicas)
+	if s.Replicas < 0 || s.Replicas > manifest.MaxReplicas {
+		return fmt.Errorf("replicas: %d is out of range; write 1 to %d", s.Replicas, manifest.MaxReplicas)
 	}
 	seen := map[string]bool{}
 	for i, segment := range s.All() {
@@ -152,23 +152,23 @@ func (s Scenario) Validate() error {
 	return nil
 }
 
-func (s Step) orders() ([]Order, error) {
-	set := 0
+func (s Step) validateAndListOrders() ([]Order, error) {
+	kindCount := 0
 	var orders []Order
 	if s.Place != nil {
-		set, orders = set+1, append(orders, *s.Place)
+		kindCount, orders = kindCount+1, append(orders, *s.Place)
 	}
 	if s.Abort != nil {
-		set, orders = set+1, append(orders, *s.Abort)
+		kindCount, orders = kindCount+1, append(orders, *s.Abort)
 	}
 	if s.Overlap != nil {
-		set, orders = set+1, append(orders, s.Overlap...)
+		kindCount, orders = kindCount+1, append(orders, s.Overlap...)
 		if len(s.Overlap) != 2 {
 			return nil, fmt.Errorf("overlap has %d orders: it takes two, of which the first commits last", len(s.Overlap))
 		}
 	}
 	if s.Together != nil {
-		set++
+		kindCount++
 		if len(s.Together) != 2 {
 			return nil, fmt.Errorf("together has %d steps: it takes two", len(s.Together))
 		}
@@ -176,32 +176,32 @@ func (s Step) orders() ([]Order, error) {
 			if one.Place == nil && one.Abort == nil {
 				return nil, errors.New("together takes two steps that place or abort an order")
 			}
-			part, err := one.orders()
+			part, err := one.validateAndListOrders()
 			if err != nil {
 				return nil, fmt.Errorf("together: %w", err)
 			}
 			orders = append(orders, part...)
 		}
 	}
-	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > afterMost) {
-		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, afterMost)
+	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxAfter) {
+		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxAfter)
 	}
 	if s.Crossed && s.Overlap == nil {
 		return nil, errors.New("crossed belongs to overlap")
 	}
-	for name, long := range map[string]time.Duration{"blocked": s.Blocked, "open": s.Open} {
-		if long != 0 && (s.Overlap == nil || long < 0 || long > pauseMost) {
-			return nil, fmt.Errorf("%s: %v belongs to overlap, and is at most %v", name, long, pauseMost)
+	for name, duration := range map[string]time.Duration{"blocked": s.Blocked, "open": s.Open} {
+		if duration != 0 && (s.Overlap == nil || duration < 0 || duration > maxPause) {
+			return nil, fmt.Errorf("%s: %v belongs to overlap, and is at most %v", name, duration, maxPause)
 		}
 	}
 	if s.Crossed && s.Open > 0 {
 		return nil, errors.New("crossed and open are two ways to overlap: write one of them")
 	}
-	if set != 1 {
-		return nil, fmt.Errorf("want one of place, abort, overlap and together, found %d of them", set)
+	if kindCount != 1 {
+		return nil, fmt.Errorf("want one of place, abort, overlap and together, found %d of them", kindCount)
 	}
 	return orders, nil
 }
 
-// token keeps tokens to what needs no quoting in SQL, JSON, HTTP or a subject.
-var token = regexp.MustCompile(`^[a-zA-Z0-9-]{1,40}$`)
+// tokenPattern keeps tokens to what needs no quoting in SQL, JSON, HTTP or a subject.
+var tokenPattern = regexp.MustCompile(`^[a-zA-Z0-9-]{1,40}$`)

@@ -26,11 +26,11 @@ func (s Scenario) All() []Segment {
 
 // Made returns the scenario made of other segments than its own, of at least one. It shares
 // them.
-func (s Scenario) Made(of []Segment) Scenario {
-	s.Pace, s.Workload, s.Faults = of[0].Pace, of[0].Workload, of[0].Faults
+func (s Scenario) Made(segments []Segment) Scenario {
+	s.Pace, s.Workload, s.Faults = segments[0].Pace, segments[0].Workload, segments[0].Faults
 	s.Segments = nil
-	if len(of) > 1 {
-		s.Segments = of[1:len(of):len(of)]
+	if len(segments) > 1 {
+		s.Segments = segments[1:len(segments):len(segments)]
 	}
 	return s
 }
@@ -95,12 +95,12 @@ func (s Segment) validate(seen map[string]bool) error {
 		return fmt.Errorf("workload: is empty: a scenario places at least one order")
 	}
 	for i, step := range s.Workload {
-		orders, err := step.orders()
+		orders, err := step.validateAndListOrders()
 		if err != nil {
 			return fmt.Errorf("workload: step %d: %w", i+1, err)
 		}
 		for _, o := range orders {
-			if !token.MatchString(o.Order) || o.Customer != "" && !token.MatchString(o.Customer) {
+			if !tokenPattern.MatchString(o.Order) || o.Customer != "" && !tokenPattern.MatchString(o.Customer) {
 				return fmt.Errorf("workload: step %d: order %q, customer %q: a token is 1 to 40 letters, digits and dashes", i+1, o.Order, o.Customer)
 			}
 			if seen[o.Order] {

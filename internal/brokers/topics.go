@@ -26,7 +26,7 @@ func checkNATSSubject(subject string) error {
 	for i, token := range tokens {
 		misplacedWildcard := token == ">" && i < len(tokens)-1 || len(token) > 1 && strings.ContainsAny(token, "*>")
 		if token == "" || strings.ContainsAny(token, " \t\r\n\x00") || misplacedWildcard {
-			return fmt.Errorf(`%q is no NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`, subject)
+			return fmt.Errorf(`%q is not a NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`, subject)
 		}
 	}
 	return nil
@@ -38,21 +38,21 @@ func CheckAMQPName(name string) error {
 	case len(name) > maxAMQPName:
 		return fmt.Errorf("the name is longer than %d bytes, which is the most that AMQP allows", maxAMQPName)
 	case strings.HasPrefix(name, "amq."):
-		return fmt.Errorf("%q is RabbitMQ's own: names that begin with amq. cannot be declared; leave it out, it is there", name)
+		return fmt.Errorf("%q is reserved by RabbitMQ: names that begin with amq. cannot be declared; leave it out, because it already exists", name)
 	}
 	return nil
 }
 
 func checkKafkaTopic(topic string) error {
 	if len(topic) > maxKafkaTopic || !kafkaTopicPattern.MatchString(topic) {
-		return fmt.Errorf(`%q is no topic of Kafka; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`, topic)
+		return fmt.Errorf(`%q is not a Kafka topic; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`, topic)
 	}
 	return nil
 }
 
 func checkSQSQueue(queue string) error {
 	if len(queue) > maxSQSQueue || !sqsQueuePattern.MatchString(queue) {
-		return fmt.Errorf(`%q is no queue of SQS; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, queue)
+		return fmt.Errorf(`%q is not an SQS queue; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, queue)
 	}
 	return nil
 }

@@ -6,48 +6,46 @@ import (
 	"strings"
 )
 
-// Addresses is what a template can name: {{.Postgres.URL}}, {{.Broker.URL}},
-// {{.Topic}} and so on.
+// Addresses holds the values that a template can use, such as {{.Postgres.URL}}, {{.Broker.URL}} and {{.Topic}}.
 type Addresses struct {
 	Postgres PostgresAddress
 	Broker   BrokerAddress
-	// Topic is the trial's own topic, Stream the JetStream stream that holds it.
+	// Topic is the trial's own topic. Stream is the JetStream stream that stores that topic.
 	Topic, Stream string
-	// Instance is relay.0.
+	// Instance is the name of the instance, such as relay.0.
 	Instance string
-	// Port is a loopback port that is the instance's to listen on.
+	// Port is a loopback port that is reserved for the instance to listen on.
 	Port string
-	// Files is the folder of the instance's files, without a slash at its end.
+	// Files is the folder with the instance's files, without a trailing slash.
 	Files string
-	// Order and Customer are set when a statement or a request for one order is
-	// expanded.
+	// Order and Customer are set only for the statements and requests of an order.
 	Order, Customer string
-	// Saved is what earlier answers left for a request.
+	// Saved holds the values that earlier requests saved from their responses.
 	Saved map[string]string
 }
 
-// PostgresAddress is the trial's database through the instance's own proxy.
+// PostgresAddress leads to the trial's database through the instance's own proxy.
 type PostgresAddress struct {
 	URL, Host, Port, User, Password, Database string
 }
 
-// BrokerAddress is the broker through the instance's own proxy.
+// BrokerAddress leads to the broker through the instance's own proxy.
 type BrokerAddress struct {
 	URL, Addr, Host, Port, User, Password string
 }
 
-// Index is the instance's number in its role, from 0: {{.Index}}.
+// Index returns the instance's number within its role, from 0. Templates use it as {{.Index}}.
 func (a Addresses) Index() string { return a.Instance[strings.LastIndexByte(a.Instance, '.')+1:] }
 
-// UUID is the order's: {{.UUID}}.
+// UUID returns the UUID of the order. Templates use it as {{.UUID}}.
 func (a Addresses) UUID() string { return UUID(a.Order) }
 
-// CustomerUUID is the customer's: {{.CustomerUUID}}.
+// CustomerUUID returns the UUID of the customer. Templates use it as {{.CustomerUUID}}.
 func (a Addresses) CustomerUUID() string { return UUID(a.Customer) }
 
-// UUID is the UUID that stands for a token, always the same one, in lower case
-// with dashes: for services that want a UUID in the field they keep. It is of
-// version 5 (RFC 9562, section 5.5) in a name space of our own.
+// UUID derives a UUID from a token, for services that accept only UUIDs as ids. The same token always gives the
+// same UUID, in lower case with dashes. It is a version 5 UUID (RFC 9562, section 5.5) in the harness's own
+// namespace.
 func UUID(token string) string {
 	sum := sha1.Sum([]byte("\x5c\x1e\xa7\x60\x0b\x3d\x4f\x52\x9d\x77\x21\xc4\x8e\x06\xb3\xf9" + token))
 	sum[6] = sum[6]&0x0f | 0x50

@@ -19,27 +19,27 @@ const maxStreamName = 255
 // BrokerKinds returns the kinds of broker that a manifest can name.
 func BrokerKinds() []string { return brokers.Kinds() }
 
-// ExchangeTypes are the types of exchange that a manifest can name: those that a queue can
-// be bound to for everything. To a direct exchange it is bound for one key at a time.
+// ExchangeTypes returns the exchange types that a manifest can name. With these types, one binding gives a queue
+// all messages. A direct exchange would need one binding for each routing key.
 func ExchangeTypes() []string { return []string{"topic", "fanout", "headers"} }
 
 // deduplicationScopes are the values of a FIFO queue's attribute DeduplicationScope.
 func deduplicationScopes() []string { return []string{"queue", "messageGroup"} }
 
-func checkScope(b Broker, f *findings) {
+func checkDeduplicationScope(b Broker, f *problemList) {
 	const key = "broker.deduplication-scope"
-	made := func(topic string) bool { return strings.HasSuffix(topic, ".fifo") && !strings.Contains(topic, "*") }
+	isNamedFIFOQueue := func(topic string) bool { return strings.HasSuffix(topic, ".fifo") && !strings.Contains(topic, "*") }
 	switch scope := b.DeduplicationScope; {
 	case scope == "":
 	case !slices.Contains(deduplicationScopes(), scope):
 		f.add(key, "there is no scope %q; %s", scope, yamlfile.Suggest(scope, deduplicationScopes()))
-	case !brokers.Of(b.Kind).HasFIFOQueues || !slices.ContainsFunc(b.Topics, made):
-		f.add(key, "only a FIFO queue of SQS has one; name it in topics, as orders.fifo, or leave this out")
+	case !brokers.Of(b.Kind).HasFIFOQueues || !slices.ContainsFunc(b.Topics, isNamedFIFOQueue):
+		f.add(key, "only an SQS FIFO queue has a deduplication scope; name such a queue in topics, for example orders.fifo, or leave this key out")
 	}
 }
 
-func checkBroker(b Broker, f *findings) {
-	checkScope(b, f)
+func checkBroker(b Broker, f *problemList) {
+	checkDeduplicationScope(b, f)
 	if b.ExchangeType != "" && !slices.Contains(ExchangeTypes(), b.ExchangeType) {
 		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, yamlfile.Suggest(b.ExchangeType, ExchangeTypes()))
 	}
@@ -53,7 +53,7 @@ func checkBroker(b Broker, f *findings) {
 	case !broker.HasStreams:
 		f.add("broker.stream", "%s has no streams; leave it out", b.Kind)
 	case len(b.Stream) > maxStreamName || !streamPattern.MatchString(b.Stream):
-		f.add("broker.stream", "%q is no name of a stream; write what your service calls it, without spaces, dots, wildcards and slashes", b.Stream)
+		f.add("broker.stream", "%q is not a valid stream name; write the name that your service uses, without spaces, dots, wildcards and slashes", b.Stream)
 	}
 	for i, topic := range b.Topics {
 		checkName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.TopicNoun, broker.CheckTopic, f)
@@ -65,40 +65,41 @@ func checkBroker(b Broker, f *findings) {
 		key := "broker.queues." + name
 		checkName(key, name, "the name of a queue", brokers.CheckAMQPName, f)
 		if slices.Contains(b.Queues, name) {
-			f.add(key, "it is among the queues twice; leave one out")
+			f.add(key, "the queue is listed twice; leave one out")
 		}
 		checkQueue(key, queue, f)
 	}
 }
 
-// The types of a queue. A stream is none here: its readers say where they begin.
+// The types of a RabbitMQ queue. Stream queues are not supported, because their consumers choose where to start
+// reading.
 const (
 	queueClassic = "classic"
 	QueueQuorum  = "quorum"
 )
 
-// QueueTypes are the types of queue that a manifest can name.
+// QueueTypes returns the queue types that a manifest can name.
 func QueueTypes() []string { return []string{queueClassic, QueueQuorum} }
 
-// mostDeliveries is the highest limit of deliveries; whoever wants none writes a high one.
-const mostDeliveries = 1_000_000
+// maxDeliveryLimit is the highest delivery limit. A user who wants no limit writes a high number.
+const maxDeliveryLimit = 1_000_000
 
-func checkQueue(key string, q Queue, f *findings) {
+func checkQueue(key string, q Queue, f *problemList) {
 	limit := key + ".delivery-limit"
 	switch {
 	case q.Type != "" && !slices.Contains(QueueTypes(), q.Type):
 		f.add(key, "there is no type of queue %q here; %s", q.Type, yamlfile.Suggest(q.Type, QueueTypes()))
-	case q.DeliveryLimit == 0 && !f.written(limit):
+	case q.DeliveryLimit == 0 && !f.isWritten(limit):
 	case q.Type != QueueQuorum:
-		f.add(limit, "only a quorum queue has one; write {type: quorum, delivery-limit: %d}, or leave it out", q.DeliveryLimit)
-	case q.DeliveryLimit < 1 || q.DeliveryLimit > mostDeliveries:
-		f.add(limit, "%d is out of range; write 1 to %d, or leave it out for RabbitMQ's own limit", q.DeliveryLimit, mostDeliveries)
+		f.add(limit, "only a quorum queue has a delivery limit; write {type: quorum, delivery-limit: %d}, or leave it out", q.DeliveryLimit)
+	case q.DeliveryLimit < 1 || q.DeliveryLimit > maxDeliveryLimit:
+		f.add(limit, "%d is out of range; write 1 to %d, or leave it out for RabbitMQ's own limit", q.DeliveryLimit, maxDeliveryLimit)
 	}
 }
 
 // checkName checks the name of a topic or a queue by the broker's own rule.
-func checkName(key, name, what string, check func(string) error, f *findings) {
-	if !text(f, key, name, what) {
+func checkName(key, name, what string, check func(string) error, f *problemList) {
+	if !requireText(f, key, name, what) {
 		return
 	}
 	if err := check(name); err != nil {

@@ -13,24 +13,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// mostReadySeconds is longer than any service is given to start.
-const mostReadySeconds = 600
+// maxReadySeconds is the longest time that a service may take to start.
+const maxReadySeconds = 600
 
-// checkProcess demands a command, a Go function or a container, and no two of them but
-// a command in a container.
-func checkProcess(t Target, role string, p Process, f *findings) {
+// checkProcess checks that a role has a command, a Go function or a container. The only allowed combination is a
+// command in a container.
+func checkProcess(t Target, role string, p Process, f *problemList) {
 	isFunction := t.Go[role] != nil
 	start := role + ".start"
 	switch {
 	case isFunction && len(p.Start) > 0:
 		f.add(start, "the role is a Go function, which has no command; leave it out")
-	case !isFunction && len(p.Start) == 0 && !p.InContainer() && !f.spoiled(role):
-		mend := "write the command and its arguments, such as [./service, --verbose]"
+	case !isFunction && len(p.Start) == 0 && !p.InContainer() && !f.hasProblem(role):
+		hint := "write the command and its arguments, such as [./service, --verbose]"
 		if role == RoleRelay {
-			mend += `, or "relay: app" if the app's process publishes too`
+			hint += `, or "relay: app" if the app's process publishes too`
 		}
-		f.add(start, "it is missing; %s", mend)
-	case len(p.Start) > 0 && strings.TrimSpace(p.Start[0]) == "" && !f.spoiled(start):
+		f.add(start, "the key is missing; %s", hint)
+	case len(p.Start) > 0 && strings.TrimSpace(p.Start[0]) == "" && !f.hasProblem(start):
 		f.add(start, "the command is empty; write the program first and then its arguments")
 	}
 	checkContainer(t, role, p, f)
@@ -41,13 +41,13 @@ func checkProcess(t Target, role string, p Process, f *findings) {
 	checkEnv(role, p.Env, &known, f)
 	checkFiles(role+".files", p.Files, known, f)
 	checkReady(role, p, f)
-	if p.Replicas < 0 || p.Replicas > MostReplicas {
-		f.add(role+".replicas", "%d is out of range; write 1 to %d", p.Replicas, MostReplicas)
+	if p.Replicas < 0 || p.Replicas > MaxReplicas {
+		f.add(role+".replicas", "%d is out of range; write 1 to %d", p.Replicas, MaxReplicas)
 	}
 }
 
-// checkEnv takes the values as they are where nothing can be named.
-func checkEnv(at string, env map[string]string, known *names, f *findings) {
+// checkEnv checks environment variables. If known is nil, the values are not templates and are not checked.
+func checkEnv(at string, env map[string]string, known *templateScope, f *problemList) {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		key := yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name)
 		if name == "" || strings.ContainsAny(name, "=\x00") {
@@ -59,17 +59,17 @@ func checkEnv(at string, env map[string]string, known *names, f *findings) {
 	}
 }
 
-func checkFiles(at string, files map[string]string, known names, f *findings) {
+func checkFiles(at string, files map[string]string, known templateScope, f *problemList) {
 	paths := slices.Sorted(maps.Keys(files))
 	for _, path := range paths {
 		key := yamlfile.JoinKey(at, path)
 		if path == "." || !fs.ValidPath(path) || strings.ContainsAny(path, "\\:\x00") {
-			f.add(key, `%q is no path below the instance's own folder; write one such as config/application.properties, without "..", and name the folder as {{.Files}}`, path)
+			f.add(key, `%q is not a path inside the instance's folder; write a path such as config/application.properties, without "..", and name the folder as {{.Files}}`, path)
 			continue
 		}
 		for _, other := range paths {
 			if strings.HasPrefix(other, path+"/") {
-				f.add(key, "%s lies below it, so that it cannot be a file", other)
+				f.add(key, "%s is below this path, so this path cannot be a file", other)
 				break
 			}
 		}
@@ -77,61 +77,61 @@ func checkFiles(at string, files map[string]string, known names, f *findings) {
 	}
 }
 
-func checkReady(role string, p Process, f *findings) {
+func checkReady(role string, p Process, f *problemList) {
 	key := role + ".ready"
-	forms := len(chosen([]choice{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
+	forms := len(keysThatAreSet([]optionalKey{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
-		f.add(key, "it says more than one thing; %s", readyHint)
-	case forms == 0 && f.written(key) && !f.spoiled(key):
+		f.add(key, "more than one kind of check is set; %s", readyHint)
+	case forms == 0 && f.isWritten(key) && !f.hasProblem(key):
 		f.add(key, "nothing is written here; %s", readyHint)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {
 			f.add(key+".log", "%s", fieldrule.ExplainPatternError(err))
 		}
 	}
-	within := role + ".ready-within"
-	if s := p.ReadyWithin; s < 0 || s > mostReadySeconds || math.IsNaN(s) {
-		f.add(within, "%v is out of range; write more than 0 and at most %d seconds", s, mostReadySeconds)
+	timeoutKey := role + ".ready-within"
+	if s := p.ReadyWithin; s < 0 || s > maxReadySeconds || math.IsNaN(s) {
+		f.add(timeoutKey, "%v is out of range; write more than 0 and at most %d seconds", s, maxReadySeconds)
 	}
 }
 
-// checkBuild: a build comes before anything has an address.
-func checkBuild(commands []Command, f *findings) {
+// checkBuild checks the build commands. They run before any server has an address.
+func checkBuild(commands []Command, f *problemList) {
 	for i, c := range commands {
 		at := f.elementKey("build", i)
 		checkRun(at, c.Run, nil, f)
 		checkEnv(at, c.Env, nil, f)
 		for _, name := range slices.Sorted(maps.Keys(c.Env)) {
-			refuseAddress(yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name), c.Env[name], f)
+			rejectAddressTemplate(yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name), c.Env[name], f)
 		}
 		for j, word := range c.Run {
-			refuseAddress(f.itemKey(at, "run", j), word, f)
+			rejectAddressTemplate(f.itemKey(at, "run", j), word, f)
 		}
 	}
 }
 
-// refuseAddress notes a template that would be replaced elsewhere. Others are
-// left alone: a build may have templates of its own.
-func refuseAddress(key, text string, f *findings) {
-	named := depends(text, nil, func(a *Addresses, w string) {
+// rejectAddressTemplate records a problem if the text uses one of the harness's addresses. Other templates are
+// allowed, because a build tool may have its own.
+func rejectAddressTemplate(key, text string, f *problemList) {
+	usesAddress := templateDependsOn(text, nil, func(a *Addresses, w string) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}
 		a.Broker = BrokerAddress{w, w, w, w, w, w}
 		a.Topic, a.Stream, a.Instance, a.Port, a.Files = w, w, w, w, w
 	})
-	if named {
-		f.add(key, "a build is run before anything has an address; leave the template out, or move the command to schema or to a role")
+	if usesAddress {
+		f.add(key, "a build runs before any server has an address; leave the template out, or move the command to schema or to a role")
 	}
 }
 
-func checkRun(at string, words []string, known *names, f *findings) {
+func checkRun(at string, words []string, known *templateScope, f *problemList) {
 	key := at + ".run"
 	switch {
 	case len(words) == 0:
-		if !f.spoiled(at) {
-			f.add(key, "it is missing; write the program and its arguments: [npm, ci]")
+		if !f.hasProblem(at) {
+			f.add(key, "the key is missing; write the program and its arguments: [npm, ci]")
 		}
-	case strings.TrimSpace(words[0]) == "" && !f.spoiled(f.itemKey(at, "run", 0)):
+	case strings.TrimSpace(words[0]) == "" && !f.hasProblem(f.itemKey(at, "run", 0)):
 		f.add(f.itemKey(at, "run", 0), "the command is empty; write the program first and then its arguments")
 	}
 	if known == nil {
@@ -142,13 +142,13 @@ func checkRun(at string, words []string, known *names, f *findings) {
 	}
 }
 
-func checkSchema(t Target, f *findings) {
+func checkSchema(t Target, f *problemList) {
 	s := t.Schema
 	for i, name := range s.Files {
-		text(f, f.itemKey("schema", "files", i), name, "a SQL file's path")
+		requireText(f, f.itemKey("schema", "files", i), name, "a SQL file's path")
 	}
 	if s.ByApp {
-		checkByApp(t, f)
+		checkSchemaByApp(t, f)
 		return
 	}
 	known := databaseNames()
@@ -157,22 +157,22 @@ func checkSchema(t Target, f *findings) {
 		checkEnv("schema", s.Env, &known, f)
 		return
 	}
-	if (s.Dir != "" || len(s.Env) > 0) && !f.spoiled("schema") {
-		f.add("schema", "dir and env are those of run, which is missing; write the migration command, or leave them out")
+	if (s.Dir != "" || len(s.Env) > 0) && !f.hasProblem("schema") {
+		f.add("schema", "dir and env belong to run, which is missing; write the migration command, or leave them out")
 	}
 }
 
-// checkByApp: an app that makes its tables has to be started, and has to tell
-// when they are there.
-func checkByApp(t Target, f *findings) {
+// checkSchemaByApp checks "schema: by app". The harness must be able to start the app, and to see when the app is
+// ready.
+func checkSchemaByApp(t Target, f *problemList) {
 	a := t.App
 	if len(t.Schema.Files) > 0 || len(t.Schema.Run) > 0 {
-		f.add("schema", "the app makes it, and there are files or a command too; keep one of them")
+		f.add("schema", "the app creates the schema, but files or a command are set too; keep one of them")
 	}
 	switch {
 	case len(a.SQL) > 0:
 		f.add("schema", "sql is run by the harness's own process, which makes no tables; write a list of SQL files or a migration command")
-	case len(a.Place) == 0 && a.Ready == (Ready{}) && !f.spoiled("app"):
-		f.add("app.ready", `it is missing, and "schema: by app" waits for it; %s`, readyHint)
+	case len(a.Place) == 0 && a.Ready == (Ready{}) && !f.hasProblem("app"):
+		f.add("app.ready", `the key is missing, and "schema: by app" needs it to know when the tables exist; %s`, readyHint)
 	}
 }

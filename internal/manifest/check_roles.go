@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-const driverForms = "stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness is to write them"
+const driverHint = "stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them"
 
-func checkApp(t Target, f *findings) {
+func checkApp(t Target, f *problemList) {
 	a := t.App
-	drivers := chosen([]choice{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
+	drivers := keysThatAreSet([]optionalKey{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
 	switch {
-	case len(drivers) == 0 && f.spoiled("app"):
+	case len(drivers) == 0 && f.hasProblem("app"):
 	case len(drivers) == 0:
-		f.add("app", "none of stdio, place and sql is set; write one of them: %s", driverForms)
+		f.add("app", "none of stdio, place and sql is set; write one of them: %s", driverHint)
 	case len(drivers) > 1:
-		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, " and "), driverForms)
+		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, " and "), driverHint)
 	case a.Stdio:
 		checkProcess(t, RoleApp, a.Process, f)
 		if len(a.AbortBy) > 0 {
@@ -30,11 +30,11 @@ func checkApp(t Target, f *findings) {
 	}
 }
 
-func checkSQL(t Target, f *findings) {
+func checkSQL(t Target, f *problemList) {
 	a := t.App
 	for i, statement := range a.SQL {
 		key := fmt.Sprintf("app.sql[%d]", i)
-		if text(f, key, statement, "a statement") {
+		if requireText(f, key, statement, "a statement") {
 			checkTemplate(f, key, statement, statementNames())
 		}
 	}
@@ -57,14 +57,14 @@ func checkSQL(t Target, f *findings) {
 	}
 }
 
-func checkRelay(t Target, f *findings) {
+func checkRelay(t Target, f *problemList) {
 	if !t.Relay.InApp {
 		checkProcess(t, RoleRelay, t.Relay.Process, f)
 		if limit := t.Limits.Replicas; limit > 0 && t.Relay.Replicas > limit {
 			f.add("relay.replicas", "%d relays are more than limits.replicas allows, which is %d", t.Relay.Replicas, limit)
 		}
 		if t.Limits.Partitioned && t.Relay.Replicas < 2 {
-			f.add("limits.partitioned", "one relay has all events; write as relay.replicas how many share them, or leave it out")
+			f.add("limits.partitioned", "a single relay publishes all events; set relay.replicas to the number of partitions, or leave the key out")
 		}
 		return
 	}
@@ -72,37 +72,37 @@ func checkRelay(t Target, f *findings) {
 		f.add("relay", "the app's process cannot publish, since sql is run by the harness; say what to start: {start: [./relay]}")
 	}
 	if t.Limits.Partitioned {
-		f.add("limits.partitioned", "the app's process is the relay, and of the app one instance runs or two; leave it out")
+		f.add("limits.partitioned", "the app's process is the relay, and the harness chooses whether one or two apps run; leave the key out")
 	}
 	if len(t.Relay.Start) > 0 || t.Relay.Replicas > 1 || t.Go[RoleRelay] != nil {
-		f.add("relay", "the app's process is the relay; leave out start and replicas, or do not say so")
+		f.add("relay", "the app's process is the relay; leave out start and replicas, or give the relay its own process")
 	}
 }
 
-func checkConsumer(t Target, f *findings) {
+func checkConsumer(t Target, f *problemList) {
 	c := t.Consumer
 	if c == nil {
-		if t.Go[RoleConsumer] != nil && !f.spoiled("consumer") {
-			f.add("consumer", "there is a Go function for it and nothing to judge it by; write names and applied")
+		if t.Go[RoleConsumer] != nil && !f.hasProblem("consumer") {
+			f.add("consumer", "the consumer has a Go function, but nothing to judge it by; write names and applied")
 		}
 		return
 	}
 	checkProcess(t, RoleConsumer, c.Process, f)
-	if len(c.Names) == 0 && !f.spoiled("consumer.names") {
-		f.add("consumer.names", "it is missing; list the consumers as the applied query spells them")
+	if len(c.Names) == 0 && !f.hasProblem("consumer.names") {
+		f.add("consumer.names", "the key is missing; list the consumers as the applied query spells them")
 	}
 	for i, name := range c.Names {
 		key := fmt.Sprintf("consumer.names[%d]", i)
-		if text(f, key, name, "a consumer's name") && slices.Contains(c.Names[:i], name) {
+		if requireText(f, key, name, "a consumer's name") && slices.Contains(c.Names[:i], name) {
 			f.add(key, "%q is listed twice", name)
 		}
 	}
-	text(f, "consumer.applied", c.Applied,
+	requireText(f, "consumer.applied", c.Applied,
 		"the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2")
 }
 
-// eachRole visits the roles that are processes of the target.
-func eachRole(t Target, visit func(role string, p Process)) {
+// forEachRole visits each role that has its own process.
+func forEachRole(t Target, visit func(role string, p Process)) {
 	visit(RoleApp, t.App.Process)
 	if !t.Relay.InApp {
 		visit(RoleRelay, t.Relay.Process)

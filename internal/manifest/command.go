@@ -1,33 +1,31 @@
 package manifest
 
-// Command is a command that is run and waited for. It may be written as a list
-// of its words.
+// Command is a command that the harness runs to its end. A manifest may write it as a list of words.
 type Command struct {
 	// Run is the program and its arguments.
 	Run []string `yaml:"run"`
-	// Dir is the working directory, relative to the manifest; default: the
-	// manifest's own.
+	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
 	// Env is added to the environment.
 	Env map[string]string `yaml:"env,omitempty"`
 }
 
-// Schema is how the template of the trial databases is made. It may be written
-// as a list, of the files, or as the words "by app".
+// Schema says how to create the template database that each trial gets a copy of. A manifest may also write it as
+// a list of files, or as the words "by app".
 type Schema struct {
 	// Files are SQL files, relative to the manifest, applied in order.
 	Files []string `yaml:"files,omitempty"`
-	// Run is a migration command and its arguments, run after the files;
-	// templates may name the template database.
+	// Run is a migration command with its arguments. It runs after the files, and its templates can use the
+	// address of the template database.
 	Run []string `yaml:"run,omitempty"`
 	// Dir is the command's working directory, relative to the manifest.
 	Dir string `yaml:"dir,omitempty"`
-	// Env is added to the command's environment, templates as in Run.
+	// Env is added to the command's environment. Its values may contain the same templates as Run.
 	Env map[string]string `yaml:"env,omitempty"`
-	// ByApp: the app makes it. It is started once on the template database,
-	// waited for until it is ready, and stopped.
+	// ByApp means that the app creates the tables. The harness starts the app once on the template database, waits
+	// until it is ready, and stops it.
 	ByApp bool `yaml:"-"`
 }
 
-// Command is the migration command; its Run is empty where there is none.
+// Command returns the migration command. If there is none, the result's Run is empty.
 func (s Schema) Command() Command { return Command{Run: s.Run, Dir: s.Dir, Env: s.Env} }

@@ -13,7 +13,7 @@ import (
 )
 
 // resolveCompose fills each role that names a compose service with the settings of that service.
-func resolveCompose(t *Target, f *findings) {
+func resolveCompose(t *Target, f *problemList) {
 	resolveComposeRole(t, RoleApp, &t.App.Process, f)
 	if t.Consumer != nil {
 		resolveComposeRole(t, RoleConsumer, &t.Consumer.Process, f)
@@ -21,8 +21,8 @@ func resolveCompose(t *Target, f *findings) {
 	resolveComposeRole(t, RoleRelay, &t.Relay.Process, f)
 }
 
-func resolveComposeRole(t *Target, role string, p *Process, f *findings) {
-	if p.Compose == "" || f.spoiled(role) {
+func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
+	if p.Compose == "" || f.hasProblem(role) {
 		return
 	}
 	key := role + ".compose"
@@ -38,7 +38,7 @@ func resolveComposeRole(t *Target, role string, p *Process, f *findings) {
 		f.add(key, "%s cannot be read: %s", p.Compose, strings.Join(strings.Fields(err.Error()), " "))
 		return
 	}
-	s, ok := file.Service(p.Service, t.Broker.Kind, chosen([]choice{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
+	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]optionalKey{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
 	if !ok {
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.Suggest(p.Service, file.ServiceNames()))
 		return
@@ -55,7 +55,7 @@ func resolveComposeRole(t *Target, role string, p *Process, f *findings) {
 		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.Unsupported, " and "), name)
 	}
 	p.fillFromService(s)
-	if !f.spoiled(role) {
+	if !f.hasProblem(role) {
 		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
 	}
 }

@@ -134,7 +134,7 @@ func TestComposeRefusals(t *testing.T) {
 			`8:18: relay.compose: compose.yml cannot be read: services: a: image: required variable NO_SUCH_TAG is missing a value: say which`},
 		{"what Docker would refuse", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a b', environment: ['=x']}}\n",
 			`8:8: relay.env.: "" cannot be a variable's name
-8:8: relay.image: "a b" is the name of no image; write one as docker run takes it: ghcr.io/me/shop:latest`},
+8:8: relay.image: "a b" is not an image name; write it as for docker run: ghcr.io/me/shop:latest`},
 		{"a Dockerfile that is not there", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, dockerfile: ../Dockerfile}}}\n",
 			`8:8: relay.dockerfile: `},
 		{"a secret that is no file", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: a, secrets: [s]}}\nsecrets: {s: {environment: HOME}}\n",

@@ -9,39 +9,35 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// Container says what container a role runs in; the zero Container: in none, it is
-// a process of this machine. One of Image, Dockerfile and Compose is set.
+// Container describes the container that a role runs in. One of Image, Dockerfile and Compose is set. The zero
+// Container means that the role is a process on this machine.
 type Container struct {
-	// Image is what the container is made from.
+	// Image is the name of an existing image.
 	Image string `yaml:"image,omitempty"`
-	// Dockerfile is what the image is built from, Context the folder that the build
-	// sees: the Dockerfile's own if it is empty. Both are relative to the manifest.
+	// Dockerfile builds the image. Context is the build context, by default the Dockerfile's folder. Both are
+	// relative to the manifest.
 	Dockerfile string `yaml:"dockerfile,omitempty"`
 	Context    string `yaml:"context,omitempty"`
-	// Compose is a compose file, relative to the manifest, and Service the service in
-	// it that plays the role. [Load] writes what that says into the other fields, and
-	// leaves these two empty.
+	// Compose is a compose file, relative to the manifest. Service is the service in that file that plays the
+	// role. [Load] copies the service's settings into the other fields, and clears these two.
 	Compose string `yaml:"compose,omitempty"`
 	Service string `yaml:"service,omitempty"`
-	// Port is where the role listens in its container; 0: the default, see
-	// [Container.Listens].
+	// Port is the port that the role listens on in its container. For the default, see [Container.Listens].
 	Port int `yaml:"port,omitempty"`
-	// Hosts are names by which the program in the container knows a server: postgres
-	// or broker.
+	// Hosts maps each host name that the program uses to a server: postgres or broker.
 	Hosts map[string]string `yaml:"hosts,omitempty"`
 
-	// What only a compose file says.
+	// Only a compose file sets the fields below.
 
-	// Entrypoint stands in place of the image's; nil keeps that.
+	// Entrypoint replaces the image's entrypoint, unless it is nil.
 	Entrypoint []string `yaml:"-"`
-	// User is who runs it; empty is the image's.
+	// User is the user that runs the program. Empty means the image's user.
 	User string `yaml:"-"`
-	// Arguments are those of the build.
+	// Arguments are the build arguments.
 	Arguments map[string]string `yaml:"-"`
-	// Aliases are like Hosts, for as far as they can be had: something else may listen
-	// on the port.
+	// Aliases are like Hosts, but optional: the harness skips an alias whose port is already in use.
 	Aliases map[string]string `yaml:"-"`
-	// Mounts are paths of this machine by their paths in the container.
+	// Mounts maps paths in the container to paths on this machine.
 	Mounts map[string]string `yaml:"-"`
 }
 
@@ -51,11 +47,11 @@ const (
 	HostBroker   = compose.HostBroker
 )
 
-// filesInside is the folder of an instance's files in a container.
-const filesInside = "/outboxtest"
+// containerFilesDir is where a container sees the files of its instance.
+const containerFilesDir = "/outboxtest"
 
-// defaultPort is where a container listens whose manifest does not say it: it has all
-// ports to itself.
+// defaultPort is the port of a container whose manifest names none. A fixed port is safe, because each container
+// has its own network.
 const defaultPort = 8080
 
 // InContainer reports whether the role runs in a container.
@@ -63,15 +59,14 @@ func (c Container) InContainer() bool {
 	return c.Image != "" || c.Dockerfile != "" || c.Compose != ""
 }
 
-// Listens is the port on which the role listens in its container, as a text: 8080 if
-// the manifest names none.
+// Listens returns the port that the role listens on in its container. The default is 8080.
 func (c Container) Listens() string { return strconv.Itoa(cmp.Or(c.Port, defaultPort)) }
 
-// FilesInside is where a container has the files of the manifest's files.
-func (c Container) FilesInside() string { return filesInside }
+// FilesInside returns the folder in the container that holds the role's [Process.Files].
+func (c Container) FilesInside() string { return containerFilesDir }
 
-// BuildFolder is the folder that the build of a container's image sees, and the path of
-// the Dockerfile in it, with slashes. Outside of the folder the path begins with "..".
+// BuildFolder returns the build context of a container's image, and the path of the Dockerfile relative to that
+// context, with slashes. If the Dockerfile is outside the context, the path starts with "..".
 func (t Target) BuildFolder(c Container) (dir, dockerfile string) {
 	at := yamlfile.ResolvePath(t.Dir, c.Dockerfile)
 	dir = filepath.Dir(at)
@@ -80,7 +75,7 @@ func (t Target) BuildFolder(c Container) (dir, dockerfile string) {
 	}
 	inside, err := filepath.Rel(dir, at)
 	if err != nil {
-		inside = ".." // one of them counts from another root
+		inside = ".." // the two paths have different roots
 	}
 	return dir, filepath.ToSlash(inside)
 }

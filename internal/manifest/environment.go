@@ -6,27 +6,27 @@ import (
 	"strings"
 )
 
-// The variables that tell a role where things are. Every instance has its own
-// addresses: behind each is a proxy of its own.
+// These environment variables give a role its addresses. Every instance has its own addresses, and each address
+// leads to a separate proxy.
 const (
 	EnvPostgresURL = "OUTBOXTEST_POSTGRES_URL"
 	EnvBrokerURL   = "OUTBOXTEST_BROKER_URL"
 	EnvTopic       = "OUTBOXTEST_TOPIC"
 	EnvStream      = "OUTBOXTEST_STREAM"
 	EnvInstance    = "OUTBOXTEST_INSTANCE"
-	// EnvPort is the one that services look for, and bears no name of ours.
+	// EnvPort has no OUTBOXTEST_ prefix, because many services already read PORT.
 	EnvPort = "PORT"
 )
 
-// The names of the roles, as they key [Target.Go] and begin an instance's name.
+// The names of the roles. They are the keys of [Target.Go], and the first part of an instance's name.
 const (
 	RoleApp      = "app"
 	RoleRelay    = "relay"
 	RoleConsumer = "consumer"
 )
 
-// Environment is what every role finds in its environment, as NAME=value, in a
-// fixed order. The port is there where the instance has one.
+// Environment returns the variables that every role gets, as NAME=value and in a fixed order. PORT is included
+// only if the instance has a port.
 func Environment(a Addresses) []string {
 	environment := []string{
 		EnvPostgresURL + "=" + a.Postgres.URL,
@@ -41,9 +41,8 @@ func Environment(a Addresses) []string {
 	return environment
 }
 
-// FromEnvironment is the inverse of [Environment]: the addresses that a role
-// finds in its own environment, with the parts of each URL. What is not set
-// stays empty. getenv is os.Getenv.
+// FromEnvironment is the inverse of [Environment]. It reads a role's addresses from its environment, and splits
+// each URL into its parts. A variable that is not set leaves its fields empty. Pass os.Getenv as getenv.
 func FromEnvironment(getenv func(string) string) (Addresses, error) {
 	a := Addresses{
 		Postgres: PostgresAddress{URL: getenv(EnvPostgresURL)},

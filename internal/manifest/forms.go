@@ -41,7 +41,7 @@ func formOf(pointer any) (form yamlfile.Form) {
 		form.Hint = readyHint
 		form.SetFromWord = func(word string) bool {
 			v.Port = word == readyPort
-			if strings.HasPrefix(word, "GET /") && !blankWithin(word[len("GET "):]) {
+			if strings.HasPrefix(word, "GET /") && !hasSpaceOrControl(word[len("GET "):]) {
 				v.Get = word[len("GET "):]
 			}
 			return v.Port || v.Get != ""

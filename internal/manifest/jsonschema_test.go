@@ -176,7 +176,7 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	}
 	switch in.Name() + "." + key {
 	case "Manifest.name":
-		value["pattern"] = goodName.String()
+		value["pattern"] = namePattern.String()
 	case "Manifest.claims":
 		value["items"] = map[string]any{"enum": ClaimNames()}
 	case "Broker.kind":
@@ -188,7 +188,7 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "Queue.type":
 		among(QueueTypes()...)
 	case "Queue.delivery-limit":
-		value["minimum"], value["maximum"] = 1, mostDeliveries
+		value["minimum"], value["maximum"] = 1, maxDeliveryLimit
 	case "Limits.ordering":
 		among(orderingNone)
 	case "Request.once":
@@ -198,21 +198,21 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "Request.accepted":
 		value["items"] = map[string]any{"type": "integer", "minimum": 200, "maximum": 599}
 	case "Drain.polls":
-		value["minimum"], value["maximum"] = 0, mostPolls
+		value["minimum"], value["maximum"] = 0, maxPolls
 	case "Drain.seconds":
-		value["minimum"], value["maximum"] = 0, mostSeconds
+		value["minimum"], value["maximum"] = 0, maxSeconds
 	}
 	switch key {
 	case "replicas":
 		value["minimum"] = 0
 		if in.Name() != "Limits" {
-			value["maximum"] = MostReplicas
+			value["maximum"] = MaxReplicas
 		}
 	case "hosts":
 		value["additionalProperties"] = map[string]any{"enum": []string{HostPostgres, HostBroker}}
 	case "port":
-		value["minimum"], value["maximum"] = 1, mostPort
+		value["minimum"], value["maximum"] = 1, maxPort
 	case "ready-within":
-		value["minimum"], value["maximum"] = 0, mostReadySeconds
+		value["minimum"], value["maximum"] = 0, maxReadySeconds
 	}
 }

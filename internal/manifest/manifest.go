@@ -1,3 +1,8 @@
+// Package manifest defines the manifest, which describes a target to the harness. It reads and
+// checks manifests, expands their templates, and applies their rules to events and responses.
+//
+// Three packages below this one each do one part: yamlfile decodes the YAML, fieldrule finds
+// values in messages, and compose reads Docker Compose files.
 package manifest
 
 import (
@@ -9,26 +14,25 @@ import (
 // how to drive it, and how to read its ledgers. It is the file that a user
 // writes; see docs/manifest.md.
 type Manifest struct {
-	// Name is how reports call the target.
+	// Name is the name of the target in reports.
 	Name string `yaml:"name"`
-	// Build are commands that are run once, in order, before anything else.
+	// Build lists commands that run once, in order, before anything else.
 	Build []Command `yaml:"build,omitempty"`
-	// Schema makes the template that the trial databases are copied from.
+	// Schema creates the template database that each trial gets a copy of.
 	Schema Schema `yaml:"schema,omitempty"`
-	// Broker says which broker and which topics; a zero Broker is NATS with one
-	// fresh topic a trial.
+	// Broker names the broker and the topics. The zero Broker is NATS with a new topic for each trial.
 	Broker   Broker    `yaml:"broker,omitempty"`
 	App      App       `yaml:"app"`
 	Relay    Relay     `yaml:"relay"`
 	Consumer *Consumer `yaml:"consumer,omitempty"`
-	// Committed returns the committed orders: the harness's order token, and
-	// optionally the row's own id.
+	// Committed is a query for the committed orders. It selects the order's token, and optionally the row's own
+	// id.
 	Committed string `yaml:"committed"`
-	// Pending returns one number: what the relay has still to do.
+	// Pending is a query that counts the events that the relay has not published yet.
 	Pending string     `yaml:"pending,omitempty"`
 	Event   EventRules `yaml:"event"`
-	// Drain is the promise: with everything healthy, an event is out within
-	// this many polls and seconds, whichever takes longer.
+	// Drain is the delivery deadline. When everything is healthy, an event is published within this many polls and
+	// seconds, whichever takes longer.
 	Drain  Drain    `yaml:"drain,omitempty"`
 	Claims []string `yaml:"claims,omitempty"`
 	Limits Limits   `yaml:"limits,omitempty"`
@@ -38,35 +42,35 @@ type Manifest struct {
 type Broker struct {
 	// Kind is one of [BrokerKinds].
 	Kind string `yaml:"kind,omitempty"`
-	// Topics are what the target publishes to, when it cannot take the topic from
-	// OUTBOXTEST_TOPIC: subjects of NATS, wildcards allowed, or exchanges of RabbitMQ.
+	// Topics lists where the target publishes, if it cannot read the topic from OUTBOXTEST_TOPIC. They are NATS
+	// subjects (wildcards are allowed), RabbitMQ exchanges, Kafka topics or SQS queues.
 	Topics []string `yaml:"topics,omitempty"`
-	// Stream is the name of the stream of NATS that the target makes itself; empty where
-	// it uses one that is there.
+	// Stream is the name of the NATS stream that the target creates itself. It is empty if the target uses an
+	// existing stream.
 	Stream string `yaml:"stream,omitempty"`
-	// ExchangeType is that of the exchanges of RabbitMQ among the topics, one of
-	// [ExchangeTypes]; empty is topic.
+	// ExchangeType is the type of the RabbitMQ exchanges in Topics. It is one of [ExchangeTypes], by default
+	// topic.
 	ExchangeType string `yaml:"exchange-type,omitempty"`
-	// DeduplicationScope is where the FIFO queues of SQS among the topics look for repeats:
-	// queue, also if empty, or messageGroup.
+	// DeduplicationScope says where the SQS FIFO queues in Topics look for duplicates: queue (the default) or
+	// messageGroup.
 	DeduplicationScope string `yaml:"deduplication-scope,omitempty"`
-	// Queues are the queues of RabbitMQ that are there before anything starts, and
-	// take whatever is published to the topics.
+	// Queues are RabbitMQ queues that the harness creates before the target starts. They receive everything that
+	// is published to the topics.
 	Queues []string `yaml:"queues,omitempty"`
-	// QueuesAs are more of them, by their names, which say what they are.
+	// QueuesAs lists further queues by name, each with its settings.
 	QueuesAs map[string]Queue `yaml:"queues,omitempty" hint:"write the names: [kitchen]; or what each of them is: {kitchen: quorum}"`
 }
 
-// Queue is what a queue of RabbitMQ is in production.
+// Queue holds the settings that a RabbitMQ queue has in production.
 type Queue struct {
-	// Type is one of [QueueTypes]; empty is classic.
+	// Type is one of [QueueTypes]. The default is classic.
 	Type string `yaml:"type,omitempty"`
-	// DeliveryLimit is how often a quorum queue delivers a message again before it gives it up; 0 is
+	// DeliveryLimit is how often a quorum queue redelivers a message before it drops the message. 0 means
 	// RabbitMQ's own limit.
 	DeliveryLimit int `yaml:"delivery-limit,omitempty"`
 }
 
-// Process is that of one of the target's roles; the zero Process where it has none.
+// Process returns the process of a role. It returns the zero Process if the target does not have that role.
 func (m Manifest) Process(role string) Process {
 	switch {
 	case role == RoleApp:
@@ -79,28 +83,28 @@ func (m Manifest) Process(role string) Process {
 	return Process{}
 }
 
-// Process is what is started for a role.
+// Process describes how a role is started.
 type Process struct {
-	// Start is the command and its arguments, templates allowed. A role that is
-	// a Go function has none.
+	// Start is the command and its arguments, which may contain templates. A role that is a Go function has no
+	// command.
 	Start []string `yaml:"start,omitempty"`
-	// Dir is the working directory, relative to the manifest; default: the
-	// manifest's own.
+	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
-	// Env is added to the environment, templates allowed.
+	// Env is added to the environment. Its values may contain templates.
 	Env map[string]string `yaml:"env,omitempty"`
-	// Files are texts, templates allowed, by their paths in a folder that each
-	// instance has of its own: {{.Files}}. The paths are relative, with slashes.
+	// Files maps relative paths, with slashes, to file contents, which may contain templates. Each instance gets
+	// these files in its own folder, {{.Files}}.
 	Files map[string]string `yaml:"files,omitempty"`
 	// Replicas is the number of instances; 0 means 1.
 	Replicas int `yaml:"replicas,omitempty"`
-	// Ready tells when an instance is up; the zero Ready: as soon as it runs.
+	// Ready says how to see that an instance is ready. With the zero Ready, an instance is ready as soon as it
+	// runs.
 	Ready Ready `yaml:"ready,omitempty"`
-	// ReadyWithin is how many seconds an instance may take for that; 0: the
-	// default, see [Process.StartBudget].
+	// ReadyWithin is how many seconds an instance may take to become ready. For the default, see
+	// [Process.StartBudget].
 	ReadyWithin float64 `yaml:"ready-within,omitempty"`
-	// Container is where it runs, if not on this machine itself. Start is then the
-	// command in it, and may be missing; Dir is a path in it.
+	// Container is set if the role runs in a container. Start is then an optional command in the container, and
+	// Dir is a path in the container.
 	Container `yaml:",inline"`
 }
 
@@ -108,24 +112,24 @@ type Process struct {
 // set.
 type App struct {
 	Process `yaml:",inline"`
-	// Stdio: one JSON line in, one JSON line out; see docs/stdio.md.
+	// Stdio means that the app reads each order as a line of JSON and answers with a line of JSON. See
+	// docs/stdio.md.
 	Stdio bool `yaml:"stdio,omitempty"`
-	// Place are the HTTP requests for one order, in their order. The answer to
-	// the last is the answer to the order; 202 means that the order is taken and
-	// may not be committed yet.
+	// Place lists the HTTP requests that place one order. The response to the last request is the answer to the
+	// order. Status 202 means that the order is accepted, but may not be committed yet.
 	Place []Request `yaml:"place,omitempty"`
-	// Abort tells that the app can be asked to roll an order back (stdio).
+	// Abort means that an app with Stdio can be asked to roll an order back.
 	Abort bool `yaml:"abort,omitempty"`
-	// AbortBy are the HTTP requests that have the app roll one order back. The
-	// requests of Place that are for a customer's first order come before them.
+	// AbortBy lists the HTTP requests that make the app roll one order back. The once-per-customer requests of
+	// Place run before them.
 	AbortBy []Request `yaml:"abort,omitempty" hint:"write true if the app has stdio, or the request that makes it roll back: {http: POST /orders, body: '...'}"`
-	// SQL are statements, templates allowed, that the harness's own app process
-	// runs in one transaction for each order.
+	// SQL lists statements, which may contain templates. The harness's own app process runs them in one
+	// transaction for each order.
 	SQL []string `yaml:"sql,omitempty"`
 }
 
-// Relay is the role that publishes. InApp (written "relay: app") says that the
-// app's process plays it too.
+// Relay is the role that publishes events. InApp (written "relay: app") means that the app's process is also the
+// relay.
 type Relay struct {
 	Process `yaml:",inline"`
 	InApp   bool `yaml:"-"`
@@ -134,67 +138,65 @@ type Relay struct {
 // Consumer is the target's own consumer, if it has one.
 type Consumer struct {
 	Process `yaml:",inline"`
-	// Names are the consumers whose effects are judged, as the applied query
-	// spells them.
+	// Names lists the consumers whose effects are judged, spelled as the Applied query returns them.
 	Names []string `yaml:"names"`
-	// Applied returns event id, consumer, and the number of effects.
+	// Applied is a query that selects the event id, the consumer, and the number of effects.
 	Applied string `yaml:"applied"`
 }
 
-// EventRules say how to read an event of the broker's log. All but When are
-// field rules; see docs/manifest.md.
+// EventRules say how to read an event in the broker's log. All fields except When are field rules. See
+// docs/events.md.
 type EventRules struct {
-	// Each, if set, finds the array of the events in a message that holds
-	// several. The body rules then start at its elements.
+	// Each is for a message that holds several events. It finds their array, and the body rules then apply to each
+	// element.
 	Each string `yaml:"each,omitempty"`
-	// Order finds the order's token, its UUID or the row's own id; ID the
-	// event's id.
+	// Order finds the order's token, its UUID, or the row's own id. ID finds the event's id.
 	Order string `yaml:"order"`
 	ID    string `yaml:"id"`
 	Key   string `yaml:"key,omitempty"`
-	// Sequence finds the event's place among those of its order or its key.
+	// Sequence finds the event's position among the events of the same order or key.
 	Sequence string `yaml:"sequence,omitempty"`
-	// When, if set, selects the messages that are events: body:$.type == Text.
+	// When is an optional condition that selects the messages that are events, such as body:$.type == OrderPlaced.
 	When string `yaml:"when,omitempty"`
 }
 
-// Drain is the manifest's promise.
+// Drain is the delivery deadline of a manifest.
 type Drain struct {
 	Polls   int     `yaml:"polls,omitempty"`
 	Seconds float64 `yaml:"seconds,omitempty"`
 }
 
-// Time is Seconds as a duration.
+// Time returns Seconds as a duration.
 func (d Drain) Time() time.Duration { return time.Duration(d.Seconds * float64(time.Second)) }
 
-// Limits are what the target's documentation says it does not promise.
+// Limits are the restrictions that the target's documentation states.
 type Limits struct {
-	// Replicas is the largest number of relays that may run at once; 0: any.
+	// Replicas is the largest number of relays that may run at once. 0 means no limit.
 	Replicas int `yaml:"replicas,omitempty"`
-	// Partitioned: each relay publishes a part of the events of its own, so all of
-	// them run whatever a scenario asks for.
+	// Partitioned means that each relay publishes its own part of the events. So all relays run, even if a
+	// scenario asks for fewer.
 	Partitioned bool `yaml:"partitioned,omitempty"`
-	// Ordering is none where events may come in any order.
+	// Ordering is "none" if events may be published in any order.
 	Ordering string `yaml:"ordering,omitempty"`
-	// ExitsOnError: a role ends when a server fails it, and wants a supervisor.
+	// ExitsOnError means that a role exits when a server fails, and expects a supervisor to restart it.
 	ExitsOnError bool `yaml:"exits-on-error,omitempty"`
 }
 
-// orderingNone is the one word that Limits.Ordering can hold.
+// orderingNone is the only valid value of Limits.Ordering.
 const orderingNone = "none"
 
-// RoleFunc is a role as a Go function: it runs in a process of its own, reads
-// its addresses from the OUTBOXTEST_ environment, and returns when the role
-// ends. It is killed, not cancelled.
+// RoleFunc is a role that is written as a Go function. It runs in its own process, reads its addresses from the
+// OUTBOXTEST_ variables, and returns when the role ends. The harness kills the process instead of cancelling the
+// context.
 type RoleFunc func(ctx context.Context) error
 
-// Target is a manifest that has been read and checked, and what it needs to run.
+// Target is a manifest that has been read and checked, with everything that is needed to run it.
 type Target struct {
 	Manifest
 	// Dir is the folder that the manifest's relative paths start from.
 	Dir string
-	// Ref is how a scenario file names the target: a built-in's name or the
-	// manifest's path. Empty: the target is not written into scenario files.
+	// Ref is the target's name in a scenario file: the name of a built-in target, or the manifest's path. If Ref
+	// is empty, scenario files name no target.
 	Ref string
 	// SchemaSQL is the text of the schema files.
 	SchemaSQL []string
@@ -203,9 +205,9 @@ type Target struct {
 	Go map[string]RoleFunc
 }
 
-// Relays is how many relays of the target run: as many as asked for, or as its
-// manifest says when that is 0, or when each has its own part of the events; never
-// more than its limit, and none where the app plays the role.
+// Relays returns how many relays run when a scenario asks for the given number. The manifest's number applies if
+// asked is 0, or if the relays are partitioned. The result never exceeds Limits.Replicas, and it is 0 if the app
+// is the relay.
 func (t Target) Relays(asked int) int {
 	if t.Relay.InApp {
 		return 0

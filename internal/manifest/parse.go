@@ -12,9 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// Load reads and checks the manifest at path, and the schema files it names.
-// An error that is a [Problems] lists every mistake with its place and its
-// mend; any other error means that the file could not be read.
+// Load reads and checks the manifest at path, and the schema files that it names. An error of type [Problems]
+// lists every mistake with its position and its fix. Any other error means that the file could not be read.
 func Load(path string) (Target, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -24,46 +23,45 @@ func Load(path string) (Target, error) {
 	if err != nil {
 		return Target{}, fmt.Errorf("find the manifest's folder: %w", err)
 	}
-	return read(path, text, Folder(dir), Target{Dir: dir, Ref: path})
+	return parseAndCheck(path, text, Folder(dir), Target{Dir: dir, Ref: path})
 }
 
-// Parse checks a manifest that is not a file of its own, such as one that is
-// compiled in: text is its text, name how its mistakes call it, files holds its
-// schema files. A role that is in roles is a Go function, and the manifest does
-// not say how to start it. Errors are those of [Load].
+// Parse checks a manifest that is given as text, such as an embedded one. Error messages call it name, and its
+// schema files are read from files. Each role in roles is a Go function, and needs no start command in the
+// manifest. The errors are the same as for [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
-	return read(name, text, files, Target{Go: roles})
+	return parseAndCheck(name, text, files, Target{Go: roles})
 }
 
 // TooDeep reports whether a YAML text is nested too deeply to be parsed safely, and where.
 func TooDeep(text []byte) (line, column int, deep bool) { return yamlfile.TooDeep(text) }
 
-// Folder is where a manifest's relative paths start. Unlike [os.DirFS] it reads files that lie
-// elsewhere, too: by an absolute path, or by one that leads out of it.
+// Folder is the folder that a manifest's paths are relative to. Unlike [os.DirFS], it can also read files outside
+// itself, by an absolute path or by a path with "..".
 type Folder string
 
-// Open opens what lies in the folder.
+// Open opens a file inside the folder.
 func (d Folder) Open(name string) (fs.File, error) { return os.DirFS(string(d)).Open(name) }
 
-// ReadFile reads a file, wherever it lies.
+// ReadFile reads a file inside or outside the folder.
 func (d Folder) ReadFile(name string) ([]byte, error) {
 	return os.ReadFile(yamlfile.ResolvePath(string(d), name))
 }
 
-// Stat tells of a file, wherever it lies.
+// Stat describes a file inside or outside the folder.
 func (d Folder) Stat(name string) (fs.FileInfo, error) {
 	return os.Stat(yamlfile.ResolvePath(string(d), name))
 }
 
-func read(source string, text []byte, dir fs.FS, t Target) (Target, error) {
-	f := newFindings(source)
-	decoder := yamlfile.Decoder{FormOf: formOf, Report: f.addAt, Positions: f.at, EmptyHint: "write at least name, app, relay, committed and event"}
+func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, error) {
+	f := newProblemList(source)
+	decoder := yamlfile.Decoder{FormOf: formOf, Report: f.addAt, Positions: f.positions, EmptyHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
-		check(t, f)
-		t.SchemaSQL = schema(t.Schema.Files, dir, f)
-		folders(t, dir, f)
+		checkTarget(t, f)
+		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
+		checkFoldersExist(t, dir, f)
 		resolveCompose(&t, f)
-		dockerfiles(t, dir, f)
+		checkDockerfilesExist(t, dir, f)
 	}
 	if err := f.err(); err != nil {
 		return Target{}, err
@@ -71,11 +69,11 @@ func read(source string, text []byte, dir fs.FS, t Target) (Target, error) {
 	return t.WithDefaults(), nil
 }
 
-func schema(names []string, dir fs.FS, f *findings) []string {
+func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
 	var texts []string
 	for i, name := range names {
 		key := f.itemKey("schema", "files", i)
-		if f.spoiled(key) {
+		if f.hasProblem(key) {
 			continue
 		}
 		text, err := fs.ReadFile(dir, name)
@@ -91,26 +89,26 @@ func schema(names []string, dir fs.FS, f *findings) []string {
 	return texts
 }
 
-// folders looks for the working directories. Those of the roles may be what the
-// build makes.
-func folders(t Target, dir fs.FS, f *findings) {
+// checkFoldersExist checks the working directories. If the manifest has build commands, only their own directories
+// are checked, because the build may create the others.
+func checkFoldersExist(t Target, dir fs.FS, f *problemList) {
 	for i, c := range t.Build {
-		demandFolder(f.elementKey("build", i)+".dir", c.Dir, dir, f)
+		requireFolder(f.elementKey("build", i)+".dir", c.Dir, dir, f)
 	}
 	if len(t.Build) > 0 {
 		return
 	}
-	demandFolder("schema.dir", t.Schema.Dir, dir, f)
-	eachRole(t, func(role string, p Process) {
+	requireFolder("schema.dir", t.Schema.Dir, dir, f)
+	forEachRole(t, func(role string, p Process) {
 		if !p.InContainer() {
-			demandFolder(role+".dir", p.Dir, dir, f)
+			requireFolder(role+".dir", p.Dir, dir, f)
 		}
 	})
 }
 
-// demandFolder looks for the folder that a key names, if it names one.
-func demandFolder(key, name string, dir fs.FS, f *findings) {
-	if name == "" || f.spoiled(key) {
+// requireFolder checks that the folder exists, unless its name is empty.
+func requireFolder(key, name string, dir fs.FS, f *problemList) {
+	if name == "" || f.hasProblem(key) {
 		return
 	}
 	if info, err := fs.Stat(dir, name); err != nil || !info.IsDir() {
@@ -118,26 +116,25 @@ func demandFolder(key, name string, dir fs.FS, f *findings) {
 	}
 }
 
-// Validate checks a target that was made in Go. Its error is a [Problems].
+// Validate checks a target that was built in Go code. Its error has the type [Problems].
 func (t Target) Validate() error {
 	source := "target"
 	if t.Name != "" {
 		source = "target " + t.Name
 	}
-	f := newFindings(source)
-	check(t, f)
+	f := newProblemList(source)
+	checkTarget(t, f)
 	return f.err()
 }
 
-// The promise of a manifest that makes none.
+// The default delivery deadline.
 const (
 	defaultPolls   = 3
 	defaultSeconds = 2
 )
 
-// WithDefaults returns the target with what a manifest may leave out filled
-// in: one replica of each role, NATS, a drain of 3 polls and 2 seconds, and an
-// app by HTTP that is ready when its port takes connections.
+// WithDefaults returns the target with the defaults filled in: one replica of each role, NATS, and a delivery
+// deadline of 3 polls and 2 seconds. An HTTP app is by default ready when its port accepts connections.
 func (t Target) WithDefaults() Target {
 	t.Broker.Kind = cmp.Or(t.Broker.Kind, string(brokers.Default))
 	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultPolls)
@@ -155,10 +152,8 @@ func (t Target) WithDefaults() Target {
 	return t
 }
 
-// WorkDir is the working directory of a process of this target: its dir, or the
-// manifest's own folder.
+// WorkDir returns the working directory of a process: its dir, or else the manifest's folder.
 func (t Target) WorkDir(p Process) string { return yamlfile.ResolvePath(t.Dir, p.Dir) }
 
-// CommandDir is the working directory of a command of this target, in the same
-// way.
+// CommandDir returns the working directory of a command: its dir, or else the manifest's folder.
 func (t Target) CommandDir(c Command) string { return yamlfile.ResolvePath(t.Dir, c.Dir) }

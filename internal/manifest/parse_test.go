@@ -219,11 +219,11 @@ func TestValidate(t *testing.T) {
 
 	target.Go = map[string]RoleFunc{RoleApp: nil, "janitor": role}
 	target.Committed = " "
-	want := `target go: committed: it is missing; write the query for the committed orders, such as SELECT ref, id FROM orders
-target go: app.start: it is missing; write the command and its arguments, such as [./service, --verbose]
-target go: relay.start: it is missing; write the command and its arguments, such as [./service, --verbose], or "relay: app" if the app's process publishes too
-target go: app: its Go function is nil
-target go: the Go function for role "janitor" has no such role; known: app, relay, consumer`
+	want := `target go: committed: the key is missing; write the query for the committed orders, such as SELECT ref, id FROM orders
+target go: app.start: the key is missing; write the command and its arguments, such as [./service, --verbose]
+target go: relay.start: the key is missing; write the command and its arguments, such as [./service, --verbose], or "relay: app" if the app's process publishes too
+target go: app: the role's Go function is nil
+target go: there is a Go function for "janitor", which is not a role; known: app, relay, consumer`
 	err = target.Validate()
 	if err == nil {
 		t.Fatal("a target without functions is said to be sound")

@@ -9,20 +9,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// Problem is one mistake in a manifest, with its place and its mend.
+// Problem is one mistake in a manifest, with its position and its fix.
 type Problem struct {
-	// Source is the manifest's path, or the target's name where the target was
-	// made in Go.
+	// Source is the manifest's path. For a target that was built in Go code, it is the target's name.
 	Source string
-	// Line and Column count from 1; both are 0 for a target made in Go.
+	// Line and Column count from 1. Both are 0 for a target that was built in Go code.
 	Line, Column int
-	// Key is the path of the key: app.start.
+	// Key is the path of the key, such as app.start.
 	Key string
 	// Text says what is wrong and what to write instead.
 	Text string
 }
 
-// String is source:line:column: key: text.
+// String formats the problem as source:line:column: key: text.
 func (p Problem) String() string {
 	var b strings.Builder
 	b.WriteString(p.Source)
@@ -36,10 +35,10 @@ func (p Problem) String() string {
 	return b.String()
 }
 
-// Problems are all mistakes that were found in one manifest, in its order.
+// Problems lists all mistakes in one manifest, in the order of the file.
 type Problems []Problem
 
-// Error has one line a mistake.
+// Error returns one line for each mistake.
 func (p Problems) Error() string {
 	lines := make([]string, len(p))
 	for i, problem := range p {
@@ -48,27 +47,27 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// findings collects problems and knows where each key is written.
-type findings struct {
-	source   string
-	at       map[string]yamlfile.Position
-	problems Problems
+// problemList collects problems, and knows where each key is written.
+type problemList struct {
+	source    string
+	positions map[string]yamlfile.Position
+	problems  Problems
 }
 
-func newFindings(source string) *findings {
-	return &findings{source: source, at: map[string]yamlfile.Position{}}
+func newProblemList(source string) *problemList {
+	return &problemList{source: source, positions: map[string]yamlfile.Position{}}
 }
 
 // add records a problem at a key. If the key is not written, the problem gets the position of the
 // nearest parent key that is.
-func (f *findings) add(key, format string, args ...any) {
+func (f *problemList) add(key, format string, args ...any) {
 	f.addAt(yamlfile.Position{}, key, format, args...)
 }
 
 // addAt records a problem at a position. For the zero position it works like add.
-func (f *findings) addAt(where yamlfile.Position, key, format string, args ...any) {
-	for above := key; where.Line == 0; above = parent(above) {
-		if where = f.at[above]; above == "" {
+func (f *problemList) addAt(where yamlfile.Position, key, format string, args ...any) {
+	for above := key; where.Line == 0; above = parentKey(above) {
+		if where = f.positions[above]; above == "" {
 			break
 		}
 	}
@@ -77,37 +76,37 @@ func (f *findings) addAt(where yamlfile.Position, key, format string, args ...an
 	})
 }
 
-// spoiled tells whether a problem was already found at a key or below it:
-// what else could be said there would only follow from it.
-func (f *findings) spoiled(key string) bool {
+// hasProblem reports whether a key, or a key below it, already has a problem. Further problems there would only be
+// consequences of the first.
+func (f *problemList) hasProblem(key string) bool {
 	return slices.ContainsFunc(f.problems, func(p Problem) bool {
 		return p.Key == key || strings.HasPrefix(p.Key, key+".") || strings.HasPrefix(p.Key, key+"[")
 	})
 }
 
-// elementKey is the key of a list's element. The only one may be written without
-// the list.
-func (f *findings) elementKey(list string, i int) string {
+// elementKey returns the key of a list's i-th element. A single element may be written without the list, and then
+// has the key of the list.
+func (f *problemList) elementKey(list string, i int) string {
 	element := fmt.Sprintf("%s[%d]", list, i)
-	if f.written(list) && !f.written(element) {
+	if f.isWritten(list) && !f.isWritten(element) {
 		return list
 	}
 	return element
 }
 
-// itemKey is the key of an item of the list in a struct that may be written as
-// that list alone.
-func (f *findings) itemKey(key, list string, i int) string {
-	if f.written(key + "." + list) {
+// itemKey returns the key of a list's i-th item, where the list is a field of a struct. A manifest may write the
+// list in place of the whole struct.
+func (f *problemList) itemKey(key, list string, i int) string {
+	if f.isWritten(key + "." + list) {
 		return fmt.Sprintf("%s.%s[%d]", key, list, i)
 	}
 	return fmt.Sprintf("%s[%d]", key, i)
 }
 
-func (f *findings) written(key string) bool { return f.at[key] != yamlfile.Position{} }
+func (f *problemList) isWritten(key string) bool { return f.positions[key] != yamlfile.Position{} }
 
-// err is nil when nothing was found.
-func (f *findings) err() error {
+// err returns the sorted problems, or nil if there are none.
+func (f *problemList) err() error {
 	if len(f.problems) == 0 {
 		return nil
 	}
@@ -117,8 +116,7 @@ func (f *findings) err() error {
 	return f.problems
 }
 
-// parent is the key that holds a key: app.start of app.start[1], app of
-// app.start, and "" of app.
-func parent(key string) string {
+// parentKey returns the key that contains a key: app.start for app.start[1], app for app.start, and "" for app.
+func parentKey(key string) string {
 	return key[:max(strings.LastIndexAny(key, ".["), 0)]
 }

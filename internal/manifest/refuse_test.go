@@ -33,7 +33,7 @@ var refusals = []refusal{
 	{"a key twice", "  dir: .", "  dir: .\n  dir: sub",
 		`m.yaml:6:3: this is not YAML: mapping key "dir" already defined at [5:3]`},
 	{"an unknown key at the top", "committed:", "comitted:",
-		`m.yaml:1:1: committed: it is missing; write the query for the committed orders, such as SELECT ref, id FROM orders
+		`m.yaml:1:1: committed: the key is missing; write the query for the committed orders, such as SELECT ref, id FROM orders
 m.yaml:13:1: unknown key "comitted"; did you mean "committed"?`},
 	{"an unknown key in a role", "  start: [./service", "  strat: [./service",
 		`m.yaml:4:3: app: unknown key "strat"; did you mean "start"?`},
@@ -62,48 +62,48 @@ m.yaml:13:1: unknown key "comitted"; did you mean "committed"?`},
 	{"a tag", "name: my-outbox", "name: !!str my-outbox",
 		`m.yaml:1:7: name: YAML tags are not supported; leave out !!str`},
 	{"no relay", "relay: {start: [./relay], replicas: 2}\n", "",
-		`m.yaml:1:1: relay.start: it is missing; write the command and its arguments, such as [./service, --verbose], or "relay: app" if the app's process publishes too`},
+		`m.yaml:1:1: relay.start: the key is missing; write the command and its arguments, such as [./service, --verbose], or "relay: app" if the app's process publishes too`},
 	{"a name with a slash", "name: my-outbox", "name: my/outbox",
 		`m.yaml:1:7: name: "my/outbox" cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores`},
 	{"stdio and sql", "  stdio: true", "  stdio: true\n  sql: [SELECT 1]",
-		`m.yaml:3:1: app: stdio and sql are set; keep one of them: stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness is to write them`},
+		`m.yaml:3:1: app: stdio and sql are set; keep one of them: stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them`},
 	{"neither stdio nor sql", "  stdio: true\n", "",
-		`m.yaml:3:1: app: none of stdio, place and sql is set; write one of them: stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness is to write them`},
+		`m.yaml:3:1: app: none of stdio, place and sql is set; write one of them: stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them`},
 	{"sql with a command and abort", "  stdio: true", "  sql: [SELECT 1]\n  abort: true",
 		`m.yaml:3:1: app: sql is run by the harness's own process; leave out start, dir and env
 m.yaml:8:10: app.abort: the harness can roll sql back without it; leave it out`},
 	{"no command for the consumer", "  start: [./consumer]\n", "",
-		`m.yaml:9:1: consumer.start: it is missing; write the command and its arguments, such as [./service, --verbose]`},
+		`m.yaml:9:1: consumer.start: the key is missing; write the command and its arguments, such as [./service, --verbose]`},
 	{"an empty command", "start: [./relay]", "start: ['']",
 		`m.yaml:8:16: relay.start: the command is empty; write the program first and then its arguments`},
 	{"a consumer without names and query", "  names: [kitchen]\n  applied: SELECT 1\n", "",
-		`m.yaml:9:1: consumer.applied: it is missing; write the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2
-m.yaml:9:1: consumer.names: it is missing; list the consumers as the applied query spells them`},
+		`m.yaml:9:1: consumer.applied: the key is missing; write the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2
+m.yaml:9:1: consumer.names: the key is missing; list the consumers as the applied query spells them`},
 	{"a consumer's name twice", "names: [kitchen]", "names: [kitchen, kitchen]",
 		`m.yaml:11:20: consumer.names[1]: "kitchen" is listed twice`},
 	{"a broker that is not there", "committed:", "broker: {kind: nat}\ncommitted:",
 		`m.yaml:13:16: broker.kind: there is no broker "nat"; did you mean "nats"?`},
 	{"an exchange that is RabbitMQ's own", "committed:", "broker: {kind: rabbitmq, topics: [amq.topic]}\ncommitted:",
-		`m.yaml:13:35: broker.topics[0]: "amq.topic" is RabbitMQ's own: names that begin with amq. cannot be declared; leave it out, it is there`},
+		`m.yaml:13:35: broker.topics[0]: "amq.topic" is reserved by RabbitMQ: names that begin with amq. cannot be declared; leave it out, because it already exists`},
 	{"a scope that there is not", "committed:", "broker: {deduplication-scope: all}\ncommitted:",
 		`m.yaml:13:31: broker.deduplication-scope: there is no scope "all"; known: queue, messageGroup`},
 	{"a scope without a FIFO queue", "committed:", "broker: {deduplication-scope: queue, kind: sqs}\ncommitted:",
-		`m.yaml:13:31: broker.deduplication-scope: only a FIFO queue of SQS has one; name it in topics, as orders.fifo, or leave this out`},
+		`m.yaml:13:31: broker.deduplication-scope: only an SQS FIFO queue has a deduplication scope; name such a queue in topics, for example orders.fifo, or leave this key out`},
 	{"a type of exchange that takes no all", "committed:", "broker: {kind: rabbitmq, exchange-type: direct}\ncommitted:",
 		`m.yaml:13:41: broker.exchange-type: there is no exchange type "direct" here; known: topic, fanout, headers`},
 	{"a queue without a name", "committed:", "broker: {kind: rabbitmq, queues: ['']}\ncommitted:",
-		`m.yaml:13:35: broker.queues[0]: it is missing; write the name of a queue`},
+		`m.yaml:13:35: broker.queues[0]: the key is missing; write the name of a queue`},
 	{"one queue without a list", "committed:", "broker: {kind: rabbitmq, queues: kitchen}\ncommitted:",
 		`m.yaml:13:34: broker.queues: this is "kitchen"; write the names: [kitchen]; or what each of them is: {kitchen: quorum}`},
 	{"queues that are nothing", "committed:", "broker: {kind: rabbitmq, queues: {a: quorums, b: {delivery-limit: 3}, c: {type: quorum, delivery-limit: 0}, d: {typ: quorum}}}\ncommitted:",
 		`m.yaml:13:38: broker.queues.a: there is no type of queue "quorums" here; did you mean "quorum"?
-m.yaml:13:67: broker.queues.b.delivery-limit: only a quorum queue has one; write {type: quorum, delivery-limit: 3}, or leave it out
+m.yaml:13:67: broker.queues.b.delivery-limit: only a quorum queue has a delivery limit; write {type: quorum, delivery-limit: 3}, or leave it out
 m.yaml:13:105: broker.queues.c.delivery-limit: 0 is out of range; write 1 to 1000000, or leave it out for RabbitMQ's own limit
 m.yaml:13:113: broker.queues.d: unknown key "typ"; did you mean "type"?`},
 	{"a topic that Kafka refuses", "committed:", "broker: {kind: kafka, topics: [orders/new]}\ncommitted:",
-		`m.yaml:13:32: broker.topics[0]: "orders/new" is no topic of Kafka; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`},
+		`m.yaml:13:32: broker.topics[0]: "orders/new" is not a Kafka topic; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`},
 	{"a bad topic", "committed:", "broker: {topics: [a..b]}\ncommitted:",
-		`m.yaml:13:19: broker.topics[0]: "a..b" is no NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`},
+		`m.yaml:13:19: broker.topics[0]: "a..b" is not a NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`},
 	{"an unknown claim", "committed:", "claims: [writes-survive-outage, no-lost-event]\ncommitted:",
 		`m.yaml:13:10: claims[0]: there is no claim "writes-survive-outage"; known: writes-survive-broker-outage, per-customer-order, position-never-passes-delivery, wal-is-bounded
 m.yaml:13:33: claims[1]: no-lost-event is judged for every target; leave it out`},
@@ -120,7 +120,7 @@ m.yaml:13:33: claims[1]: no-lost-event is judged for every target; leave it out`
 	{"a bad condition", "event: {", "event: {when: body:$.type, ",
 		`m.yaml:14:15: event.when: "body:$.type" is not a condition; write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`},
 	{"no event id", ", id: 'header:Event-Id'", "",
-		`m.yaml:14:8: event.id: it is missing; write where an event carries its id, such as header:Event-Id`},
+		`m.yaml:14:8: event.id: the key is missing; write where an event carries its id, such as header:Event-Id`},
 	{"a promise out of range", "committed:", "drain: {polls: -1, seconds: 1e9}\ncommitted:",
 		`m.yaml:13:16: drain.polls: -1 is out of range; write 1 to 1000
 m.yaml:13:29: drain.seconds: 1e+09 is out of range; write more than 0 and at most 3600`},
@@ -131,9 +131,9 @@ m.yaml:13:29: drain.seconds: 1e+09 is out of range; write more than 0 and at mos
 	{"more replicas than the limit", "committed:", "limits: {replicas: 1}\ncommitted:",
 		`m.yaml:8:37: relay.replicas: 2 relays are more than limits.replicas allows, which is 1`},
 	{"a part of the events for one relay", ", replicas: 2}", "}\nlimits: {partitioned: true}",
-		`m.yaml:9:23: limits.partitioned: one relay has all events; write as relay.replicas how many share them, or leave it out`},
+		`m.yaml:9:23: limits.partitioned: a single relay publishes all events; set relay.replicas to the number of partitions, or leave the key out`},
 	{"a part of the events for the app", "{start: [./relay], replicas: 2}", "app\nlimits: {partitioned: true}",
-		`m.yaml:9:23: limits.partitioned: the app's process is the relay, and of the app one instance runs or two; leave it out`},
+		`m.yaml:9:23: limits.partitioned: the app's process is the relay, and the harness chooses whether one or two apps run; leave the key out`},
 	{"a schema file that is not there", "[schema.sql]", "[schema.sql, db/more.sql]",
 		`m.yaml:2:22: schema[1]: there is no file db/more.sql; paths start at the manifest's folder`},
 	{"a folder that is not there", "dir: .", "dir: schema.sql",
@@ -143,7 +143,7 @@ app: {stdio: yes, start: [./service]}
 relay: {start: [./relay], replicas: many}
 committed: SELECT 1
 event: {order: body:order, id: body}
-`, `m.yaml:1:1: name: it is missing; write what reports should call the target
+`, `m.yaml:1:1: name: the key is missing; write the name that reports use for the target
 m.yaml:1:1: unknown key "nmae"; did you mean "name"?
 m.yaml:2:14: app.stdio: this is "yes"; write true or false
 m.yaml:3:37: relay.replicas: this is "many"; write a whole number

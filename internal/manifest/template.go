@@ -11,10 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
 )
 
-// Expand replaces the templates of a word of a command, of a variable's value,
-// or of a statement: {{.Postgres.URL}}. What can be named is the fields of
-// [Addresses]; a name that does not exist is an error. The language is that of
-// text/template, with the function json, which makes a text one of JSON.
+// Expand replaces the templates in a text, such as {{.Postgres.URL}}. A template can use the fields of
+// [Addresses], and an unknown name is an error. The syntax is that of text/template, plus the function json, which
+// quotes a string for JSON.
 func Expand(text string, a Addresses) (string, error) { return expand(text, a) }
 
 func expand(text string, names any) (string, error) {
@@ -23,91 +22,91 @@ func expand(text string, names any) (string, error) {
 	}
 	parsed, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("read the template %s: %s", fieldrule.Quote(text), plain(err))
+		return "", fmt.Errorf("read the template %s: %s", fieldrule.Quote(text), simplifyTemplateError(err))
 	}
 	var out strings.Builder
 	if err := parsed.Execute(&out, names); err != nil {
-		return "", fmt.Errorf("expand the template %s: %s", fieldrule.Quote(text), plain(err))
+		return "", fmt.Errorf("expand the template %s: %s", fieldrule.Quote(text), simplifyTemplateError(err))
 	}
 	return out.String(), nil
 }
 
-// quoteJSON makes a text one of JSON, quotes and all.
+// quoteJSON returns a text as a JSON string, with its quotes.
 func quoteJSON(text string) (string, error) {
 	quoted, err := json.Marshal(text)
 	return string(quoted), err
 }
 
-// plain leaves out where in the template the library stood: the templates are
-// shorter than that.
-func plain(err error) string {
+// simplifyTemplateError removes the position from an error of text/template. The templates are so short that a
+// position does not help.
+func simplifyTemplateError(err error) string {
 	text := strings.TrimPrefix(err.Error(), "template: ")
 	if _, after, ok := strings.Cut(text, ">: "); ok {
-		before, _, _ := strings.Cut(after, " in type ") // a type of ours says nothing to a user
+		before, _, _ := strings.Cut(after, " in type ") // the names of our Go types mean nothing to a user
 		return before
 	}
 	return strings.TrimLeft(text, ":0123456789 ")
 }
 
-// names are what a template can name at a place. The sample has them as fields,
-// so that naming anything else is an error.
-type names struct {
+// templateScope lists the names that a template may use at one place in a manifest. The sample is a struct with
+// exactly those fields, so that expanding any other name fails.
+type templateScope struct {
 	sample any
 	list   []string
 }
 
-// databaseNames are for what runs on the template database alone.
-func databaseNames() names {
-	return namesOf(struct{ Postgres PostgresAddress }{}, nil)
+// databaseNames returns the scope of a migration command, which only sees the template database.
+func databaseNames() templateScope {
+	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
 }
 
-// addresses are what every process has.
-type addresses struct {
+// commonFields can be used in the templates of every process.
+type commonFields struct {
 	Postgres                       PostgresAddress
 	Broker                         BrokerAddress
 	Topic, Stream, Instance, Index string
 }
 
-// processNames are for a command, its environment and its files: an order is
-// not known when a process starts.
-func processNames(p Process) names {
+// processNames returns the scope of a role's command, environment and files. No order is known when a process
+// starts.
+func processNames(p Process) templateScope {
 	type process struct {
-		addresses
+		commonFields
 		Port string
 	}
 	if len(p.Files) == 0 {
-		return namesOf(process{}, nil)
+		return newTemplateScope(process{}, nil)
 	}
-	return namesOf(struct {
+	return newTemplateScope(struct {
 		process
 		Files string
 	}{}, nil)
 }
 
-// orderWords are what is known of an order.
-type orderWords struct{ Order, Customer, UUID, CustomerUUID string }
+// orderFields can be used in the templates that belong to one order.
+type orderFields struct{ Order, Customer, UUID, CustomerUUID string }
 
-// statementNames are for the statements of one order.
-func statementNames() names {
-	return namesOf(struct {
-		addresses
-		orderWords
+// statementNames returns the scope of an order's SQL statements.
+func statementNames() templateScope {
+	return newTemplateScope(struct {
+		commonFields
+		orderFields
 	}{}, nil)
 }
 
-// requestNames are for the requests of one order, after those that saved.
-func requestNames(saved []string) names {
+// requestNames returns the scope of an order's HTTP request, given the names that earlier requests saved.
+func requestNames(saved []string) templateScope {
 	type request struct {
-		addresses
+		commonFields
 		Port string
-		orderWords
+		orderFields
 		Saved map[string]string
 	}
-	return namesOf(request{Saved: sampleOf(saved)}, saved)
+	return newTemplateScope(request{Saved: sampleSavedValues(saved)}, saved)
 }
 
-// sampleOf has a value for each name that was saved.
-func sampleOf(saved []string) map[string]string {
+// sampleSavedValues returns a placeholder for each saved name.
+func sampleSavedValues(saved []string) map[string]string {
 	sample := map[string]string{}
 	for _, name := range saved {
 		sample[name] = "x"
@@ -115,8 +114,8 @@ func sampleOf(saved []string) map[string]string {
 	return sample
 }
 
-func namesOf(sample any, saved []string) names {
-	n := names{sample: sample}
+func newTemplateScope(sample any, saved []string) templateScope {
+	n := templateScope{sample: sample}
 	var walk func(prefix string, t reflect.Type)
 	walk = func(prefix string, t reflect.Type) {
 		for field := range t.Fields() {
@@ -138,19 +137,20 @@ func namesOf(sample any, saved []string) names {
 	return n
 }
 
-// depends tells whether a template's text changes with what vary changes.
-func depends(text string, saved []string, vary func(a *Addresses, word string)) bool {
+// templateDependsOn reports whether the expansion of a text changes with the fields that vary sets.
+func templateDependsOn(text string, saved []string, vary func(a *Addresses, word string)) bool {
 	expanded := func(word string) string {
-		a := Addresses{Saved: sampleOf(saved)}
+		a := Addresses{Saved: sampleSavedValues(saved)}
 		vary(&a, word)
-		out, _ := Expand(text, a) // one that cannot be expanded is empty for either word
+		out, _ := Expand(text, a) // an invalid template is empty both times
 		return out
 	}
 	return expanded("one") != expanded("two")
 }
 
-// checkTemplate tells whether a text can be expanded where n is known, and to what with its sample.
-func checkTemplate(f *findings, key, text string, n names) (string, bool) {
+// checkTemplate expands a text with the scope's sample values. If that fails, it records a problem and returns
+// false.
+func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
 	out, err := expand(text, n.sample)
 	if err != nil {
 		f.add(key, "%v; known: %s", err, strings.Join(n.list, ", "))
@@ -158,5 +158,5 @@ func checkTemplate(f *findings, key, text string, n names) (string, bool) {
 	return out, err == nil
 }
 
-// Escape is a text that means itself in a template.
+// Escape returns a template that expands to exactly the given text.
 func Escape(text string) string { return compose.Escape(text) }

@@ -88,7 +88,7 @@ func FuzzFindOrders(f *testing.F) {
 		}
 		for _, form := range []string{token, UUID(token), strings.ToUpper(UUID(token)), strings.ReplaceAll(UUID(token), "-", "")} {
 			for _, value := range []string{form, "<" + form + ">"} {
-				if got, err := finder.Find(value); err != nil || got != token && !aUUID.MatchString(token) {
+				if got, err := finder.Find(value); err != nil || got != token && !uuidPattern.MatchString(token) {
 					t.Errorf("%q: got %q, %v", value, got, err)
 				}
 			}

@@ -7,14 +7,13 @@ import (
 	"strings"
 )
 
-// OrderFinder finds the order that a field is about. It may be used by several
-// goroutines at once.
+// OrderFinder finds the order that a column or an event field refers to. It is safe for concurrent use.
 type OrderFinder struct {
 	tokens []string
-	uuids  map[string]string // a UUID's 32 digits to its token
+	uuids  map[string]string // maps the 32 hex digits of a UUID to the order's token
 }
 
-// FindOrders makes a finder for the orders with these tokens.
+// FindOrders returns a finder for the orders with these tokens.
 func FindOrders(tokens []string) *OrderFinder {
 	f := &OrderFinder{uuids: map[string]string{}}
 	for _, token := range tokens {
@@ -27,9 +26,9 @@ func FindOrders(tokens []string) *OrderFinder {
 	return f
 }
 
-// AmbiguousError is the error of a field that is about several orders.
+// AmbiguousError means that one value refers to several orders.
 type AmbiguousError struct {
-	// Value is the field's, or its beginning; Tokens are the orders'.
+	// Value is the value, shortened if it is long. Tokens are the orders that it refers to.
 	Value  string
 	Tokens []string
 }
@@ -38,22 +37,21 @@ func (e *AmbiguousError) Error() string {
 	return fmt.Sprintf("%q names the orders %s: write a query whose column names one", e.Value, strings.Join(e.Tokens, ", "))
 }
 
-// aUUID matches a UUID with its dashes or without.
-var aUUID = regexp.MustCompile(`(?i)[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}`)
+// uuidPattern matches a UUID with or without dashes.
+var uuidPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}`)
 
 func uuidDigits(uuid string) string { return strings.ToLower(strings.ReplaceAll(uuid, "-", "")) }
 
-// Find returns the token of the order that a value names: the token itself, its
-// [UUID] in any case and with dashes or without, or a text in which one of them
-// stands as a whole word. It is empty where the value names no order; a value
-// that names several is an [AmbiguousError].
+// Find returns the token of the order that a value refers to. The value may be the token, or the token's [UUID] in
+// any case and with or without dashes. It may also be a text that contains one of them as a whole word. Find
+// returns "" if the value refers to no order, and an [AmbiguousError] if it refers to several.
 func (f *OrderFinder) Find(value string) (string, error) {
 	if slices.Contains(f.tokens, value) {
 		return value, nil
 	}
 	var found []string
-	// A foreign UUID is taken out: a token may look like one of its groups.
-	rest := replaceWords(value, aUUID, func(uuid string) {
+	// All UUIDs are removed before the search for tokens, because a token may look like one group of a UUID.
+	rest := removeWords(value, uuidPattern, func(uuid string) {
 		if token, ours := f.uuids[uuidDigits(uuid)]; ours {
 			found = append(found, token)
 		}
@@ -70,20 +68,20 @@ func (f *OrderFinder) Find(value string) (string, error) {
 	case 1:
 		return found[0], nil
 	}
-	const most = 80
-	return "", &AmbiguousError{Value: value[:min(len(value), most)], Tokens: found}
+	const maxLength = 80
+	return "", &AmbiguousError{Value: value[:min(len(value), maxLength)], Tokens: found}
 }
 
-// replaceWords shows the matches that are whole words, and returns the text with
-// a blank for each.
-func replaceWords(text string, pattern *regexp.Regexp, show func(string)) string {
+// removeWords calls visit for each match that is a whole word. It returns the text with a space in place of each
+// such match.
+func removeWords(text string, pattern *regexp.Regexp, visit func(string)) string {
 	var b strings.Builder
 	end := 0
 	for _, at := range pattern.FindAllStringIndex(text, -1) {
-		if !wordAt(text, at[0], at[1]) {
+		if !isWholeWord(text, at[0], at[1]) {
 			continue
 		}
-		show(text[at[0]:at[1]])
+		visit(text[at[0]:at[1]])
 		b.WriteString(text[end:at[0]] + " ")
 		end = at[1]
 	}
@@ -98,15 +96,14 @@ func containsWord(text, word string) bool {
 			return false
 		}
 		from += i
-		if wordAt(text, from, from+len(word)) {
+		if isWholeWord(text, from, from+len(word)) {
 			return true
 		}
 	}
 }
 
-// wordAt tells whether no letter or digit touches text[from:to]. A byte beyond
-// ASCII is part of a letter.
-func wordAt(text string, from, to int) bool {
+// isWholeWord reports whether no letter or digit touches text[from:to]. A non-ASCII byte counts as a letter.
+func isWholeWord(text string, from, to int) bool {
 	inWord := func(b byte) bool {
 		return b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= 0x80
 	}
