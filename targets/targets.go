@@ -1,9 +1,7 @@
-// Package targets describes an outbox to the harness: what to start, how to drive it, and how to
-// read its ledgers.
+// Package targets describes an outbox to the harness: what to start, how to drive it, and how to read its ledgers.
 //
-// A [Target] is a manifest, which [Load] reads from a file, or one whose roles are Go functions
-// ([RoleFunc]); docs/manifest.md describes every key. What a role needs to know it finds in its
-// environment.
+// A [Target] is a manifest. [Load] reads one from a file, and [Parse] also accepts roles that are Go functions
+// ([RoleFunc]). docs/manifest.md describes every key. A role reads its addresses from its environment.
 package targets
 
 import (
@@ -12,38 +10,38 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
-// The types of a target, each with a comment for every field at its source.
+// The types of a target. Their fields are documented where the types are defined.
 type (
 	Target     = manifest.Target     // an outbox that can be tested
 	Manifest   = manifest.Manifest   // the file that a user writes
-	Command    = manifest.Command    // a command that is run and waited for
-	Schema     = manifest.Schema     // what makes the database of a trial
+	Command    = manifest.Command    // a command that the harness runs to its end
+	Schema     = manifest.Schema     // how the database of a trial is created
 	Broker     = manifest.Broker     // the kind of broker and its topics
-	Queue      = manifest.Queue      // what a queue of RabbitMQ is
+	Queue      = manifest.Queue      // the settings of a RabbitMQ queue
 	Process    = manifest.Process    // how a role is started
-	Container  = manifest.Container  // the container that a role runs in, if it does
-	Ready      = manifest.Ready      // what says that a role is up
+	Container  = manifest.Container  // the optional container that a role runs in
+	Ready      = manifest.Ready      // how to see that a role is ready
 	App        = manifest.App        // the role that writes orders
 	Request    = manifest.Request    // an HTTP request for an order
 	Relay      = manifest.Relay      // the role that publishes events
 	Consumer   = manifest.Consumer   // the target's own consumer
 	EventRules = manifest.EventRules // how to read an event of the broker's log
-	Drain      = manifest.Drain      // when an event is out at the latest
-	Limits     = manifest.Limits     // what the target does not promise
+	Drain      = manifest.Drain      // the delivery deadline
+	Limits     = manifest.Limits     // the restrictions that the target documents
 	RoleFunc   = manifest.RoleFunc   // a role that is a Go function
-	Problem    = manifest.Problem    // one mistake in a manifest, with its place and its mend
-	Problems   = manifest.Problems   // the error of Load and Parse where a manifest has mistakes
+	Problem    = manifest.Problem    // one mistake in a manifest, with its position and its fix
+	Problems   = manifest.Problems   // the error of Load and Parse for a manifest with mistakes
 )
 
-// The names of the roles, as they key Target.Go and begin an instance's name.
+// The names of the roles. They are the keys of Target.Go, and the first part of an instance's name.
 const (
 	RoleApp      = manifest.RoleApp
 	RoleRelay    = manifest.RoleRelay
 	RoleConsumer = manifest.RoleConsumer
 )
 
-// The variables that tell a role where things are. Every instance has its own addresses: behind
-// each is a proxy of its own.
+// These environment variables give a role its addresses. Every instance has its own addresses, and each address
+// leads to a separate proxy.
 const (
 	EnvPostgresURL = manifest.EnvPostgresURL
 	EnvBrokerURL   = manifest.EnvBrokerURL
@@ -53,14 +51,13 @@ const (
 	EnvPort        = manifest.EnvPort
 )
 
-// Load reads and checks the manifest at path, and the schema files it names. An error that is a
-// [Problems] lists every mistake with its place and its mend; any other error means that the file
-// could not be read.
+// Load reads and checks the manifest at path, and the schema files that it names. An error of type [Problems]
+// lists every mistake with its position and its fix. Any other error means that the file could not be read.
 func Load(path string) (Target, error) { return manifest.Load(path) }
 
-// Parse checks a manifest that is not a file of its own, such as one that is compiled in: text is
-// its text, name how its mistakes call it, files holds its schema files. A role that is in roles is
-// a Go function, and the manifest does not say how to start it. Errors are those of [Load].
+// Parse checks a manifest that is given as text, such as an embedded one. Error messages call it name, and its
+// schema files are read from files. Each role in roles is a Go function, and needs no start command in the
+// manifest. The errors are the same as for [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
 	return manifest.Parse(name, text, files, roles)
 }

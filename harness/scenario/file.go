@@ -19,10 +19,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/whole"
 )
 
-// maxFileBytes bounds what is read of a file, in bytes, as of a manifest.
+// maxFileBytes limits the size of a scenario file. It is the same limit as for a manifest.
 const maxFileBytes = 1 << 20
 
-// The shapes of the file; the types of the package stay free of its spelling.
+// file and the types below it mirror the YAML file, so that the exported types do not depend on its layout.
 type file struct {
 	Version  int           `yaml:"version"`
 	Target   string        `yaml:"target,omitempty"`
@@ -49,9 +49,8 @@ type fileFault struct {
 	Then  faults.Then `yaml:"then,omitempty"`
 }
 
-// unquotedPointPattern finds points that are not in single quotes. In YAML the "#1" of a
-// bare point would begin a comment and silently cut the point short, so Parse
-// quotes them first.
+// unquotedPointPattern matches points, with or without single quotes. In YAML, the "#1" of an unquoted point
+// starts a comment and silently cuts the point short. So Parse adds the quotes first.
 var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
 
 func quotePoints(data []byte) []byte {
@@ -63,11 +62,11 @@ func quotePoints(data []byte) []byte {
 	})
 }
 
-// Parse reads a scenario file. Errors name the line and the mend.
+// Parse reads a scenario file. An error names the line and the fix.
 func Parse(data []byte) (Scenario, error) {
 	var f file
 	if err := yamlfile.Unmarshal(quotePoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
-		return Scenario{}, fmt.Errorf("not a scenario: %w; write one scenario a file", err)
+		return Scenario{}, fmt.Errorf("not a scenario: %w; write only one scenario in a file", err)
 	} else if err != nil {
 		return Scenario{}, fmt.Errorf("not a scenario: %w", err)
 	}
@@ -100,7 +99,7 @@ func parseFaults(from []fileFault) (list []faults.Fault, err error) {
 	return list, nil
 }
 
-// Load reads the scenario file at path; a relative manifest path in it is made
+// Load reads the scenario file at path. A manifest path in the file is relative to the file, and Load makes it
 // relative to the working directory.
 func Load(path string) (Scenario, error) {
 	data, err := readLimited(path)
@@ -125,25 +124,21 @@ func readLimited(path string) ([]byte, error) {
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(data) > maxFileBytes {
-		err = fmt.Errorf("%s: it is longer than %d MiB, and a scenario has a page or two: see docs/scenario.md", path, maxFileBytes>>20)
+		err = fmt.Errorf("%s: the file is longer than %d MiB, which is too long for a scenario: see docs/scenario.md", path, maxFileBytes>>20)
 	}
 	return data, err
 }
 
-// isPath tells a manifest's path from a built-in's name.
+// isPath reports whether a target is the path of a manifest, and not the name of a built-in target.
 func isPath(target string) bool { return strings.ContainsAny(target, "./\\") }
 
-// Save writes the scenario to path, with its manifest path made relative to
-// the file. The comment, one line a string, stands at its head. After an error
-// the file is as it was.
+// Save writes the scenario to path, and makes its manifest path relative to that file. Each comment becomes one
+// line at the top. After an error, an existing file is unchanged.
 func Save(path string, s Scenario, comment ...string) error {
 	if isPath(s.Target) {
 		abs, err := filepath.Abs(s.Target)
-		if err != nil {
-			return fmt.Errorf("write the scenario %s: %w", path, err)
-		}
-		dir, err := filepath.Abs(filepath.Dir(path))
-		if err != nil {
+		dir, dirErr := filepath.Abs(filepath.Dir(path))
+		if err := cmp.Or(err, dirErr); err != nil {
 			return fmt.Errorf("write the scenario %s: %w", path, err)
 		}
 		if s.Target, err = filepath.Rel(dir, abs); err != nil {
@@ -160,7 +155,7 @@ func Save(path string, s Scenario, comment ...string) error {
 	return nil
 }
 
-// Format is the text of the scenario's file.
+// Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
 	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Workload: s.Workload}
 	f.Faults = formatFaults(s.Faults)

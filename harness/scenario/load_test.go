@@ -10,7 +10,7 @@ import (
 // A file that nobody wrote as a scenario is refused before a parser takes it.
 func TestLoadRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"long": {"version: 1\n" + strings.Repeat("# more\n", 1<<20/7), "it is longer than 1 MiB"},
+		"long": {"version: 1\n" + strings.Repeat("# more\n", 1<<20/7), "the file is longer than 1 MiB"},
 		"deep": {"version: 1\nworkload: " + strings.Repeat("[", 20000), "line 2: lists and mappings are nested more than 100 deep"},
 	} {
 		path := filepath.Join(t.TempDir(), name+".yaml")

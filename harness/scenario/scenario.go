@@ -1,6 +1,5 @@
-// Package scenario is the plain data of a scenario, a workload and its faults,
-// and its file format: one small YAML file that reproduces a trial. See
-// docs/scenario.md.
+// Package scenario defines a scenario, which is a workload and its faults. It also reads and writes the small YAML
+// file that reproduces a trial. See docs/scenario.md.
 package scenario
 
 import (
@@ -24,52 +23,51 @@ type Pace string
 const (
 	// Stepwise drains the outbox between the steps of the workload.
 	Stepwise Pace = "stepwise"
-	// Batch runs the whole workload first and lets the relays go then.
+	// Batch runs the whole workload first, and starts the relays after that.
 	Batch Pace = "batch"
 )
 
-// maxAfter bounds [Step.After].
+// maxAfter limits [Step.After].
 const maxAfter = 100
 
-// Order is one order of the workload: a token that no other order has, and the
-// customer it is for.
+// Order is one order of the workload. It has a unique token and a customer.
 type Order struct {
 	Order    string `yaml:"order"`
 	Customer string `yaml:"customer,omitempty"`
 }
 
-// maxPause bounds [Step.Blocked] and [Step.Open].
+// maxPause limits [Step.Blocked] and [Step.Open].
 const maxPause = time.Minute
 
-// Step is one step of a workload; exactly one field is set, but for After, Blocked, Crossed and Open.
+// Step is one step of a workload. Exactly one of Place, Abort, Overlap and Together is set.
 type Step struct {
 	// Place asks the app for an order.
 	Place *Order `yaml:"place,omitempty"`
-	// Abort asks the app for an order that the business rolls back.
+	// Abort asks the app for an order that the app then rolls back.
 	Abort *Order `yaml:"abort,omitempty"`
-	// Overlap places two orders whose transactions overlap: the first begins
-	// first and commits after the second's event had its chance to go out.
+	// Overlap places two orders whose transactions overlap. The first transaction begins first, and commits only
+	// after the second order's event has had time to be published.
 	Overlap []Order `yaml:"overlap,omitempty"`
-	// Crossed belongs to Overlap: the second order's transaction begins first, and writes what
-	// follows its first write when the first order's has written everything.
+	// Crossed modifies Overlap. The second order's transaction begins first and makes its first write. It
+	// continues after the first order's transaction has made all its writes.
 	Crossed bool `yaml:"crossed,omitempty"`
-	// Blocked belongs to Overlap: how long the second order waits for a lock of the first one's
-	// transaction before that is let go. 0 lets it go at once.
+	// Blocked modifies Overlap. If the second order waits for a lock of the first order's transaction, that
+	// transaction is held for this long. 0 releases it at once.
 	Blocked time.Duration `yaml:"blocked,omitempty"`
-	// Open belongs to Overlap: how long the first order's transaction has been ready to commit
-	// when the second order comes.
+	// Open modifies Overlap. It is how long the first order's transaction waits before its commit, until the
+	// second order is sent.
 	Open time.Duration `yaml:"open,omitempty"`
-	// Together asks one instance of the app for two orders at once, each placed or
-	// aborted: the second comes while the first is in its transaction.
+	// Together sends two orders to one instance of the app at once. Each is placed or aborted. The second order
+	// arrives while the first is in its transaction.
 	Together []Step `yaml:"together,omitempty"`
-	// After belongs to Together: the second order comes when so many of the first one's
-	// requests to Postgres have been answered, and nothing is kept back. 0 keeps the first
-	// one's first write back until the second has been answered.
+	// After modifies Together. The second order is sent when PostgreSQL has answered this many requests of the
+	// first order, and no request is held back. With 0, the first order's first write is held back until the
+	// second order is answered.
 	After int `yaml:"after,omitempty"`
 }
 
-// Apart are the steps that ask for the two orders of a step one after another; nil for a
-// step that asks for one.
+// Apart splits a step with two orders into two steps that run one after another. It returns nil for a step with
+// one order.
 func (s Step) Apart() []Step {
 	var steps []Step
 	for _, o := range s.Overlap {
@@ -80,24 +78,23 @@ func (s Step) Apart() []Step {
 
 // Scenario is a workload and its faults against one target.
 type Scenario struct {
-	// Target names a built-in or is a manifest's path, relative to the file.
+	// Target is the name of a built-in target, or the path of a manifest relative to the scenario file.
 	Target string
 	// Pace is Stepwise when empty.
 	Pace Pace
-	// Replicas is the number of relays; 0 takes the manifest's.
+	// Replicas is the number of relays. 0 means the manifest's number.
 	Replicas int
 	Workload []Step
 	Faults   []faults.Fault
-	// Segments follow, each when all before it has drained.
+	// Segments run after the workload. Each starts when everything before it has drained.
 	Segments []Segment
 }
 
-// Orders returns the tokens that the workloads place, and those they abort.
+// Orders returns the tokens of the placed orders and of the aborted orders, in all segments.
 func (s Scenario) Orders() (placed, aborted []string) {
 	return orderTokens(s.steps())
 }
 
-// orderTokens are those that the steps place, and those they abort.
 func orderTokens(steps []Step) (placed, aborted []string) {
 	for _, step := range steps {
 		switch {
@@ -113,7 +110,7 @@ func orderTokens(steps []Step) (placed, aborted []string) {
 	return placed, aborted
 }
 
-// steps are those of all the workloads, in their order.
+// steps returns the steps of all segments, in order.
 func (s Scenario) steps() (list []Step) {
 	for _, segment := range s.All() {
 		list = append(list, segment.Workload...)
@@ -126,7 +123,7 @@ func (s Scenario) Overlaps() bool {
 	return slices.ContainsFunc(s.steps(), func(step Step) bool { return len(step.Overlap) > 0 })
 }
 
-// Pause is how long the workloads' steps let pass by themselves, all together.
+// Pause returns the total time that the steps wait on purpose, through Open and Blocked.
 func (s Scenario) Pause() (sum time.Duration) {
 	for _, step := range s.steps() {
 		sum += step.Open + step.Blocked
@@ -134,7 +131,7 @@ func (s Scenario) Pause() (sum time.Duration) {
 	return sum
 }
 
-// Validate reports the first thing that is wrong with a workload or a fault.
+// Validate returns the first mistake in a workload or a fault.
 func (s Scenario) Validate() error {
 	if s.Replicas < 0 || s.Replicas > manifest.MaxReplicas {
 		return fmt.Errorf("replicas: %d is out of range; write 1 to %d", s.Replicas, manifest.MaxReplicas)
@@ -203,5 +200,5 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 	return orders, nil
 }
 
-// tokenPattern keeps tokens to what needs no quoting in SQL, JSON, HTTP or a subject.
+// tokenPattern allows only tokens that need no quoting in SQL, JSON, HTTP or a subject.
 var tokenPattern = regexp.MustCompile(`^[a-zA-Z0-9-]{1,40}$`)

@@ -7,25 +7,23 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Segment is a part of a scenario that begins when the part before it has
-// drained, on the same database and stream and with the same processes. The
-// occurrences in its faults' points are counted from its beginning.
+// Segment is a part of a scenario. It starts when the previous part has drained, and uses the same database,
+// stream and processes. The occurrences in its faults' points count from the start of the segment.
 type Segment struct {
-	// Pace is Stepwise when empty. The relays of a Batch segment are killed
-	// before it, when they have nothing to do, and started after its workload.
+	// Pace is Stepwise when empty. Before a Batch segment the idle relays are killed, and they are started again
+	// after its workload.
 	Pace     Pace
 	Workload []Step
 	Faults   []faults.Fault
 }
 
-// All returns the scenario's segments: its own workload and faults, and what
-// follows.
+// All returns all parts of the scenario as segments. The first segment is the scenario's own workload and faults.
 func (s Scenario) All() []Segment {
 	return append([]Segment{{Pace: s.Pace, Workload: s.Workload, Faults: s.Faults}}, s.Segments...)
 }
 
-// Made returns the scenario made of other segments than its own, of at least one. It shares
-// them.
+// Made returns a copy of the scenario that consists of the given segments. There must be at least one. The result
+// shares their slices.
 func (s Scenario) Made(segments []Segment) Scenario {
 	s.Pace, s.Workload, s.Faults = segments[0].Pace, segments[0].Workload, segments[0].Faults
 	s.Segments = nil
@@ -44,8 +42,8 @@ func (s Scenario) AllFaults() []faults.Fault {
 	return list
 }
 
-// Near returns the faults of the segment that an order is asked for in; of the last one before
-// it that has some, when it has none. Of a scenario of one part these are all.
+// Near returns the faults of the segment that contains an order. If that segment has no faults, it returns those
+// of the last earlier segment that has some.
 func (s Scenario) Near(order string) (near []faults.Fault) {
 	for _, segment := range s.All() {
 		if len(segment.Faults) > 0 {
@@ -58,7 +56,7 @@ func (s Scenario) Near(order string) (near []faults.Fault) {
 	return near
 }
 
-// Calm returns the scenario without its faults.
+// Calm returns the fault-free version of the scenario.
 func (s Scenario) Calm() Scenario {
 	s.Faults = nil
 	segments := s.Segments
@@ -70,7 +68,7 @@ func (s Scenario) Calm() Scenario {
 	return s
 }
 
-// Has reports whether the step is about the order.
+// Has reports whether the step places or aborts the order.
 func (s Step) Has(order string) bool {
 	if order == "" {
 		return false
@@ -83,8 +81,8 @@ func (s Step) Has(order string) bool {
 	return slices.ContainsFunc(s.Apart(), func(one Step) bool { return one.Has(order) })
 }
 
-// validate reports the first thing that is wrong with the segment. Seen are the
-// tokens of the segments before it, and takes its own.
+// validate returns the first mistake in the segment. The map seen holds the order tokens of earlier segments, and
+// validate adds this segment's tokens.
 func (s Segment) validate(seen map[string]bool) error {
 	switch s.Pace {
 	case "", Stepwise, Batch:
@@ -104,7 +102,7 @@ func (s Segment) validate(seen map[string]bool) error {
 				return fmt.Errorf("workload: step %d: order %q, customer %q: a token is 1 to 40 letters, digits and dashes", i+1, o.Order, o.Customer)
 			}
 			if seen[o.Order] {
-				return fmt.Errorf("workload: step %d: order %s is placed twice: every order has a token of its own", i+1, o.Order)
+				return fmt.Errorf("workload: step %d: order %s is placed twice: every order needs its own token", i+1, o.Order)
 			}
 			seen[o.Order] = true
 		}
