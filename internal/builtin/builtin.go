@@ -1,6 +1,5 @@
-// Package builtin lists the targets that come with the harness: the references,
-// which must pass, and the mutants, each of which must be caught by the
-// property named for it.
+// Package builtin lists the targets that come with the harness. A reference must pass. A mutant must violate the
+// property that is listed for it.
 package builtin
 
 import (
@@ -11,29 +10,28 @@ import (
 
 // Builtin is a target that is part of the harness.
 type Builtin struct {
-	// Name is how a person and a scenario file call it: save-then-send.
+	// Name is the name that users and scenario files use, such as save-then-send.
 	Name string
-	// Code is a neutral name. It is the name in Target, so that nothing that
-	// runs or judges the target can tell which one it is.
+	// Code is a neutral name, which is also the name in Target. So the code that runs and judges a target cannot
+	// know which target it is.
 	Code   string
 	Target targets.Target
-	// Expected is the property that must convict it; empty for a reference.
+	// Expected is the property that a mutant must violate. It is empty for a reference.
 	Expected string
-	// Family is the name of the reference that it is, or differs from.
+	// Family is the name of the reference that this target is based on.
 	Family string
-	// Brokers are the kinds of broker that it is for; nil is all.
+	// Brokers lists the kinds of broker that the target applies to. Nil means all kinds.
 	Brokers []string
-	// About says in one line what it does, and for a mutant what is wrong.
+	// About describes the target in one line. For a mutant it describes the bug.
 	About string
 }
 
-// On reports whether it is for a kind of broker.
+// On reports whether the target applies to a kind of broker.
 func (b Builtin) On(broker string) bool {
 	return b.Brokers == nil || slices.Contains(b.Brokers, broker)
 }
 
-// All returns each reference with its mutants behind it. Each Builtin is the
-// caller's own.
+// All returns each reference, followed by its mutants. The caller may modify the result.
 func All() []Builtin {
 	var all []Builtin
 	for _, e := range entries() {
@@ -42,7 +40,7 @@ func All() []Builtin {
 		t.Name, t.Ref = e.code, e.name
 		if e.role != "" {
 			t.Go[e.role] = e.run
-			// No bug of theirs needs a second relay, and none may hide it.
+			// No mutant's bug needs a second relay, and a second relay could hide the bug.
 			t.Relay.Replicas = 1
 			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.unclaimed })
 		}
@@ -54,8 +52,8 @@ func All() []Builtin {
 	return all
 }
 
-// Roles are the targets with their names and Go functions alone. A process that plays
-// one of the roles needs no manifest, and to read them all takes longer than its start.
+// Roles returns the targets with only their names and their Go functions. A child process that plays one role
+// needs no manifest, and parsing all manifests would take longer than its start.
 func Roles() []targets.Target {
 	var list []targets.Target
 	for _, e := range entries() {
@@ -69,7 +67,7 @@ func Roles() []targets.Target {
 	return list
 }
 
-// Find returns the built-in target of a name.
+// Find returns the built-in target with the given name.
 func Find(name string) (Builtin, bool) {
 	for _, b := range All() {
 		if b.Name == name {

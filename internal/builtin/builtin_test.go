@@ -53,7 +53,7 @@ func TestAll(t *testing.T) {
 	codes := map[string]string{}
 	for i, b := range all {
 		if b.Name != want[i].name || b.Expected != want[i].expected || b.Family != want[i].family {
-			t.Errorf("%d is %s of %s, convicted by %q; want %s of %s by %q", i, b.Name, b.Family, b.Expected, want[i].name, want[i].family, want[i].expected)
+			t.Errorf("%d is %s of %s, caught by %q; want %s of %s by %q", i, b.Name, b.Family, b.Expected, want[i].name, want[i].family, want[i].expected)
 		}
 		if err := b.Target.Validate(); err != nil {
 			t.Error(err)

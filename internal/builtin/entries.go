@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/mutants/ackbeforeapply"
 	"github.com/outboxtest/outboxtest/internal/mutants/brokeriddeduplication"
 	"github.com/outboxtest/outboxtest/internal/mutants/confirminsidetransaction"
@@ -28,42 +29,38 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The properties that convict.
+// The names of the properties.
 const (
 	noLostEvent  = "no-lost-event"
 	noGhostEvent = "no-ghost-event"
 	appliedOnce  = "applied-once"
 	walIsBounded = "wal-is-bounded"
-)
 
-const (
 	perCustomerOrder            = "per-customer-order"
 	positionNeverPassesDelivery = "position-never-passes-delivery"
 )
 
-// entry is a Builtin before it is built: the role that differs from its
-// reference, if any.
+// entry describes a [Builtin]. For a mutant, role and run replace one role of the reference.
 type entry struct {
 	name, code, expected, about string
-	reference                   reference // that it is, or differs from
+	reference                   reference // the reference that the target is based on
 	role                        string
 	run                         targets.RoleFunc
-	// brokers are the kinds on which its bug is one; nil is all.
+	// brokers lists the kinds of broker that the target applies to. Nil means all kinds.
 	brokers []string
-	// unclaimed is a claim of the reference that a mutant breaks without any fault
-	// beside what is to convict it: a run ends where a claim is broken so, and would
-	// not come to that.
+	// unclaimed is a claim of the reference that the mutant violates even without a fault. The mutant drops that
+	// claim. Otherwise the run would stop there and never reach the expected violation.
 	unclaimed string
 }
 
-// reference makes a target, and its roles alone.
+// reference builds a whole target, or only its roles.
 type reference struct {
 	target func() targets.Target
 	roles  func() map[string]targets.RoleFunc
 }
 
-// entries are in the order of the guide: losses, ghosts, repeats; change data
-// capture comes last. The codes follow no order at all.
+// entries lists the mutants by what goes wrong: lost events, ghost events, duplicates. Change data capture comes
+// last. The codes are arbitrary.
 func entries() []entry {
 	onPolling := reference{polling.Target, polling.Roles}
 	onCDC := reference{cdc.Target, cdc.Roles}
@@ -71,12 +68,13 @@ func entries() []entry {
 	inTransactions := reference{polling.TransactionsTarget, polling.TransactionsRoles}
 	onBatches := reference{polling.BatchesTarget, polling.BatchesRoles}
 	inOrder := reference{polling.InOrderTarget, polling.InOrderRoles}
-	onlyKafka, severalAtOnce, routing := []string{"kafka"}, []string{"sqs", "rabbitmq"}, []string{"nats", "rabbitmq"}
+	// A target runs on the first broker of its list by default.
+	nats, rabbitMQ, kafka, sqs := string(brokers.NATS), string(brokers.RabbitMQ), string(brokers.Kafka), string(brokers.SQS)
+	onlyKafka, withBatches, withRouting := []string{kafka}, []string{sqs, rabbitMQ}, []string{nats, rabbitMQ}
 	return []entry{
 		{
-			name: "polling", code: "outbox-52",
-			about:     "polls with FOR UPDATE SKIP LOCKED, waits for the acknowledgement, then marks",
-			reference: onPolling,
+			name: "polling", code: "outbox-52", reference: onPolling,
+			about: "polls with FOR UPDATE SKIP LOCKED, waits for the acknowledgement, then marks",
 		},
 		{
 			name: "save-then-send", code: "outbox-17", expected: noLostEvent,
@@ -105,37 +103,37 @@ func entries() []entry {
 		},
 		{
 			name: "retry-in-memory", code: "outbox-76", expected: noLostEvent,
-			about:     "the relay marks a row whose publish failed and keeps the event in memory: its death loses the event",
+			about:     "the relay marks a row whose publish failed and keeps the event in memory: a crash loses the event",
 			reference: onPolling, role: targets.RoleRelay, run: retryinmemory.Relay,
 		},
 		{
 			name: "publish-without-ack", code: "outbox-29", expected: noLostEvent,
-			about:     "the relay publishes without waiting for the acknowledgement: what is lost on the way is marked",
+			about:     "the relay publishes without waiting for the acknowledgement: it marks events that were lost on the way",
 			reference: onPolling, role: targets.RoleRelay, run: publishwithoutack.Relay,
 		},
 		{
 			name: "publish-with-acks-0", code: "outbox-19", expected: noLostEvent, brokers: onlyKafka,
-			about:     "the relay asks Kafka for no acknowledgement: what is lost on the way is marked",
+			about:     "the relay asks Kafka for no acknowledgement: it marks events that were lost on the way",
 			reference: onPolling, role: targets.RoleRelay, run: publishtonoanswer.Relay,
 		},
 		{
 			name: "swallow-publish-error", code: "outbox-88", expected: noLostEvent, brokers: onlyKafka,
-			about:     "the relay logs the error of a publish, as a callback may, and marks the row all the same",
+			about:     "the relay only logs the error of a publish, as a callback might, and still marks the row",
 			reference: onPolling, role: targets.RoleRelay, run: errorswallowed.Relay,
 		},
 		{
 			name: "flush-cut-short", code: "outbox-55", expected: noLostEvent, brokers: onlyKafka,
-			about:     "the relay waits a while for Kafka's client to send, and marks the rows also when it has not: a slow broker and a crash lose the event",
+			about:     "the relay marks the rows even if the flush of Kafka's client times out: a slow broker and a crash lose the event",
 			reference: onPolling, role: targets.RoleRelay, run: flushcutshort.Relay,
 		},
 		{
 			name: "dedupe-shared-between-consumers", code: "outbox-45", expected: appliedOnce,
-			about:     "two consumers share one record of seen events: the second takes each event for a repeat",
+			about:     "two consumers share one record of seen events: the second treats each event as a duplicate",
 			reference: onPolling, role: targets.RoleConsumer, run: shareddeduplication.Consumer,
 		},
 		{
 			name: "dedupe-on-broker-id", code: "outbox-80", expected: appliedOnce,
-			about:     "the consumer knows a repeat by the broker's number: an event published twice is applied twice",
+			about:     "the consumer detects duplicates by the broker's message number: an event published twice is applied twice",
 			reference: onPolling, role: targets.RoleConsumer, run: brokeriddeduplication.Consumer,
 		},
 		{
@@ -146,36 +144,33 @@ func entries() []entry {
 		{
 			name: "ack-before-apply", code: "outbox-58", expected: appliedOnce,
 			about:     "the consumer acknowledges a message and then applies it: a crash between the two loses the effect",
-			reference: onPolling, role: targets.RoleConsumer, run: ackbeforeapply.Consumer, brokers: []string{"rabbitmq", "kafka", "sqs"},
+			reference: onPolling, role: targets.RoleConsumer, run: ackbeforeapply.Consumer, brokers: []string{rabbitMQ, kafka, sqs},
 		},
 		{
-			name: "polling-own-queue", code: "outbox-22", brokers: routing,
-			about:     "the consumer makes its queue or stream itself: what comes before it is refused, and published again",
-			reference: onOwnQueue,
+			name: "polling-own-queue", code: "outbox-22", brokers: withRouting, reference: onOwnQueue,
+			about: "the consumer creates its own queue or stream: earlier events are refused, and published again",
 		},
 		{
-			name: "unroutable-as-sent", code: "outbox-84", expected: noLostEvent, brokers: routing,
-			about:     "the relay marks a row whose event no queue or stream took: the broker has forgotten it",
+			name: "unroutable-as-sent", code: "outbox-84", expected: noLostEvent, brokers: withRouting,
+			about:     "the relay marks a row whose event no queue or stream received: the broker has dropped the event",
 			reference: onOwnQueue, role: targets.RoleRelay, run: unroutableassent.Relay,
 		},
 		{
-			name: "polling-batches", code: "outbox-48", brokers: severalAtOnce,
-			about:     "the relay has several events under way at once, and marks those that the broker has taken",
-			reference: onBatches,
+			name: "polling-batches", code: "outbox-48", brokers: withBatches, reference: onBatches,
+			about: "the relay publishes several events at once, and marks those that the broker has accepted",
 		},
 		{
-			name: "refused-as-sent", code: "outbox-66", expected: noLostEvent, brokers: severalAtOnce,
-			about:     "the relay marks all rows of a batch that was sent: what the broker refused or did not confirm is lost",
+			name: "refused-as-sent", code: "outbox-66", expected: noLostEvent, brokers: withBatches,
+			about:     "the relay marks all rows of a batch that was sent: events that the broker refused or did not confirm are lost",
 			reference: onBatches, role: targets.RoleRelay, run: refusedassent.Relay,
 		},
 		{
-			name: "polling-transactions", code: "outbox-31", brokers: onlyKafka,
-			about:     "the relay publishes in transactions of Kafka, and marks the rows of those that are committed",
-			reference: inTransactions,
+			name: "polling-transactions", code: "outbox-31", brokers: onlyKafka, reference: inTransactions,
+			about: "the relay publishes in Kafka transactions, and marks the rows after Kafka has committed",
 		},
 		{
 			name: "mark-before-transaction", code: "outbox-77", expected: noLostEvent, brokers: onlyKafka,
-			about:     "the relay marks rows before it commits in Kafka: a crash between the two has their events aborted",
+			about:     "the relay marks rows before it commits in Kafka: after a crash between the two, Kafka aborts the events",
 			reference: inTransactions, role: targets.RoleRelay, run: markbeforetransaction.Relay,
 		},
 		{
@@ -184,17 +179,17 @@ func entries() []entry {
 		},
 		{
 			name: "overtake-locked-rows", code: "outbox-07", expected: perCustomerOrder,
-			about:     "the relay skips locked rows: what a dead relay still holds is overtaken by the customer's next event",
+			about:     "the relay skips locked rows: a customer's next event overtakes a row that a dead relay still holds",
 			reference: inOrder, role: targets.RoleRelay, run: polling.Relay,
 		},
 		{
 			name: "publish-without-key", code: "outbox-50", expected: perCustomerOrder, brokers: onlyKafka,
-			about:     "the relay publishes to Kafka without a key: a customer's events are in partitions that know no order",
+			about:     "the relay publishes to Kafka without a key: a customer's events go to different partitions and lose their order",
 			reference: inOrder, role: targets.RoleRelay, run: publishwithoutkey.Relay,
 		},
 		{
 			name: "cdc", code: "outbox-37", reference: onCDC,
-			about: "reads the outbox from a replication slot, and confirms a position when all before it is with the broker",
+			about: "reads the outbox from a replication slot, and confirms a position when the broker has every event before it",
 		},
 		{
 			name: "cdc-orders", code: "outbox-74", reference: reference{cdc.OrdersTarget, cdc.OrdersRoles},
@@ -202,12 +197,12 @@ func entries() []entry {
 		},
 		{
 			name: "confirm-while-publishing", code: "outbox-26", expected: noLostEvent,
-			about:     "the relay confirms what it has received while it publishes it: a crash between the two loses the event",
+			about:     "the relay confirms a position while it is still publishing: a crash between the two loses the event",
 			reference: onCDC, role: targets.RoleRelay, run: confirmwhilepublishing.Relay, unclaimed: positionNeverPassesDelivery,
 		},
 		{
 			name: "confirm-inside-transaction", code: "outbox-69", expected: noLostEvent,
-			about:     "the relay confirms a transaction with each of its rows: a crash between two rows loses those that follow",
+			about:     "the relay confirms a transaction after each of its rows: a crash between two rows loses the later rows",
 			reference: onCDC, role: targets.RoleRelay, run: confirminsidetransaction.Relay, unclaimed: positionNeverPassesDelivery,
 		},
 		{
@@ -217,7 +212,7 @@ func entries() []entry {
 		},
 		{
 			name: "confirm-only-own", code: "outbox-95", expected: walIsBounded,
-			about:     "the relay confirms the transactions of its outbox alone: while that is idle the server keeps its log for ever",
+			about:     "the relay confirms only the transactions of its outbox: while the outbox is idle, the server's WAL grows without limit",
 			reference: onCDC, role: targets.RoleRelay, run: confirmonlyown.Relay,
 		},
 	}

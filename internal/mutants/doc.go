@@ -1,9 +1,8 @@
-// Package mutants holds targets with exactly one seeded bug each, of the kind
-// that people really write. A mutant's folder has one file: a copy of one file
-// of the reference with at most ten lines changed. Everything else, its
-// manifest and its schema among it, is the reference's own, so that a harness
-// that tells them apart can only have seen the bug.
+// Package mutants holds targets that each have exactly one bug, of a kind that people really write. A mutant's
+// folder has one file, which is a copy of one file of the reference with at most ten lines changed. The mutant
+// shares everything else with the reference, including the manifest and the schema. So if the harness gives the
+// two different verdicts, the bug is the only possible reason.
 //
-// No text that a mutant can emit names it. They are listed in internal/builtin,
-// where each runs under a neutral name.
+// Nothing that a mutant prints reveals its name. Package builtin lists the mutants, and runs each under a neutral
+// name.
 package mutants

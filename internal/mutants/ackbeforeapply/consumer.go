@@ -1,6 +1,5 @@
-// Package ackbeforeapply is the polling outbox with one bug: the consumer
-// acknowledges a message and then applies it. A crash between the two loses the
-// effect.
+// Package ackbeforeapply is the polling outbox with one bug: the consumer acknowledges a message before it applies
+// the message. If the consumer crashes between the two steps, the effect is lost.
 package ackbeforeapply
 
 import (
@@ -12,13 +11,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Consumer applies events under two names, each with its own connections and
-// its own durable consumer, until ctx ends.
-func Consumer(ctx context.Context) error { return parts.Consume(ctx, next) }
+// Consumer runs two consumers until ctx ends. Each has its own connections and its own durable subscription.
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, handleNext) }
 
-// next waits for one delivery, applies it, and acknowledges it. What is not
-// acknowledged comes again.
-func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+// handleNext waits for one delivery, acknowledges it, and only then applies it.
+func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
 	msg, order, err := inbox.NextOrder(ctx)
 	if err != nil || msg == nil {
 		return true, err
@@ -33,8 +30,8 @@ func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error)
 	return true, nil
 }
 
-// apply records the event and its effect in one transaction: both are there or
-// neither, and a repeat finds the record.
+// apply records the event and writes its effect in one transaction. A duplicate finds the record and changes
+// nothing.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
@@ -45,8 +42,8 @@ func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string)
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	const remember = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	recorded, err := tx.Exec(ctx, remember, eventID, consumer)
+	const insertRecord = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	recorded, err := tx.Exec(ctx, insertRecord, eventID, consumer)
 	if err != nil {
 		return fmt.Errorf("record the event: %w", err)
 	}

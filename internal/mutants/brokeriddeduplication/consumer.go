@@ -1,6 +1,6 @@
-// Package brokeriddeduplication is the polling outbox with one bug: the consumer
-// knows a repeat by the broker's number of the message instead of by the event's
-// id. An event that is published twice has two numbers and is applied twice.
+// Package brokeriddeduplication is the polling outbox with one bug: the consumer detects duplicates by the
+// broker's message number instead of the event id. An event that is published twice gets two numbers, so it is
+// applied twice.
 package brokeriddeduplication
 
 import (
@@ -13,13 +13,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Consumer applies events under two names, each with its own connections and
-// its own durable consumer, until ctx ends.
-func Consumer(ctx context.Context) error { return parts.Consume(ctx, next) }
+// Consumer runs two consumers until ctx ends. Each has its own connections and its own durable subscription.
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, handleNext) }
 
-// next waits for one delivery, applies it, and acknowledges it. What is not
-// acknowledged comes again.
-func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+// handleNext waits for one delivery, applies it, and acknowledges it. The broker redelivers a message that is not
+// acknowledged.
+func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
 	msg, order, err := inbox.NextOrder(ctx)
 	if err != nil || msg == nil {
 		return true, err
@@ -31,14 +30,13 @@ func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error)
 	}
 	number := strconv.FormatUint(sequence, 10)
 	if err := apply(ctx, conn, inbox.Name, number, eventID, order); err != nil {
-		_ = msg.Nak() // if it does not arrive, the acknowledgement's time runs out
+		_ = msg.Nak() // if the nak is lost, the broker redelivers after its timeout
 		return true, fmt.Errorf("apply event %s: %w", eventID, err)
 	}
 	return true, msg.Ack()
 }
 
-// apply records the event and its effect in one transaction: both are there or
-// neither, and a repeat finds the record.
+// apply records the broker's message number and writes the effect in one transaction.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, number, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
@@ -49,8 +47,8 @@ func apply(ctx context.Context, conn *pgx.Conn, consumer, number, eventID, order
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	const remember = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	recorded, err := tx.Exec(ctx, remember, number, consumer)
+	const insertRecord = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	recorded, err := tx.Exec(ctx, insertRecord, number, consumer)
 	if err != nil {
 		return fmt.Errorf("record the event: %w", err)
 	}

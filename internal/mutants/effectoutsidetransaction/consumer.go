@@ -1,6 +1,6 @@
-// Package effectoutsidetransaction is the polling outbox with one bug: the effect
-// is not in the transaction that records the event. A crash in between leaves an
-// event that counts as applied and was not.
+// Package effectoutsidetransaction is the polling outbox with one bug: the consumer commits its deduplication
+// record before it writes the effect. If it crashes between the two steps, the event counts as applied but has no
+// effect.
 package effectoutsidetransaction
 
 import (
@@ -12,27 +12,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Consumer applies events under two names, each with its own connections and
-// its own durable consumer, until ctx ends.
-func Consumer(ctx context.Context) error { return parts.Consume(ctx, next) }
+// Consumer runs two consumers until ctx ends. Each has its own connections and its own durable subscription.
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, handleNext) }
 
-// next waits for one delivery, applies it, and acknowledges it. What is not
-// acknowledged comes again.
-func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+// handleNext waits for one delivery, applies it, and acknowledges it. The broker redelivers a message that is not
+// acknowledged.
+func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
 	msg, order, err := inbox.NextOrder(ctx)
 	if err != nil || msg == nil {
 		return true, err
 	}
 	eventID := msg.EventID()
 	if err := apply(ctx, conn, inbox.Name, eventID, order); err != nil {
-		_ = msg.Nak() // if it does not arrive, the acknowledgement's time runs out
+		_ = msg.Nak() // if the nak is lost, the broker redelivers after its timeout
 		return true, fmt.Errorf("apply event %s: %w", eventID, err)
 	}
 	return true, msg.Ack()
 }
 
-// apply records the event and its effect in one transaction: both are there or
-// neither, and a repeat finds the record.
+// apply commits the record of the event first, and then writes the effect in a second transaction.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
@@ -43,8 +41,8 @@ func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string)
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	const remember = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	recorded, err := tx.Exec(ctx, remember, eventID, consumer)
+	const insertRecord = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	recorded, err := tx.Exec(ctx, insertRecord, eventID, consumer)
 	if err != nil {
 		return fmt.Errorf("record the event: %w", err)
 	}

@@ -1,5 +1,5 @@
-// Package errorswallowed is the polling outbox with one bug: the relay logs that an event
-// was not published, as a callback does whose error goes nowhere else, and marks it.
+// Package errorswallowed is the polling outbox with one bug: when a publish fails, the relay only logs the error
+// and still marks the row as published. This often happens with an error callback that cannot return the error.
 package errorswallowed
 
 import (
@@ -13,26 +13,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
-	enough := time.Now().Add(parts.Patience / 2) // the rest is for mark and commit
+	stopPublishingAt := time.Now().Add(parts.Patience / 2) // leaves time to mark and commit
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -54,7 +53,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 			slog.Warn("publish", "error", err)
 		}
 		done = append(done, row.ID)
-		if time.Now().After(enough) {
+		if time.Now().After(stopPublishingAt) {
 			break
 		}
 	}

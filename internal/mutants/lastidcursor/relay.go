@@ -1,6 +1,6 @@
-// Package lastidcursor is the polling outbox with one bug: the relay reads what
-// comes after the last id that it has published. An id is given when a row is
-// inserted, not when it commits: a lower one that commits later is never read.
+// Package lastidcursor is the polling outbox with one bug: the relay reads only the rows after the last id that it
+// published. PostgreSQL assigns an id at the insert, not at the commit. So a row with a lower id can commit later,
+// and the relay never reads it.
 package lastidcursor
 
 import (
@@ -13,27 +13,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
-	last   int64
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
+	lastID       int64
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
-	enough := time.Now().Add(parts.Patience / 2) // the rest is for mark and commit
+	stopPublishingAt := time.Now().Add(parts.Patience / 2) // leaves time to mark and commit
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -42,37 +41,37 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	if r.last == 0 { // a restart goes on where the last life ended
-		const reached = `SELECT coalesce(max(id), 0) FROM outbox WHERE published_at IS NOT NULL`
-		if err := tx.QueryRow(ctx, reached).Scan(&r.last); err != nil {
+	if r.lastID == 0 { // after a restart, continue behind the last published row
+		const selectLastID = `SELECT coalesce(max(id), 0) FROM outbox WHERE published_at IS NOT NULL`
+		if err := tx.QueryRow(ctx, selectLastID).Scan(&r.lastID); err != nil {
 			return false, fmt.Errorf("find the last id: %w", err)
 		}
 	}
 	const claim = `SELECT id, event_id, payload FROM outbox
 		WHERE id > $1 ORDER BY id LIMIT 100 FOR UPDATE SKIP LOCKED`
-	batch, err := parts.Claim[parts.Row](ctx, tx, claim, r.last)
+	batch, err := parts.Claim[parts.Row](ctx, tx, claim, r.lastID)
 	if err != nil {
 		return false, err
 	}
 
 	var done []int64
-	var failed error
+	var publishErr error
 	for _, row := range batch {
-		if failed = r.broker.Publish(ctx, row.EventID, row.Payload); failed != nil {
+		if publishErr = r.broker.Publish(ctx, row.EventID, row.Payload); publishErr != nil {
 			break
 		}
 		done = append(done, row.ID)
-		if time.Now().After(enough) {
+		if time.Now().After(stopPublishingAt) {
 			break
 		}
 	}
 	if len(done) == 0 {
-		return false, failed
+		return false, publishErr
 	}
 	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
 	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
 		return false, err
 	}
-	r.last = done[len(done)-1]
-	return true, failed
+	r.lastID = done[len(done)-1]
+	return true, publishErr
 }

@@ -1,6 +1,5 @@
-// Package markbeforepublish is the polling outbox with one bug: the relay marks
-// its rows and commits before it publishes them. A crash in between, or a publish
-// that fails, loses events.
+// Package markbeforepublish is the polling outbox with one bug: the relay marks its rows and commits before it
+// publishes them. A crash between the two steps, or a failed publish, loses the events.
 package markbeforepublish
 
 import (
@@ -13,25 +12,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll marks one batch of rows, commits, and only then publishes them. It reports whether there were any rows.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -48,19 +45,19 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 
 	var done []int64
-	var failed error
+	var publishErr error
 	for _, row := range batch {
 		done = append(done, row.ID)
 	}
 	if len(done) == 0 {
-		return false, failed
+		return false, publishErr
 	}
 	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
 	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
 		return false, err
 	}
 	for _, row := range batch {
-		failed = errors.Join(failed, r.broker.Publish(ctx, row.EventID, row.Payload))
+		publishErr = errors.Join(publishErr, r.broker.Publish(ctx, row.EventID, row.Payload))
 	}
-	return true, failed
+	return true, publishErr
 }

@@ -1,6 +1,6 @@
-// Package markbeforetransaction is the polling outbox that publishes in transactions of Kafka
-// with one bug: the relay marks rows whose events Kafka has acknowledged, and then commits in
-// Kafka. If it dies between the two Kafka aborts them.
+// Package markbeforetransaction is the polling outbox on Kafka transactions with one bug: the relay marks the rows
+// before it commits the Kafka transaction. If it crashes between the two steps, Kafka aborts the events and they
+// are lost.
 package markbeforetransaction
 
 import (
@@ -12,8 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	defer r.kafka.Close()
@@ -21,17 +20,17 @@ func Relay(ctx context.Context) error {
 }
 
 type relay struct {
-	kafka  parts.KafkaTransaction
-	chores parts.Housekeeping
+	kafka        parts.KafkaTransaction
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*parts.Patience)
 	defer cancel()
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -53,7 +52,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	if err := r.kafka.Publish(ctx, batch); err != nil {
 		return false, err
 	}
-	if err := finish(ctx, tx, batch); err != nil {
+	if err := markPublished(ctx, tx, batch); err != nil {
 		return false, err
 	}
 	if err := r.kafka.Commit(ctx); err != nil {
@@ -62,8 +61,8 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	return true, nil
 }
 
-// finish marks rows as published, which nobody sees before the commit.
-func finish(ctx context.Context, tx pgx.Tx, batch []parts.Event) error {
+// markPublished marks the rows as published and commits.
+func markPublished(ctx context.Context, tx pgx.Tx, batch []parts.Event) error {
 	var done []string
 	for _, event := range batch {
 		done = append(done, event.ID)

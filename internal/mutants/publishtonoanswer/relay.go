@@ -1,5 +1,6 @@
-// Package publishtonoanswer is the polling outbox with one bug: the relay asks Kafka for
-// no acknowledgement (acks=0), so that to have written an event is to have published it.
+// Package publishtonoanswer is the polling outbox with one bug: the relay asks Kafka for no acknowledgement
+// (acks=0). It marks a row as soon as the event is written to the socket, so an event that is lost on the way is
+// never sent again.
 package publishtonoanswer
 
 import (
@@ -12,26 +13,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
-	r := &relay{broker: parts.Broker{Hasty: true}}
+	r := &relay{broker: parts.Broker{WithoutAcks: true}}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
-	enough := time.Now().Add(parts.Patience / 2) // the rest is for mark and commit
+	stopPublishingAt := time.Now().Add(parts.Patience / 2) // leaves time to mark and commit
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -48,22 +48,22 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 
 	var done []int64
-	var failed error
+	var publishErr error
 	for _, row := range batch {
-		if failed = r.broker.Publish(ctx, row.EventID, row.Payload); failed != nil {
+		if publishErr = r.broker.Publish(ctx, row.EventID, row.Payload); publishErr != nil {
 			break
 		}
 		done = append(done, row.ID)
-		if time.Now().After(enough) {
+		if time.Now().After(stopPublishingAt) {
 			break
 		}
 	}
 	if len(done) == 0 {
-		return false, failed
+		return false, publishErr
 	}
 	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
 	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
 		return false, err
 	}
-	return true, failed
+	return true, publishErr
 }

@@ -1,6 +1,5 @@
-// Package retryinmemory is the polling outbox with one bug: the relay marks a row
-// whose publish failed, and keeps the event in memory to try it again later. The
-// process that promised to try again may die first.
+// Package retryinmemory is the polling outbox with one bug: when a publish fails, the relay still marks the row
+// and keeps the event in memory for a retry. If the relay crashes before that retry, the event is lost.
 package retryinmemory
 
 import (
@@ -13,35 +12,34 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
-	again  []parts.Row
-	when   time.Time
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
+	retries      []parts.Row
+	retryAt      time.Time
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
-	enough := time.Now().Add(parts.Patience / 2) // the rest is for mark and commit
+	stopPublishingAt := time.Now().Add(parts.Patience / 2) // leaves time to mark and commit
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
-	for len(r.again) > 0 && time.Now().After(r.when) {
-		if err := r.broker.Publish(ctx, r.again[0].EventID, r.again[0].Payload); err != nil {
+	for len(r.retries) > 0 && time.Now().After(r.retryAt) {
+		if err := r.broker.Publish(ctx, r.retries[0].EventID, r.retries[0].Payload); err != nil {
 			return false, err
 		}
-		r.again = r.again[1:]
+		r.retries = r.retries[1:]
 	}
 	tx, err := conn.Begin(ctx)
 	if err != nil {
@@ -57,22 +55,22 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 
 	var done []int64
-	var failed error
+	var publishErr error
 	for _, row := range batch {
 		if err := r.broker.Publish(ctx, row.EventID, row.Payload); err != nil {
-			r.again, r.when = append(r.again, row), time.Now().Add(5*time.Second)
+			r.retries, r.retryAt = append(r.retries, row), time.Now().Add(5*time.Second)
 		}
 		done = append(done, row.ID)
-		if time.Now().After(enough) {
+		if time.Now().After(stopPublishingAt) {
 			break
 		}
 	}
 	if len(done) == 0 {
-		return false, failed
+		return false, publishErr
 	}
 	const mark = `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`
 	if err := parts.MarkAndCommit(ctx, tx, mark, done); err != nil {
 		return false, err
 	}
-	return true, failed
+	return true, publishErr
 }

@@ -1,6 +1,5 @@
-// Package savethensend is the polling outbox with one bug: the app commits the
-// order without an outbox row and then publishes the event itself. A crash in
-// between loses the event.
+// Package savethensend is the polling outbox with one bug: the app commits the order without an outbox row, and
+// then publishes the event itself. If it crashes between the two steps, the event is lost.
 package savethensend
 
 import (
@@ -12,13 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// App takes orders from standard input and writes each with its event.
+// App reads orders from standard input and places each one.
 func App(ctx context.Context) error { return parts.TakeOrders(ctx, new(app).place) }
 
 type app struct{ broker parts.Broker }
 
-// place writes the order and its event in one transaction, which the business
-// may still roll back.
+// place commits the order, and then publishes the event directly.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 

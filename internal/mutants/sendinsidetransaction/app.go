@@ -1,6 +1,5 @@
-// Package sendinsidetransaction is the polling outbox with one bug: the app
-// publishes the event itself, inside the transaction and just before the commit.
-// A commit that does not happen leaves the event of an order that never was.
+// Package sendinsidetransaction is the polling outbox with one bug: the app publishes the event itself, inside the
+// transaction and just before the commit. If the commit fails, there is an event without an order.
 package sendinsidetransaction
 
 import (
@@ -12,13 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// App takes orders from standard input and writes each with its event.
+// App reads orders from standard input and places each one.
 func App(ctx context.Context) error { return parts.TakeOrders(ctx, new(app).place) }
 
 type app struct{ broker parts.Broker }
 
-// place writes the order and its event in one transaction, which the business
-// may still roll back.
+// place writes the order, publishes the event directly, and then commits.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 

@@ -1,6 +1,5 @@
-// Package sendthensave is the polling outbox with one bug: the app publishes the
-// event itself and then writes the order. A crash in between, or a transaction
-// that fails, leaves the event of an order that never was.
+// Package sendthensave is the polling outbox with one bug: the app publishes the event itself before it writes the
+// order. If it crashes between the two steps, or if the transaction fails, there is an event without an order.
 package sendthensave
 
 import (
@@ -12,13 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// App takes orders from standard input and writes each with its event.
+// App reads orders from standard input and places each one.
 func App(ctx context.Context) error { return parts.TakeOrders(ctx, new(app).place) }
 
 type app struct{ broker parts.Broker }
 
-// place writes the order and its event in one transaction, which the business
-// may still roll back.
+// place publishes the event directly, and then writes the order.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 	if err := a.broker.Publish(ctx, event.ID, event.Payload); err != nil {

@@ -1,6 +1,5 @@
-// Package slotmadeanew is the relay on change data capture with one bug: it begins
-// with a new slot each time that it starts, so that what the last one left over
-// cannot be in its way. What was committed between the two slots is in neither.
+// Package slotmadeanew is the change data capture relay with one bug: at each start it drops its replication slot
+// and creates a new one. Whatever the old slot had not delivered yet is lost.
 package slotmadeanew
 
 import (
@@ -16,17 +15,17 @@ import (
 
 const retryPause = 20 * time.Millisecond
 
-// Relay publishes what is inserted into the outbox until ctx ends. It survives
-// the loss of either server and never exits for it.
+// Relay publishes the rows that are inserted into the outbox, until ctx ends. It keeps running when it loses
+// PostgreSQL or the broker.
 func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
 
-// OrdersRelay does the same with the orders.
+// OrdersRelay is like [Relay], but publishes the rows of the orders table.
 func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) }
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
-	// A round ends with its connection: there is always work.
-	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.follow(ctx, conn) })
+	// A round ends only when a connection fails, so it always counts as work.
+	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
 }
 
 type relay struct {
@@ -34,10 +33,10 @@ type relay struct {
 	broker parts.Broker
 }
 
-// follow makes sure that there is a slot, and streams from it until something
-// breaks. The connection serves what is no replication.
-func (r *relay) follow(ctx context.Context, conn *pgx.Conn) error {
-	slot, err := r.slot(ctx, conn)
+// streamChanges prepares the slot and streams from it until an error occurs. The stream has its own connection,
+// and conn is for ordinary queries.
+func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
+	slot, err := r.prepareSlot(ctx, conn)
 	if err != nil {
 		return err
 	}
@@ -61,17 +60,16 @@ func (r *relay) follow(ctx context.Context, conn *pgx.Conn) error {
 				return err
 			}
 		}
-		// All of the transaction is with the broker: only now may the server
-		// forget it. Without a row it is as well done: an idle table beside busy
-		// ones would keep all their WAL.
+		// The broker has the whole transaction, so PostgreSQL may now discard it. The relay also confirms when
+		// there were no rows. Otherwise an idle outbox would keep the WAL of all busy tables.
 		if err := s.Confirm(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// publish tries until the broker has acknowledged the event. Meanwhile the server
-// hears that its client lives, and of no new position.
+// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which confirm no
+// new position.
 func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
 	for {
 		err := r.broker.Publish(ctx, e.ID, e.Payload)
@@ -79,7 +77,7 @@ func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) e
 			return nil
 		}
 		slog.Warn("not published, trying again", "error", err)
-		if err := s.Alive(ctx); err != nil {
+		if err := s.KeepAlive(ctx); err != nil {
 			return err
 		}
 		select {
@@ -90,16 +88,13 @@ func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) e
 	}
 }
 
-// slot returns a new slot. A slot begins where it is
-// made, so that the rows from before it are read from the table. Until they are
-// published the slot does not count: a relay that died between begins with another
-// one.
-func (r *relay) slot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
+// prepareSlot always creates a new slot. It publishes the table's existing rows only the first time.
+func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
 	slot, err := capture.FindSlot(ctx, conn)
 	switch {
 	case err != nil:
 		return slot, err
-	case slot.Counts:
+	case slot.Backfilled:
 		return slot, slot.Make(ctx, conn)
 	}
 	if err := slot.Make(ctx, conn); err != nil {
@@ -108,5 +103,5 @@ func (r *relay) slot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) 
 	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {
 		return slot, err
 	}
-	return slot, slot.Count(ctx, conn)
+	return slot, slot.MarkBackfilled(ctx, conn)
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// App takes orders from standard input and writes each with two events, in one
-// transaction: that its customer was seen, and that it was placed.
+// App reads orders from standard input. It writes each order in one transaction with two events: "customer seen"
+// and "order placed".
 func App(ctx context.Context) error {
-	return serve(ctx, func(ctx context.Context, tx pgx.Tx, req parts.Request) error {
+	return serveOrders(ctx, func(ctx context.Context, tx pgx.Tx, req parts.Request) error {
 		const insertEvent = `INSERT INTO outbox (event_id, payload) VALUES ($1, $2)`
 		seen, err := json.Marshal(map[string]string{"type": "customer-seen", "customer": req.Customer})
 		if err != nil {
@@ -29,14 +29,13 @@ func App(ctx context.Context) error {
 	})
 }
 
-// OrdersApp takes orders from standard input and writes each as a row, which is
-// its event as well.
+// OrdersApp reads orders from standard input and writes each as one row. That row is also the event.
 func OrdersApp(ctx context.Context) error {
-	return serve(ctx, func(context.Context, pgx.Tx, parts.Request) error { return nil })
+	return serveOrders(ctx, func(context.Context, pgx.Tx, parts.Request) error { return nil })
 }
 
-// serve places orders; tell writes their events.
-func serve(ctx context.Context, tell func(context.Context, pgx.Tx, parts.Request) error) error {
+// serveOrders places orders. It calls writeEvents inside the transaction of each order.
+func serveOrders(ctx context.Context, writeEvents func(context.Context, pgx.Tx, parts.Request) error) error {
 	return parts.TakeOrders(ctx, func(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 		tx, err := conn.Begin(ctx)
 		if err != nil {
@@ -46,11 +45,11 @@ func serve(ctx context.Context, tell func(context.Context, pgx.Tx, parts.Request
 		if _, err := tx.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
 			return fmt.Errorf("insert the order: %w", err)
 		}
-		if err := tell(ctx, tx, req); err != nil {
+		if err := writeEvents(ctx, tx, req); err != nil {
 			return err
 		}
 		if req.Op == parts.OpAbort {
-			return tx.Rollback(ctx) // the business changed its mind
+			return tx.Rollback(ctx) // the workload asked for a rollback
 		}
 		return tx.Commit(ctx)
 	})

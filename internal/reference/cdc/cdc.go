@@ -1,7 +1,6 @@
-// Package cdc has two references that publish by change data capture: a relay
-// reads the inserts of a table from a logical replication slot and confirms a
-// position only when the broker has acknowledged all that was committed before
-// it. In one the table is an outbox, in the other the orders themselves.
+// Package cdc holds two references that publish by change data capture. The relay reads a table's inserts from a
+// logical replication slot. It confirms a position only after the broker has acknowledged every event before that
+// position. One reference reads an outbox table, and the other reads the orders table itself.
 package cdc
 
 import (
@@ -15,23 +14,23 @@ import (
 //go:embed shared.sql outbox.yaml outbox.sql orders.yaml orders.sql
 var files embed.FS
 
-// Target reads an outbox, where each order has two events.
+// Target returns the reference that reads an outbox table. Each order has two events.
 func Target() targets.Target {
-	return target("outbox.yaml", Roles())
+	return parseTarget("outbox.yaml", Roles())
 }
 
-// Roles are the roles of [Target].
-func Roles() map[string]targets.RoleFunc { return with(App, Relay) }
+// Roles returns the roles of [Target].
+func Roles() map[string]targets.RoleFunc { return newRoles(App, Relay) }
 
-// OrdersTarget reads the table of the orders: there is no outbox.
+// OrdersTarget returns the reference that reads the orders table and has no outbox.
 func OrdersTarget() targets.Target {
-	return target("orders.yaml", OrdersRoles())
+	return parseTarget("orders.yaml", OrdersRoles())
 }
 
-// OrdersRoles are the roles of [OrdersTarget].
-func OrdersRoles() map[string]targets.RoleFunc { return with(OrdersApp, OrdersRelay) }
+// OrdersRoles returns the roles of [OrdersTarget].
+func OrdersRoles() map[string]targets.RoleFunc { return newRoles(OrdersApp, OrdersRelay) }
 
-func with(app, relay targets.RoleFunc) map[string]targets.RoleFunc {
+func newRoles(app, relay targets.RoleFunc) map[string]targets.RoleFunc {
 	return map[string]targets.RoleFunc{
 		targets.RoleApp:      app,
 		targets.RoleRelay:    relay,
@@ -39,7 +38,7 @@ func with(app, relay targets.RoleFunc) map[string]targets.RoleFunc {
 	}
 }
 
-func target(manifest string, roles map[string]targets.RoleFunc) targets.Target {
+func parseTarget(manifest string, roles map[string]targets.RoleFunc) targets.Target {
 	text, err := files.ReadFile(manifest)
 	if err != nil {
 		panic(fmt.Errorf("read the embedded manifest: %w", err))

@@ -4,13 +4,13 @@ name: cdc
 schema: [shared.sql, outbox.sql]
 broker: {kind: nats}
 app: {stdio: true, abort: true}
-# With no orders before, they come by the slot and not with the rows from before it.
+# Orders wait until the relay streams, so they arrive through the slot and not through the backfill.
 relay: {replicas: 1, ready: {log: streaming}}
 consumer:
   names: [kitchen, billing]
   applied: SELECT event_id, consumer, count(*) FROM effects GROUP BY event_id, consumer
 committed: SELECT ref, id FROM orders
-# The event before it, of the same transaction, names a customer and no order.
+# The first event of each transaction names only a customer, so it is skipped.
 event: {order: 'body:$.order', id: 'header:Event-Id', when: 'body:$.type != customer-seen'}
 drain: {polls: 3, seconds: 1}
 limits: {replicas: 1}

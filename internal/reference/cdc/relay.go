@@ -14,17 +14,17 @@ import (
 
 const retryPause = 20 * time.Millisecond
 
-// Relay publishes what is inserted into the outbox until ctx ends. It survives
-// the loss of either server and never exits for it.
+// Relay publishes the rows that are inserted into the outbox, until ctx ends. It keeps running when it loses
+// PostgreSQL or the broker.
 func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
 
-// OrdersRelay does the same with the orders.
+// OrdersRelay is like [Relay], but publishes the rows of the orders table.
 func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) }
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
-	// A round ends with its connection: there is always work.
-	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.follow(ctx, conn) })
+	// A round ends only when a connection fails, so it always counts as work.
+	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
 }
 
 type relay struct {
@@ -32,10 +32,10 @@ type relay struct {
 	broker parts.Broker
 }
 
-// follow makes sure that there is a slot, and streams from it until something
-// breaks. The connection serves what is no replication.
-func (r *relay) follow(ctx context.Context, conn *pgx.Conn) error {
-	slot, err := r.slot(ctx, conn)
+// streamChanges prepares the slot and streams from it until an error occurs. The stream has its own connection,
+// and conn is for ordinary queries.
+func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
+	slot, err := r.prepareSlot(ctx, conn)
 	if err != nil {
 		return err
 	}
@@ -59,17 +59,16 @@ func (r *relay) follow(ctx context.Context, conn *pgx.Conn) error {
 				return err
 			}
 		}
-		// All of the transaction is with the broker: only now may the server
-		// forget it. Without a row it is as well done: an idle table beside busy
-		// ones would keep all their WAL.
+		// The broker has the whole transaction, so PostgreSQL may now discard it. The relay also confirms when
+		// there were no rows. Otherwise an idle outbox would keep the WAL of all busy tables.
 		if err := s.Confirm(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// publish tries until the broker has acknowledged the event. Meanwhile the server
-// hears that its client lives, and of no new position.
+// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which confirm no
+// new position.
 func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
 	for {
 		err := r.broker.Publish(ctx, e.ID, e.Payload)
@@ -77,7 +76,7 @@ func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) e
 			return nil
 		}
 		slog.Warn("not published, trying again", "error", err)
-		if err := s.Alive(ctx); err != nil {
+		if err := s.KeepAlive(ctx); err != nil {
 			return err
 		}
 		select {
@@ -88,20 +87,18 @@ func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) e
 	}
 }
 
-// slot returns a slot from which nothing is missing. A slot begins where it is
-// made, so that the rows from before it are read from the table. Until they are
-// published the slot does not count: a relay that died between begins with another
-// one.
-func (r *relay) slot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
+// prepareSlot returns a slot that misses no row. A new slot sees only later changes, so the existing rows are
+// published from the table. If the relay dies before that backfill is done, the next relay starts again with a new
+// slot.
+func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
 	slot, err := capture.FindSlot(ctx, conn)
 	switch {
 	case err != nil:
 		return slot, err
-	case slot.There && slot.Counts:
+	case slot.There && slot.Backfilled:
 		return slot, nil
-	case slot.Counts:
-		// Whoever dropped it has dropped events. Beginning anew in silence would
-		// lose them in silence.
+	case slot.Backfilled:
+		// Someone dropped the slot, and its pending events with it. A new slot would hide that loss.
 		return slot, fmt.Errorf("the slot %s is gone: delete its row of relay_slots to publish the whole table again", slot.Name)
 	}
 	if err := slot.Make(ctx, conn); err != nil {
@@ -110,5 +107,5 @@ func (r *relay) slot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) 
 	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {
 		return slot, err
 	}
-	return slot, slot.Count(ctx, conn)
+	return slot, slot.MarkBackfilled(ctx, conn)
 }

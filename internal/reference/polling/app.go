@@ -9,11 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// App takes orders from standard input and writes each with its event.
+// App reads orders from standard input, and writes each order with its event.
 func App(ctx context.Context) error { return parts.TakeOrders(ctx, place) }
 
-// place writes the order and its event in one transaction, which the business
-// may still roll back.
+// place writes the order and its event in one transaction. An abort request rolls both back.
 func place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 

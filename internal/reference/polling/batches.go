@@ -5,8 +5,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// BatchesTarget is the target with a relay that has several events under way at once: with
-// SQS in one request, with RabbitMQ before their confirms.
+// BatchesTarget returns the reference whose relay publishes several events at once. With SQS they share one
+// request. With RabbitMQ they are sent before the first confirm arrives.
 func BatchesTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-batches", BatchesRoles()
@@ -14,7 +14,7 @@ func BatchesTarget() targets.Target {
 	return t
 }
 
-// BatchesRoles are the roles of [BatchesTarget].
+// BatchesRoles returns the roles of [BatchesTarget].
 func BatchesRoles() map[string]targets.RoleFunc {
 	roles := Roles()
 	roles[targets.RoleRelay] = batches.Relay

@@ -9,27 +9,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Consumer applies events under two names, each with its own connections and
-// its own durable consumer, until ctx ends.
-func Consumer(ctx context.Context) error { return parts.Consume(ctx, next) }
+// Consumer runs two consumers until ctx ends. Each has its own connections and its own durable subscription.
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, handleNext) }
 
-// next waits for one delivery, applies it, and acknowledges it. What is not
-// acknowledged comes again.
-func next(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+// handleNext waits for one delivery, applies it, and acknowledges it. The broker redelivers a message that is not
+// acknowledged.
+func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
 	msg, order, err := inbox.NextOrder(ctx)
 	if err != nil || msg == nil {
 		return true, err
 	}
 	eventID := msg.EventID()
 	if err := apply(ctx, conn, inbox.Name, eventID, order); err != nil {
-		_ = msg.Nak() // if it does not arrive, the acknowledgement's time runs out
+		_ = msg.Nak() // if the nak is lost, the broker redelivers after its timeout
 		return true, fmt.Errorf("apply event %s: %w", eventID, err)
 	}
 	return true, msg.Ack()
 }
 
-// apply records the event and its effect in one transaction: both are there or
-// neither, and a repeat finds the record.
+// apply records the event and writes its effect in one transaction. A duplicate finds the record and changes
+// nothing.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
@@ -40,8 +39,8 @@ func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string)
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	const remember = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	recorded, err := tx.Exec(ctx, remember, eventID, consumer)
+	const insertRecord = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	recorded, err := tx.Exec(ctx, insertRecord, eventID, consumer)
 	if err != nil {
 		return fmt.Errorf("record the event: %w", err)
 	}

@@ -11,8 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// InOrderTarget is the target with one relay that keeps a customer's events in the order
-// of their commits.
+// InOrderTarget returns the reference with a single relay that publishes a customer's events in commit order.
 func InOrderTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-in-order", InOrderRoles()
@@ -22,8 +21,8 @@ func InOrderTarget() targets.Target {
 	return t
 }
 
-// numberAtCommit gives a row of the outbox its id anew as it commits, one transaction at a time. The
-// id of the insert would not do: of two transactions that overlap, the lower one may commit later.
+// numberAtCommit gives each outbox row a new id at its commit, one transaction at a time. The id from the insert
+// does not show the commit order: when two transactions overlap, the lower id may commit later.
 const numberAtCommit = `
 CREATE FUNCTION number_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
     PERFORM pg_advisory_xact_lock(TG_RELID::bigint);
@@ -34,28 +33,28 @@ CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON outbox INITIALLY DEFE
     FOR EACH ROW EXECUTE FUNCTION number_at_commit();
 `
 
-// InOrderRoles are the roles of [InOrderTarget].
+// InOrderRoles returns the roles of [InOrderTarget].
 func InOrderRoles() map[string]targets.RoleFunc {
 	roles := Roles()
 	roles[targets.RoleRelay] = InOrderRelay
 	return roles
 }
 
-// InOrderRelay is [Relay], and waits for rows that are locked: the server may still hold
-// them for a relay that has died, and what comes after them is not to overtake them.
+// InOrderRelay is like [Relay], but waits for locked rows instead of skipping them. PostgreSQL may still hold the
+// locks of a dead relay, and later events must not overtake those rows.
 func InOrderRelay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		if err := unlocked(ctx, conn); err != nil {
+		if err := waitForLockedRows(ctx, conn); err != nil {
 			return false, err
 		}
 		return r.poll(ctx, conn)
 	})
 }
 
-// unlocked returns when nobody holds a row that is to be published. Where one relay runs,
-// nobody will take one either.
-func unlocked(ctx context.Context, conn *pgx.Conn) error {
+// waitForLockedRows returns when no unpublished row is locked. With a single relay, no other process locks a row
+// after that.
+func waitForLockedRows(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
 	const wait = `SELECT id FROM outbox WHERE published_at IS NULL ORDER BY id FOR UPDATE`

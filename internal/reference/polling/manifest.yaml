@@ -2,8 +2,8 @@
 # why no role says what to start.
 name: polling
 schema: [schema.sql]
-# The queues are for RabbitMQ: without one of its own a consumer misses what is published
-# before it comes.
+# The queues are for RabbitMQ. Without a queue, a consumer misses the events that are
+# published before it starts.
 broker: {kind: nats, queues: [kitchen, billing]}
 app: {stdio: true, abort: true}
 relay: {replicas: 2}

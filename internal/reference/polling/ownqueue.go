@@ -7,9 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// OwnQueueTarget is the target with one consumer that makes its queue itself, or with
-// NATS its stream. Until it has, nothing takes an event: the broker gives it back, or says
-// so, and the relay leaves it for the next poll.
+// OwnQueueTarget returns the reference whose only consumer creates its own queue, or its own NATS stream. Until
+// then the broker rejects every event, and the relay keeps the event for the next poll.
 func OwnQueueTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-own-queue", OwnQueueRoles()
@@ -18,7 +17,7 @@ func OwnQueueTarget() targets.Target {
 	return t
 }
 
-// OwnQueueRoles are the roles of [OwnQueueTarget].
+// OwnQueueRoles returns the roles of [OwnQueueTarget].
 func OwnQueueRoles() map[string]targets.RoleFunc {
 	roles := Roles()
 	roles[targets.RoleConsumer] = OneConsumer
@@ -27,8 +26,8 @@ func OwnQueueRoles() map[string]targets.RoleFunc {
 
 const onlyConsumer = "kitchen"
 
-// OneConsumer applies events under one name until ctx ends.
+// OneConsumer runs a single consumer until ctx ends.
 func OneConsumer(ctx context.Context) error {
-	inbox := &parts.Inbox{Name: onlyConsumer, MakesStream: true}
-	return inbox.Loop(ctx, next)
+	inbox := &parts.Inbox{Name: onlyConsumer, CreatesStream: true}
+	return inbox.Loop(ctx, handleNext)
 }

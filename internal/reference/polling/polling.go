@@ -1,13 +1,11 @@
-// Package polling is a small correct transactional outbox: the target that
-// every mutant is a few lines away from.
+// Package polling is a small, correct transactional outbox. Each polling mutant differs from it in a few lines.
 //
-// The app writes the order and its event in one transaction. The relay polls
-// the outbox: it claims unpublished rows with FOR UPDATE SKIP LOCKED, publishes
-// each and waits for the broker's acknowledgement, marks them, and commits. A
-// crash anywhere leaves an event unpublished, to be published later, or
-// published and unmarked, to be published again; the consumer records the
-// event's id in the transaction of its effect, so that a repeat changes nothing.
-// Any number of relays may run.
+// The app writes the order and its event in one transaction. The relay polls the outbox and claims unpublished
+// rows with FOR UPDATE SKIP LOCKED. It publishes each row, waits for the broker's acknowledgement, marks the rows,
+// and commits. Any number of relays may run.
+//
+// After a crash, an event is either unpublished, or published but not marked. In both cases a later poll publishes
+// it. The consumer records the event's id in the same transaction as the effect, so a duplicate changes nothing.
 package polling
 
 import (
@@ -20,9 +18,8 @@ import (
 //go:embed manifest.yaml schema.sql
 var files embed.FS
 
-// Target is the manifest of this folder with its three roles as Go functions.
-// It panics when the manifest that was compiled in is not sound, which a test
-// rules out.
+// Target returns the manifest of this folder, with its three roles as Go functions. It panics if the embedded
+// manifest is invalid, which a test rules out.
 func Target() targets.Target {
 	text, err := files.ReadFile("manifest.yaml")
 	if err != nil {
@@ -35,7 +32,7 @@ func Target() targets.Target {
 	return t
 }
 
-// Roles are the target's three roles.
+// Roles returns the target's three roles.
 func Roles() map[string]targets.RoleFunc {
 	return map[string]targets.RoleFunc{
 		targets.RoleApp:      App,

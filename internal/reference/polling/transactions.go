@@ -5,7 +5,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// TransactionsTarget is the target with a relay that publishes in transactions of Kafka.
+// TransactionsTarget returns the reference whose relay publishes in Kafka transactions.
 func TransactionsTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-transactions", TransactionsRoles()
@@ -13,7 +13,7 @@ func TransactionsTarget() targets.Target {
 	return t
 }
 
-// TransactionsRoles are the roles of [TransactionsTarget].
+// TransactionsRoles returns the roles of [TransactionsTarget].
 func TransactionsRoles() map[string]targets.RoleFunc {
 	roles := Roles()
 	roles[targets.RoleRelay] = transactions.Relay

@@ -1,4 +1,4 @@
-// Package capture has what a relay that publishes by change data capture is made
-// of: the slot, the stream of its transactions, and the table that they write. When
-// the slot is made, and when a position is confirmed, the relay decides.
+// Package capture holds the parts of a change data capture relay: the replication slot, the stream of
+// transactions, and the source table. The relay itself decides when to create the slot and when to confirm a
+// position.
 package capture

@@ -11,20 +11,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// slotPlugin and publication name what the server decodes with, and what.
+// The server decodes the WAL with slotPlugin, and sends the changes to the tables in publication.
 const (
 	slotPlugin  = "pgoutput"
 	publication = "events"
 )
 
-const reportEvery = 10 * time.Second
+const reportInterval = 10 * time.Second
 
-// Slot is the replication slot of a database, as it was found. Slots belong to the
-// whole server, of which the database is a part.
+// Slot is the state of a database's replication slot at the time of [FindSlot]. Slot names are shared by all
+// databases of a server.
 type Slot struct {
 	Name string
-	// There: the server has it. Counts: the rows from before it are published.
-	There, Counts bool
+	// There is true if the slot exists. Backfilled is true if the rows that are older than the slot have been
+	// published.
+	There, Backfilled bool
 }
 
 // FindSlot looks for the slot of the database.
@@ -33,16 +34,16 @@ func FindSlot(ctx context.Context, conn *pgx.Conn) (s Slot, err error) {
 	defer cancel()
 	err = conn.QueryRow(ctx, `WITH relay AS (SELECT ('relay_' || current_database())::name AS slot)
 		SELECT slot, EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot), EXISTS (SELECT FROM relay_slots WHERE slot_name = slot)
-		FROM relay`).Scan(&s.Name, &s.There, &s.Counts)
+		FROM relay`).Scan(&s.Name, &s.There, &s.Backfilled)
 	if err != nil {
 		return s, fmt.Errorf("look for the slot: %w", err)
 	}
 	return s, nil
 }
 
-// Make makes the slot anew: it begins here, and knows nothing of earlier changes.
+// Make drops the slot if it exists, and creates a new one. The new slot does not see earlier changes.
 func (s Slot) Make(ctx context.Context, conn *pgx.Conn) error {
-	// Whoever has a transaction open is waited for.
+	// Creating a slot waits for all open transactions, so the timeout is long.
 	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
 	defer cancel()
 	if s.There {
@@ -56,20 +57,20 @@ func (s Slot) Make(ctx context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// Count notes that the rows from before the slot are published.
-func (s Slot) Count(ctx context.Context, conn *pgx.Conn) error {
+// MarkBackfilled records that the rows that are older than the slot have been published.
+func (s Slot) MarkBackfilled(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
 	if _, err := conn.Exec(ctx, `INSERT INTO relay_slots (slot_name) VALUES ($1)`, s.Name); err != nil {
-		return fmt.Errorf("note the slot: %w", err)
+		return fmt.Errorf("mark the slot as backfilled: %w", err)
 	}
 	return nil
 }
 
-// Reporter returns a function for each round of a relay. From time to time it logs how far behind
-// the slot is, and how much WAL the slot makes the server keep.
+// Reporter returns a function that a relay calls in each round. From time to time the function logs the slot's
+// lag, and how much WAL the server keeps for the slot.
 func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
-	due := time.Tick(reportEvery)
+	due := time.Tick(reportInterval)
 	return func(ctx context.Context, conn *pgx.Conn) error {
 		select {
 		case <-due:

@@ -14,21 +14,21 @@ import (
 
 // Source is a table whose inserts are events.
 type Source struct {
-	// Columns is what a select of the table lists for Event.
+	// Columns are the columns that Event needs.
 	Columns []string
 	Table   string
-	// Event makes one of a row's columns, by name. The same row gives the same.
+	// Event builds the event from a row's columns. The same row always gives the same event.
 	Event func(row map[string]string) parts.Event
 }
 
-// Outbox is a table of its own for events.
+// Outbox returns the source for a separate table of events.
 func Outbox() Source {
 	return Source{Columns: []string{"event_id", "payload"}, Table: "outbox", Event: func(row map[string]string) parts.Event {
 		return parts.Event{ID: row["event_id"], Payload: []byte(row["payload"])}
 	}}
 }
 
-// Orders are the orders themselves.
+// Orders returns the source for the orders table, where each row is an event.
 func Orders() Source {
 	return Source{Columns: []string{"id", "ref", "customer"}, Table: "orders", Event: func(row map[string]string) parts.Event {
 		text, err := json.Marshal(map[string]string{"order": row["ref"], "customer": row["customer"]})
@@ -39,8 +39,8 @@ func Orders() Source {
 	}}
 }
 
-// PublishAll publishes every row that the table has. Those that were committed since a
-// slot was made come from the slot as well, under the same ids.
+// PublishAll publishes every row of the table. Rows that are newer than the slot also arrive through the slot,
+// with the same event ids.
 func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
 	defer cancel()
@@ -52,7 +52,7 @@ func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Br
 	return err
 }
 
-// Rows reads every row that the table has.
+// Rows reads every row of the table.
 func (s Source) Rows(ctx context.Context, conn *pgx.Conn) ([]map[string]string, error) {
 	var columns []string
 	for _, c := range s.Columns {

@@ -14,28 +14,26 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// aliveEvery is how often the server hears from a client that has nothing to
-// say. It is far below wal_sender_timeout, which is a minute by default.
-const aliveEvery = 100 * time.Millisecond
+// keepaliveInterval is how often an idle client sends its status. It is far below wal_sender_timeout, which is one
+// minute by default.
+const keepaliveInterval = 100 * time.Millisecond
 
-// silenceLimit is when a server that was asked for a word is taken for gone: a
-// connection can die without a sign.
-const silenceLimit = 2 * time.Second
+// silenceTimeout is how long the server may stay silent before the connection counts as dead. A connection can die
+// without an error.
+const silenceTimeout = 2 * time.Second
 
-// Stream reads whole transactions from a slot, on a connection of its own.
-// Messages and their meaning: PostgreSQL's documentation, "Logical Streaming
-// Replication Protocol" and "Streaming Replication Protocol".
+// Stream reads whole transactions from a slot, on its own connection. PostgreSQL's documentation describes the
+// messages in "Logical Streaming Replication Protocol" and "Streaming Replication Protocol".
 type Stream struct {
 	conn      *pgconn.PgConn
 	relations map[uint32]*pglogrepl.RelationMessage
-	// delivered is the end of the last transaction that Next returned, confirmed
-	// the last position that the server may forget.
-	delivered, confirmed pglogrepl.LSN
-	nextAlive, heard     time.Time
+	// delivered is the end of the last transaction that Next returned. confirmed is the position up to which the
+	// server may discard the WAL.
+	delivered, confirmed        pglogrepl.LSN
+	nextKeepalive, lastReceived time.Time
 }
 
-// Open begins to stream where the slot's last confirmed position was. Whoever opens
-// a stream closes it.
+// Open starts streaming at the slot's last confirmed position. The caller must close the stream.
 func Open(ctx context.Context, slot string) (*Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
@@ -49,8 +47,8 @@ func Open(ctx context.Context, slot string) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect for replication: %w", err)
 	}
-	s := &Stream{conn: conn, relations: map[uint32]*pglogrepl.RelationMessage{}, nextAlive: time.Now().Add(aliveEvery), heard: time.Now()}
-	// Position 0 is the slot's own.
+	s := &Stream{conn: conn, relations: map[uint32]*pglogrepl.RelationMessage{}, nextKeepalive: time.Now().Add(keepaliveInterval), lastReceived: time.Now()}
+	// Position 0 means the slot's confirmed position.
 	err = pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
 		PluginArgs: []string{"proto_version '1'", "publication_names '" + publication + "'"},
 	})
@@ -68,11 +66,10 @@ func (s *Stream) Close() {
 	_ = s.conn.Close(ctx)
 }
 
-// Next returns the rows that the next transaction inserted into the table: none
-// when it is time to look after other things. The server sends a transaction when
-// it is committed, and whole.
+// Next returns the rows that the next committed transaction inserted into the table. It returns no rows when the
+// stream is idle, so that the caller can do other work.
 func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]string, err error) {
-	within := false
+	inTransaction := false
 	for {
 		m, err := s.receive(ctx)
 		if err != nil {
@@ -80,30 +77,30 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 		}
 		switch m := m.(type) {
 		case nil:
-			if !within {
-				return nil, s.Alive(ctx)
+			if !inTransaction {
+				return nil, s.KeepAlive(ctx)
 			}
-			if err := s.Alive(ctx); err != nil {
+			if err := s.KeepAlive(ctx); err != nil {
 				return nil, err
 			}
 		case pglogrepl.PrimaryKeepaliveMessage:
-			if !within {
-				// All that was committed before it has been sent, and Next is only
-				// called when that is with the broker.
+			if !inTransaction {
+				// The server has sent everything up to this position. The caller has published all of that, or it
+				// would not have called Next again.
 				s.delivered = max(s.delivered, m.ServerWALEnd)
 				return nil, nil
 			}
 			if m.ReplyRequested {
-				if err := s.tell(ctx); err != nil {
+				if err := s.sendStatus(ctx); err != nil {
 					return nil, err
 				}
 			}
 		case *pglogrepl.BeginMessage:
-			within, rows = true, nil
+			inTransaction, rows = true, nil
 		case *pglogrepl.RelationMessage:
 			s.relations[m.RelationID] = m
 		case *pglogrepl.InsertMessage:
-			row, err := s.row(m, table)
+			row, err := s.decodeRow(m, table)
 			if err != nil {
 				return nil, err
 			}
@@ -117,23 +114,23 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 	}
 }
 
-// receive returns the next message; nil when the server has been silent.
+// receive returns the next message, or nil if none arrives before the next keepalive is due.
 func (s *Stream) receive(ctx context.Context) (any, error) {
-	ctx, cancel := context.WithDeadline(ctx, s.nextAlive)
+	ctx, cancel := context.WithDeadline(ctx, s.nextKeepalive)
 	defer cancel()
 	raw, err := s.conn.ReceiveMessage(ctx)
 	switch {
 	case err != nil && pgconn.Timeout(err):
-		if time.Since(s.heard) > silenceLimit {
-			return nil, fmt.Errorf("receive: the server has been silent for %v, asked for a word", silenceLimit)
+		if time.Since(s.lastReceived) > silenceTimeout {
+			return nil, fmt.Errorf("receive: the server has not answered for %v", silenceTimeout)
 		}
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("receive: %w", err)
 	}
-	s.heard = time.Now()
-	if failed, ok := raw.(*pgproto3.ErrorResponse); ok {
-		return nil, fmt.Errorf("receive: %s", failed.Message)
+	s.lastReceived = time.Now()
+	if publishErr, ok := raw.(*pgproto3.ErrorResponse); ok {
+		return nil, fmt.Errorf("receive: %s", publishErr.Message)
 	}
 	data, ok := raw.(*pgproto3.CopyData)
 	if !ok || len(data.Data) == 0 {
@@ -156,11 +153,11 @@ func (s *Stream) receive(ctx context.Context) (any, error) {
 	return nil, fmt.Errorf("receive: an unknown message %q", data.Data[0])
 }
 
-// row is what was inserted, by column; nil when it is another table's.
-func (s *Stream) row(m *pglogrepl.InsertMessage, table string) (map[string]string, error) {
+// decodeRow returns the inserted values by column name. It returns nil for a row of another table.
+func (s *Stream) decodeRow(m *pglogrepl.InsertMessage, table string) (map[string]string, error) {
 	relation := s.relations[m.RelationID]
 	if relation == nil || len(relation.Columns) != len(m.Tuple.Columns) {
-		return nil, fmt.Errorf("the server sent a row of relation %d and not what its columns are", m.RelationID)
+		return nil, fmt.Errorf("the server sent a row of relation %d without describing its columns", m.RelationID)
 	}
 	if relation.RelationName != table {
 		return nil, nil
@@ -172,28 +169,28 @@ func (s *Stream) row(m *pglogrepl.InsertMessage, table string) (map[string]strin
 	return row, nil
 }
 
-// Confirm tells the server that it may forget all that Next has returned so far.
+// Confirm tells the server that it may discard everything that Next has returned so far.
 func (s *Stream) Confirm(ctx context.Context) error {
 	if s.delivered <= s.confirmed {
-		return s.Alive(ctx)
+		return s.KeepAlive(ctx)
 	}
 	s.confirmed = s.delivered
-	return s.tell(ctx)
+	return s.sendStatus(ctx)
 }
 
-// Alive tells the server now and then that its client lives.
-func (s *Stream) Alive(ctx context.Context) error {
-	if time.Now().Before(s.nextAlive) {
+// KeepAlive sends the client's status if a keepalive is due. It confirms no new position.
+func (s *Stream) KeepAlive(ctx context.Context) error {
+	if time.Now().Before(s.nextKeepalive) {
 		return nil
 	}
-	return s.tell(ctx)
+	return s.sendStatus(ctx)
 }
 
-// tell sends the confirmed position, and never one beyond it.
-func (s *Stream) tell(ctx context.Context) error {
-	s.nextAlive = time.Now().Add(aliveEvery)
+// sendStatus sends the confirmed position, and never a later one.
+func (s *Stream) sendStatus(ctx context.Context) error {
+	s.nextKeepalive = time.Now().Add(keepaliveInterval)
 	err := pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{
-		WALWritePosition: s.confirmed, ReplyRequested: time.Since(s.heard) > silenceLimit/2,
+		WALWritePosition: s.confirmed, ReplyRequested: time.Since(s.lastReceived) > silenceTimeout/2,
 	})
 	if err != nil {
 		return fmt.Errorf("confirm a position: %w", err)

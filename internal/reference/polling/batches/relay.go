@@ -1,7 +1,7 @@
-// Package batches is the relay of the polling outbox with several events under way at once.
-// SQS takes them with one request, SendMessageBatch, which succeeds though some of them
-// are refused, or all; RabbitMQ confirms each of those sent, in any order, or does not.
-// What the broker does not say to have stays in the outbox for the next poll.
+// Package batches is the relay of the polling outbox that publishes several events at once. SQS takes them in one
+// SendMessageBatch request, which succeeds even if some or all events are refused. RabbitMQ confirms each event
+// separately, in any order or never. An event that the broker did not confirm stays in the outbox for the next
+// poll.
 package batches
 
 import (
@@ -14,25 +14,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
-	broker parts.Broker
-	chores parts.Housekeeping
+	broker       parts.Broker
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
 	defer cancel()
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)

@@ -9,47 +9,43 @@ import (
 	"time"
 )
 
-// ackPatience is how long a publish waits for the broker's acknowledgement, and
-// kafkaPatience how long with Kafka: its client asks where the topic is before it sends
-// the first record.
+// ackTimeout is how long a publish waits for the broker's acknowledgement. longAckTimeout is for Kafka, whose
+// client first looks up the topic, and for SQS.
 const (
-	ackPatience   = 250 * time.Millisecond
-	kafkaPatience = 3 * ackPatience
+	ackTimeout     = 250 * time.Millisecond
+	longAckTimeout = 3 * ackTimeout
 )
 
-// ErrUnroutable says that RabbitMQ had no queue for an event, or NATS no stream: it is
-// nowhere.
-var ErrUnroutable = errors.New("nothing there takes it")
+// ErrUnroutable means that no RabbitMQ queue or NATS stream received an event, so the event is not stored.
+var ErrUnroutable = errors.New("no queue or stream received the event")
 
-// Broker publishes to the trial's topic, on whichever kind of broker its URL
-// names. Its connection is made when it is first needed and renews itself. The
-// zero value is ready. Close closes the connection.
+// Broker publishes to the trial's topic. The broker's URL decides which client it uses. It connects on first use,
+// and reconnects by itself. The zero value is ready to use.
 type Broker struct {
-	// Scattered has Kafka put events wherever it likes, without their orders' keys.
-	Scattered bool
-	// Hasty has Kafka answer nothing to what is published.
-	Hasty bool
-	// Buffered has Kafka's client keep what is sent until it is through, and send it again
-	// where it is not: see [Broker.Flush].
+	// WithoutKeys publishes to Kafka without keys, so events go to any partition.
+	WithoutKeys bool
+	// WithoutAcks publishes to Kafka with acks=0.
+	WithoutAcks bool
+	// Buffered lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
 	Buffered bool
 
 	mu        sync.Mutex
 	publisher publisher
 }
 
-// publisher is a connection to one kind of broker that renews itself.
+// publisher is the client for one kind of broker. It reconnects by itself.
 type publisher interface {
-	// publish returns nil when the broker has acknowledged that it keeps the event.
+	// publish returns nil after the broker has acknowledged that the event is stored.
 	publish(ctx context.Context, eventID string, data []byte) error
-	// patience is how long that may take.
-	patience() time.Duration
-	// send does not wait for that.
+	// publishTimeout is how long publish may take.
+	publishTimeout() time.Duration
+	// send sends the event without waiting for an acknowledgement.
 	send(eventID string, data []byte) error
 	close()
 }
 
-// Open begins to connect, so that the first event need not wait for it. The
-// broker need not be up. The error is a bad address or none.
+// Open starts to connect, so that the first event does not have to wait. It fails only for a missing or invalid
+// address, and not if the broker is down.
 func (b *Broker) Open() error {
 	_, err := b.open()
 	return err
@@ -74,7 +70,7 @@ func (b *Broker) open() (publisher, error) {
 		b.publisher = p
 	case "amqp":
 		b.publisher = openRabbit(url, topic)
-	case "http": // that of an endpoint of SQS
+	case "http": // an SQS endpoint
 		b.publisher = openSQS(url, topic)
 	case "kafka":
 		p, err := openKafka(url, topic, b)
@@ -88,14 +84,14 @@ func (b *Broker) open() (publisher, error) {
 	return b.publisher, nil
 }
 
-// Publish sends one event to the trial's topic and returns nil when the broker
-// has acknowledged that it is stored. After an error it may be stored or not.
+// Publish sends one event to the trial's topic. It returns nil after the broker has acknowledged that the event is
+// stored. After an error, the event may or may not be stored.
 func (b *Broker) Publish(ctx context.Context, eventID string, data []byte) error {
 	p, err := b.open()
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.patience())
+	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
 	defer cancel()
 	if err := p.publish(ctx, eventID, data); err != nil {
 		return fmt.Errorf("publish event %s: %w", eventID, err)
@@ -103,24 +99,23 @@ func (b *Broker) Publish(ctx context.Context, eventID string, data []byte) error
 	return nil
 }
 
-// several is a publisher that has up to ten events under way at once.
-type several interface {
+// batchPublisher is a publisher that can send up to ten events at once.
+type batchPublisher interface {
 	publishAll(ctx context.Context, events []Event) (refused []string, err error)
 }
 
-// PublishAll sends up to ten events at once, which SQS and RabbitMQ are asked for here. It
-// returns the ids of those that the broker refused, or does not say to have. After an error
-// each of them may be stored or not.
+// PublishAll sends up to ten events at once, on SQS or RabbitMQ. It returns the ids of the events that the broker
+// refused or did not confirm. After an error, each event may or may not be stored.
 func (b *Broker) PublishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	p, err := b.open()
 	if err != nil {
 		return nil, err
 	}
-	c, ok := p.(several)
+	c, ok := p.(batchPublisher)
 	if !ok {
 		return nil, errors.New("this broker takes one event at a time")
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.patience())
+	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
 	defer cancel()
 	if refused, err = c.publishAll(ctx, events); err != nil {
 		return nil, fmt.Errorf("publish %d events: %w", len(events), err)
@@ -128,7 +123,7 @@ func (b *Broker) PublishAll(ctx context.Context, events []Event) (refused []stri
 	return refused, nil
 }
 
-// Send sends one event to the trial's topic. Whether it arrives nobody tells.
+// Send sends one event to the trial's topic, and does not check that it arrives.
 func (b *Broker) Send(eventID string, data []byte) error {
 	p, err := b.open()
 	if err != nil {
@@ -140,18 +135,18 @@ func (b *Broker) Send(eventID string, data []byte) error {
 	return nil
 }
 
-// Flush waits until all that was sent is through, which Kafka's client is asked for here.
-// The error says that it is not, or not yet, when the time is over.
-func (b *Broker) Flush(ctx context.Context, within time.Duration) error {
+// Flush waits until Kafka's client has delivered all buffered events. It returns an error if the timeout comes
+// first.
+func (b *Broker) Flush(ctx context.Context, timeout time.Duration) error {
 	p, err := b.open()
 	if err != nil {
 		return err
 	}
 	c, ok := p.(*kafkaClient)
 	if !ok {
-		return errors.New("the client of this broker keeps no events")
+		return errors.New("the client of this broker has no buffer to flush")
 	}
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := c.client.Flush(ctx); err != nil {
 		return fmt.Errorf("flush: %w", err)

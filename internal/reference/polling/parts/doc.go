@@ -1,5 +1,4 @@
-// Package parts holds what the roles of the polling outbox are built from and
-// what its mutants share with it unchanged: connections, the loop that keeps
-// them alive, the stdio protocol, and the event itself. The decisions that make
-// an outbox right or wrong are not here but in app.go, relay.go and consumer.go.
+// Package parts holds the code that the polling outbox shares with its mutants: connections, the retry loop, the
+// stdio protocol, and the event. The decisions that make an outbox correct or wrong are not here. They are in
+// app.go, relay.go and consumer.go of each target.
 package parts

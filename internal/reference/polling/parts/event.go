@@ -6,12 +6,11 @@ import (
 	"fmt"
 )
 
-// EventIDHeader carries the event's id. It is deliberately not Nats-Msg-Id: the
-// broker's duplicate window would hide repeats that a consumer must be able to
-// take.
+// EventIDHeader carries the event's id. It is deliberately not Nats-Msg-Id. With that header NATS would drop
+// duplicates, and the consumer's own deduplication would not be tested.
 const EventIDHeader = "Event-Id"
 
-// Event is what the world is told of an order.
+// Event announces an order to other services.
 type Event struct {
 	ID      string
 	Payload []byte // JSON
@@ -22,8 +21,8 @@ type payload struct {
 	Customer string `json:"customer"`
 }
 
-// NewEvent makes the event of an order, with an id of its own that stays the
-// same however often it is published.
+// NewEvent returns the event of an order. The event gets a new id, which stays the same each time the event is
+// published.
 func NewEvent(order, customer string) Event {
 	text, err := json.Marshal(payload{Order: order, Customer: customer})
 	if err != nil {
@@ -32,7 +31,7 @@ func NewEvent(order, customer string) Event {
 	return Event{ID: newID(), Payload: text}
 }
 
-// newID is a random UUID (RFC 9562, version 4).
+// newID returns a random UUID (RFC 9562, version 4).
 func newID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails, says crypto/rand
@@ -53,9 +52,9 @@ func OrderOf(data []byte) (string, error) {
 	return p.Order, nil
 }
 
-// customerOf reads the customer from an event's payload; empty where it names none.
+// customerOf returns the customer in an event's payload, or "" if there is none.
 func customerOf(data []byte) string {
 	var p payload
-	_ = json.Unmarshal(data, &p) // what cannot be read names none
+	_ = json.Unmarshal(data, &p) // an unreadable payload has no customer
 	return p.Customer
 }

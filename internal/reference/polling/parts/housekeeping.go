@@ -10,40 +10,39 @@ import (
 )
 
 const (
-	ageEvery     = 10 * time.Second
-	cleanupEvery = time.Minute
-	// slowAfter is the age from which an unpublished row is worth a warning.
-	slowAfter = 5 * time.Second
+	ageLogInterval  = 10 * time.Second
+	cleanupInterval = time.Minute
+	// warnAfterAge is the age at which an unpublished row causes a warning.
+	warnAfterAge = 5 * time.Second
 )
 
-// Housekeeping is what a relay does beside publishing: it tells how old the
-// oldest unpublished row is, and deletes rows that were published more than an
-// hour ago. The zero value is ready; its first times come a period after the
-// first call, so that a short life does neither.
+// Housekeeping does a relay's periodic jobs. It logs the age of the oldest unpublished row, and deletes rows that
+// were published more than an hour ago. Each job first runs one interval after the first call, so a short-lived
+// relay runs neither. The zero value is ready to use.
 type Housekeeping struct {
-	nextAge, nextCleanup time.Time
+	nextAgeLog, nextCleanup time.Time
 }
 
-// Do does what is due. It must be called outside of a transaction.
-func (h *Housekeeping) Do(ctx context.Context, conn *pgx.Conn) error {
+// RunDueJobs runs the jobs that are due. It must be called outside a transaction.
+func (h *Housekeeping) RunDueJobs(ctx context.Context, conn *pgx.Conn) error {
 	now := time.Now()
-	if h.nextAge.IsZero() {
-		h.nextAge, h.nextCleanup = now.Add(ageEvery), now.Add(cleanupEvery)
+	if h.nextAgeLog.IsZero() {
+		h.nextAgeLog, h.nextCleanup = now.Add(ageLogInterval), now.Add(cleanupInterval)
 	}
-	if now.After(h.nextAge) {
-		h.nextAge = now.Add(ageEvery)
-		if err := logAge(ctx, conn); err != nil {
+	if now.After(h.nextAgeLog) {
+		h.nextAgeLog = now.Add(ageLogInterval)
+		if err := logOldestRowAge(ctx, conn); err != nil {
 			return err
 		}
 	}
 	if now.After(h.nextCleanup) {
-		h.nextCleanup = now.Add(cleanupEvery)
-		return cleanup(ctx, conn)
+		h.nextCleanup = now.Add(cleanupInterval)
+		return deleteOldRows(ctx, conn)
 	}
 	return nil
 }
 
-func logAge(ctx context.Context, conn *pgx.Conn) error {
+func logOldestRowAge(ctx context.Context, conn *pgx.Conn) error {
 	const oldest = `SELECT coalesce(extract(epoch FROM now() - min(created_at)), 0)::float8
 		FROM outbox WHERE published_at IS NULL`
 	var seconds float64
@@ -51,16 +50,16 @@ func logAge(ctx context.Context, conn *pgx.Conn) error {
 		return fmt.Errorf("read the age of the oldest unpublished row: %w", err)
 	}
 	level := slog.LevelInfo
-	if seconds > slowAfter.Seconds() {
+	if seconds > warnAfterAge.Seconds() {
 		level = slog.LevelWarn
 	}
 	slog.Log(ctx, level, "oldest unpublished row", "age_seconds", seconds)
 	return nil
 }
 
-// cleanup is a statement of its own: it must not lengthen the life of a claim.
-// A published row is never claimed, so it cannot take one from a relay.
-func cleanup(ctx context.Context, conn *pgx.Conn) error {
+// deleteOldRows runs outside the relay's transaction, so that it does not keep the claimed rows locked for longer.
+// It deletes only published rows, which no relay claims.
+func deleteOldRows(ctx context.Context, conn *pgx.Conn) error {
 	const old = `DELETE FROM outbox WHERE published_at < now() - interval '1 hour'`
 	if _, err := conn.Exec(ctx, old); err != nil {
 		return fmt.Errorf("delete old published rows: %w", err)

@@ -7,60 +7,56 @@ import (
 	"strings"
 )
 
-// Delivery is a message that the broker has given to a consumer and waits to hear
-// of.
+// Delivery is a message that a consumer has received and not yet acknowledged.
 type Delivery interface {
-	// EventID is empty when the message has none.
+	// EventID returns "" if the message has no event id.
 	EventID() string
 	Data() []byte
-	// Number is the broker's own for the message, another one for each repeat.
+	// Number returns the broker's own number for the message. An event that is published twice has two numbers.
 	Number() (uint64, error)
-	// Ack says that the message is done with.
+	// Ack tells the broker that the message is processed.
 	Ack() error
-	// Nak asks for it again.
+	// Nak asks the broker to deliver the message again.
 	Nak() error
-	// Drop says that it will never be done.
+	// Drop tells the broker that the message can never be processed.
 	Drop() error
 }
 
-// Inbox takes the messages of the trial's topic for one consumer, from whichever
-// kind of broker its URL names. What is taken and not acknowledged comes again, also
-// to another process. It has a connection of its own, subscribes when it is first
-// asked for a message, and subscribes again after a loss. Close closes it.
+// Inbox receives the messages of the trial's topic for one consumer. The broker's URL decides which client it
+// uses. The broker redelivers an unacknowledged message, possibly to another process. An Inbox has its own
+// connection. It subscribes on first use, and again after a connection loss.
 type Inbox struct {
-	// Name is the consumer's name, by which the broker remembers what it has had.
+	// Name is the consumer's name. The broker tracks the consumer's progress under this name.
 	Name string
-	// MakesStream has it make the stream of NATS. The queues of other brokers it always
-	// makes.
-	MakesStream bool
+	// CreatesStream makes the inbox create the NATS stream. On other brokers the inbox always creates its queue.
+	CreatesStream bool
 
-	source source
+	subscription subscription
 }
 
-// source is a subscription on one kind of broker, and renews itself.
-type source interface {
+// subscription receives messages from one kind of broker. It reconnects by itself.
+type subscription interface {
 	next(ctx context.Context) (Delivery, error)
 	close()
 }
 
-// Next waits for a message until ctx ends. The caller acknowledges it. Neither
-// a message nor an error means that the wait was interrupted and goes on with
-// the next call.
+// Next waits for a message until ctx ends. The caller must acknowledge the message. If both results are nil, the
+// wait was interrupted and the caller should call Next again.
 func (i *Inbox) Next(ctx context.Context) (Delivery, error) {
-	if i.source == nil {
+	if i.subscription == nil {
 		if err := i.open(); err != nil {
 			return nil, err
 		}
 	}
-	d, err := i.source.next(ctx)
+	d, err := i.subscription.next(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("wait for a message as %s: %w", i.Name, err)
 	}
 	return d, nil
 }
 
-// NextOrder is [Inbox.Next] for a message with an event id and an order. It drops any other, and
-// returns no message then.
+// NextOrder is like [Inbox.Next], and also returns the message's order. It drops a message that has no event id or
+// no order, and then returns no message.
 func (i *Inbox) NextOrder(ctx context.Context) (msg Delivery, order string, err error) {
 	if msg, err = i.Next(ctx); err != nil || msg == nil {
 		return nil, "", err
@@ -83,31 +79,31 @@ func (i *Inbox) open() error {
 	}
 	switch scheme, _, _ := strings.Cut(url, "://"); scheme {
 	case "nats":
-		s, err := openNATSInbox(i.Name, url, topic, i.MakesStream)
+		s, err := openNATSInbox(i.Name, url, topic, i.CreatesStream)
 		if err != nil {
 			return err
 		}
-		i.source = s
+		i.subscription = s
 	case "amqp":
-		i.source = &rabbitInbox{name: i.Name, url: url, exchange: topic}
-	case "http": // that of an endpoint of SQS
-		i.source = sqsInbox{newSQSQueues(url, topic), i.Name}
+		i.subscription = &rabbitInbox{name: i.Name, url: url, exchange: topic}
+	case "http": // an SQS endpoint
+		i.subscription = sqsInbox{newSQSQueues(url, topic), i.Name}
 	case "kafka":
 		s, err := openKafkaInbox(i.Name, url, topic)
 		if err != nil {
 			return err
 		}
-		i.source = s
+		i.subscription = s
 	default:
 		return fmt.Errorf("there is no client for a broker at %s://", scheme)
 	}
 	return nil
 }
 
-// Close stops taking messages and closes the connection.
+// Close ends the subscription and closes the connection.
 func (i *Inbox) Close() {
-	if i.source != nil {
-		i.source.close()
+	if i.subscription != nil {
+		i.subscription.close()
 	}
-	i.source = nil
+	i.subscription = nil
 }

@@ -11,98 +11,97 @@ import (
 )
 
 const (
-	kafkaDial = 500 * time.Millisecond
-	// kafkaRequest is how long the client waits for an answer beyond what the request
-	// itself allows, and kafkaSession how long the broker waits for a member of a group
-	// that says nothing.
-	kafkaRequest = time.Second
-	kafkaSession = time.Second
-	kafkaRetry   = 20 * time.Millisecond
-	// kafkaTransaction is how long the broker keeps one open of which it hears nothing.
-	kafkaTransaction = 5 * time.Second
+	kafkaDialTimeout = 500 * time.Millisecond
+	// kafkaRequestTimeout is added to the timeout in each request. kafkaSessionTimeout is how long the broker
+	// waits for a silent member of a consumer group.
+	kafkaRequestTimeout = time.Second
+	kafkaSessionTimeout = time.Second
+	kafkaRetryBackoff   = 20 * time.Millisecond
+	// kafkaTransactionTimeout is how long the broker keeps an abandoned transaction open.
+	kafkaTransactionTimeout = 5 * time.Second
 )
 
 func kafkaOptions(url string) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers(strings.TrimPrefix(url, "kafka://")),
-		kgo.ClientID(instance()),
-		kgo.DialTimeout(kafkaDial),
-		kgo.RequestTimeoutOverhead(kafkaRequest),
-		kgo.RetryBackoffFn(func(int) time.Duration { return kafkaRetry }),
+		kgo.ClientID(instanceName()),
+		kgo.DialTimeout(kafkaDialTimeout),
+		kgo.RequestTimeoutOverhead(kafkaRequestTimeout),
+		kgo.RetryBackoffFn(func(int) time.Duration { return kafkaRetryBackoff }),
 	}
 }
 
-// kafkaClient publishes with the default acknowledgement, that of all replicas, if
-// nothing else is asked for. The client renews its connections.
+// kafkaClient publishes to Kafka. By default it waits for the acknowledgement of all replicas. It reconnects by
+// itself.
 type kafkaClient struct {
-	client *kgo.Client
-	topic  string
-	keyed  bool
+	client  *kgo.Client
+	topic   string
+	useKeys bool
 }
 
-func openKafka(url, topic string, as *Broker) (*kafkaClient, error) {
+func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	options := append(kafkaOptions(url), kgo.MaxProduceRequestsInflightPerBroker(1), kgo.AllowAutoTopicCreation())
-	if as.Buffered {
-		// Before it sends anything again the client asks where the topic is, as soon as it may.
-		options = append(options, kgo.MetadataMinAge(kafkaRetry))
+	if settings.Buffered {
+		// The client refreshes the topic's metadata before a retry. This lets it do so at once.
+		options = append(options, kgo.MetadataMinAge(kafkaRetryBackoff))
 	} else {
 		options = append(options,
-			// An idempotent producer does not let go of a record before it knows what became
-			// of it, and a relay that holds locks cannot wait so long. Repeats do no harm.
+			// An idempotent producer keeps a record until it knows the outcome. A relay that holds row locks
+			// cannot wait that long, and duplicates do no harm.
 			kgo.DisableIdempotentWrite(),
-			kgo.ProduceRequestTimeout(kafkaPatience),
+			kgo.ProduceRequestTimeout(longAckTimeout),
 			kgo.RecordRetries(0)) // the relay tries again, at its next poll
 	}
-	if as.Hasty {
+	if settings.WithoutAcks {
 		options = append(options, kgo.RequiredAcks(kgo.NoAck()))
 	}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return nil, fmt.Errorf("make a client of Kafka: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), kafkaDial)
+	ctx, cancel := context.WithTimeout(context.Background(), kafkaDialTimeout)
 	defer cancel()
 	_ = client.Ping(ctx) // if that fails, the first record tries again
-	return &kafkaClient{client, topic, !as.Scattered}, nil
+	return &kafkaClient{client, topic, !settings.WithoutKeys}, nil
 }
 
 func (c *kafkaClient) publish(ctx context.Context, eventID string, data []byte) error {
-	return c.client.ProduceSync(ctx, c.record(eventID, data)).FirstErr()
+	return c.client.ProduceSync(ctx, c.newRecord(eventID, data)).FirstErr()
 }
 
 func (c *kafkaClient) send(eventID string, data []byte) error {
-	c.client.Produce(context.Background(), c.record(eventID, data), nil)
+	c.client.Produce(context.Background(), c.newRecord(eventID, data), nil)
 	return nil
 }
 
-func (c *kafkaClient) patience() time.Duration { return kafkaPatience }
+func (c *kafkaClient) publishTimeout() time.Duration { return longAckTimeout }
 
 func (c *kafkaClient) close() { c.client.Close() }
 
-// record has the event's customer as its key, so that its events stay in order.
-func (c *kafkaClient) record(eventID string, data []byte) *kgo.Record {
+// newRecord uses the customer as the key, so that a customer's events stay in order.
+func (c *kafkaClient) newRecord(eventID string, data []byte) *kgo.Record {
 	r := &kgo.Record{Topic: c.topic, Value: data, Headers: []kgo.RecordHeader{{Key: EventIDHeader, Value: []byte(eventID)}}}
-	if customer := customerOf(data); c.keyed && customer != "" {
+	if customer := customerOf(data); c.useKeys && customer != "" {
 		r.Key = []byte(customer)
 	}
 	return r
 }
 
-// kafkaInbox is a member of a consumer group. It commits a record when it is done with.
+// kafkaInbox is a member of a consumer group. It commits each record's offset after the record is processed.
 type kafkaInbox struct {
-	client *kgo.Client
-	again  *kgo.Record // was asked for again
+	client  *kgo.Client
+	toRetry *kgo.Record // set by Nak
 }
 
 func openKafkaInbox(name, url, topic string) (*kafkaInbox, error) {
 	client, err := kgo.NewClient(append(kafkaOptions(url),
 		kgo.ConsumerGroup(name), kgo.ConsumeTopics(topic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), // what a relay aborted is no event
-		kgo.SessionTimeout(kafkaSession), kgo.HeartbeatInterval(kafkaSession/5), kgo.RebalanceTimeout(kafkaSession),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), // aborted records are not events
+		kgo.SessionTimeout(kafkaSessionTimeout), kgo.HeartbeatInterval(kafkaSessionTimeout/5), kgo.RebalanceTimeout(kafkaSessionTimeout),
 		kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.DisableAutoCommit(),
-		// What was fetched and is no longer ours is not applied, but for the one at hand.
+		// A rebalance waits for the current record, so no record of a lost partition is applied.
 		kgo.BlockRebalanceOnPoll())...)
 	if err != nil {
 		return nil, fmt.Errorf("make a client of Kafka: %w", err)
@@ -111,11 +110,11 @@ func openKafkaInbox(name, url, topic string) (*kafkaInbox, error) {
 }
 
 func (i *kafkaInbox) next(ctx context.Context) (Delivery, error) {
-	if r := i.again; r != nil {
-		i.again = nil
+	if r := i.toRetry; r != nil {
+		i.toRetry = nil
 		return kafkaDelivery{i, r}, nil
 	}
-	i.client.AllowRebalance() // the last record is done with
+	i.client.AllowRebalance() // the previous record is processed
 	fetches := i.client.PollRecords(ctx, 1)
 	if records := fetches.Records(); len(records) > 0 {
 		return kafkaDelivery{i, records[0]}, nil
@@ -143,16 +142,16 @@ func (d kafkaDelivery) Number() (uint64, error) {
 }
 func (d kafkaDelivery) Drop() error { return d.Ack() }
 
-// Ack commits the offset, which tells the group that all before it is done with too.
+// Ack commits the offset, which also acknowledges all earlier records of the partition.
 func (d kafkaDelivery) Ack() error {
-	ctx, cancel := context.WithTimeout(context.Background(), kafkaRequest)
+	ctx, cancel := context.WithTimeout(context.Background(), kafkaRequestTimeout)
 	defer cancel()
 	return d.inbox.client.CommitRecords(ctx, d.record)
 }
 
-// Nak keeps the record for the next call: Kafka delivers in order, and nothing again.
+// Nak keeps the record for the next call, because Kafka cannot redeliver a single record.
 func (d kafkaDelivery) Nak() error {
-	d.inbox.again = d.record
+	d.inbox.toRetry = d.record
 	return nil
 }
 

@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// KafkaTransaction publishes events to the trial's topic in transactions of Kafka: readers
-// of committed records see all of one or none. The client is made when it is first needed.
-// After an error it is closed, and the next one, which has the same name, begins by having
-// the broker abort what this one left open. The zero value is ready.
+// KafkaTransaction publishes events to the trial's topic in Kafka transactions. A reader of committed records sees
+// all events of a transaction or none. The client is created on first use, and closed after an error. The next
+// client has the same transactional id, so Kafka aborts the transaction that was left open. The zero value is
+// ready to use.
 type KafkaTransaction struct{ client *kafkaClient }
 
-// Publish begins a transaction and publishes the events in it. Nobody sees them before
+// Publish begins a transaction and publishes the events in it. Consumers do not see them before
 // [KafkaTransaction.Commit].
 func (t *KafkaTransaction) Publish(ctx context.Context, events []Event) error {
 	if t.client == nil {
@@ -23,34 +23,34 @@ func (t *KafkaTransaction) Publish(ctx context.Context, events []Event) error {
 			return err
 		}
 	}
-	return t.try(ctx, "publish", func() error {
+	return t.runOrClose(ctx, "publish", func() error {
 		if err := t.client.client.BeginTransaction(); err != nil {
 			return err
 		}
 		var records []*kgo.Record
 		for _, event := range events {
-			records = append(records, t.client.record(event.ID, event.Payload))
+			records = append(records, t.client.newRecord(event.ID, event.Payload))
 		}
 		return t.client.client.ProduceSync(ctx, records...).FirstErr()
 	})
 }
 
-// Commit ends the transaction. After an error the events may be there or not.
+// Commit commits the transaction. After an error, the events may or may not be committed.
 func (t *KafkaTransaction) Commit(ctx context.Context) error {
-	return t.try(ctx, "commit in Kafka", func() error {
+	return t.runOrClose(ctx, "commit in Kafka", func() error {
 		return t.client.client.EndTransaction(ctx, kgo.TryCommit)
 	})
 }
 
-// try does something that ends with ctx: the client of a transaction does not let go of a
-// record before it knows what became of it, unless it is closed.
-func (t *KafkaTransaction) try(ctx context.Context, what string, do func() error) error {
+// runOrClose runs an operation, and closes the client if ctx ends first or the operation fails. Closing is the
+// only way to stop a transactional client that waits for the outcome of a record.
+func (t *KafkaTransaction) runOrClose(ctx context.Context, what string, operation func() error) error {
 	if t.client == nil {
 		return errors.New(what + ": nothing has been published")
 	}
-	spared := context.AfterFunc(ctx, t.client.close)
-	err := do()
-	if !spared() && err == nil {
+	cancelClose := context.AfterFunc(ctx, t.client.close)
+	err := operation()
+	if !cancelClose() && err == nil {
 		err = ctx.Err()
 	}
 	if err != nil {
@@ -74,10 +74,10 @@ func openKafkaTransactional() (*kafkaClient, error) {
 		return nil, err
 	}
 	client, err := kgo.NewClient(append(kafkaOptions(url),
-		// Each relay has transactions of its own, and so has each trial.
-		kgo.TransactionalID(topic+" "+instance()),
-		kgo.TransactionTimeout(kafkaTransaction),
-		kgo.ProduceRequestTimeout(kafkaPatience),
+		// Each relay of each trial has its own transactional id.
+		kgo.TransactionalID(topic+" "+instanceName()),
+		kgo.TransactionTimeout(kafkaTransactionTimeout),
+		kgo.ProduceRequestTimeout(longAckTimeout),
 		kgo.AllowAutoTopicCreation())...)
 	if err != nil {
 		return nil, fmt.Errorf("make a client of Kafka: %w", err)

@@ -9,18 +9,16 @@ import (
 )
 
 const (
-	idleMost   = 50 * time.Millisecond
-	leastPause = 10 * time.Millisecond
-	mostPause  = 100 * time.Millisecond
+	maxIdlePause  = 50 * time.Millisecond
+	minPause      = 10 * time.Millisecond
+	maxErrorPause = 100 * time.Millisecond
 )
 
-// Step is one round of a role's work. It tells whether there was something to
-// do: if so the next round follows at once.
+// Step is one round of a role's work. It reports whether there was any work. If so, the next round starts at once.
 type Step func(ctx context.Context, conn *pgx.Conn) (worked bool, err error)
 
-// Loop runs step until ctx ends, on one Postgres connection that it opens,
-// replaces when it is broken, and closes. After an error, or a round without work, it waits, a little
-// longer after each further one. It returns nil.
+// Loop runs step until ctx ends, and then returns nil. It keeps one PostgreSQL connection open, and replaces that
+// connection when it breaks. After an error or a round without work, it backs off exponentially.
 func Loop(ctx context.Context, step Step) error {
 	var conn *pgx.Conn
 	defer func() {
@@ -28,7 +26,7 @@ func Loop(ctx context.Context, step Step) error {
 			discard(conn)
 		}
 	}()
-	backoff, idle := leastPause, leastPause
+	backoff, idle := minPause, minPause
 	for ctx.Err() == nil {
 		if conn == nil {
 			var err error
@@ -39,7 +37,7 @@ func Loop(ctx context.Context, step Step) error {
 			}
 		}
 		worked, err := step(ctx, conn)
-		if !reusable(conn) {
+		if !isReusable(conn) {
 			discard(conn)
 			conn = nil
 		}
@@ -49,20 +47,20 @@ func Loop(ctx context.Context, step Step) error {
 			backoff = pauseAfterError(ctx, backoff)
 			continue
 		case worked:
-			idle = leastPause
+			idle = minPause
 		default:
 			pause(ctx, idle)
-			idle = min(2*idle, idleMost)
+			idle = min(2*idle, maxIdlePause)
 		}
-		backoff = leastPause
+		backoff = minPause
 	}
 	return nil
 }
 
-// pauseAfterError waits and returns how long to wait the next time.
+// pauseAfterError waits for the backoff, and returns the next backoff.
 func pauseAfterError(ctx context.Context, backoff time.Duration) time.Duration {
 	pause(ctx, backoff)
-	return min(2*backoff, mostPause)
+	return min(2*backoff, maxErrorPause)
 }
 
 func pause(ctx context.Context, d time.Duration) {

@@ -14,12 +14,11 @@ import (
 
 const (
 	// redeliverAfter is how long the broker waits for an acknowledgement.
-	redeliverAfter = 300 * time.Millisecond
-	subscribeLimit = 500 * time.Millisecond
+	redeliverAfter   = 300 * time.Millisecond
+	subscribeTimeout = 500 * time.Millisecond
 )
 
-// natsClient is a connection to NATS, which need not be up: the client keeps
-// trying.
+// natsClient is a connection to NATS. If NATS is down, the client keeps trying to connect.
 type natsClient struct {
 	conn  *nats.Conn
 	js    jetstream.JetStream
@@ -28,7 +27,7 @@ type natsClient struct {
 
 func openNATS(url, topic string) (*natsClient, error) {
 	conn, err := nats.Connect(url,
-		nats.Name(instance()),
+		nats.Name(instanceName()),
 		nats.Timeout(500*time.Millisecond),
 		nats.RetryOnFailedConnect(true),
 		nats.MaxReconnects(-1),
@@ -37,7 +36,7 @@ func openNATS(url, topic string) (*natsClient, error) {
 		// A publish while the connection is down fails at once instead of
 		// waiting in a buffer that dies with the process.
 		nats.ReconnectBufSize(-1),
-		// A connection that died without a sign is noticed by its silence.
+		// Pings detect a connection that died without an error.
 		nats.PingInterval(300*time.Millisecond),
 		nats.MaxPingsOutstanding(2),
 	)
@@ -64,7 +63,7 @@ func (c *natsClient) send(eventID string, data []byte) error {
 	return c.conn.PublishMsg(natsMessage(c.topic, eventID, data))
 }
 
-func (c *natsClient) patience() time.Duration { return ackPatience }
+func (c *natsClient) publishTimeout() time.Duration { return ackTimeout }
 
 func (c *natsClient) close() { c.conn.Close() }
 
@@ -77,14 +76,14 @@ func natsMessage(topic, eventID string, data []byte) *nats.Msg {
 
 // natsInbox is a durable pull consumer.
 type natsInbox struct {
-	name, stream string
-	makes        bool // the stream, if it is not there
-	client       *natsClient
-	messages     jetstream.MessagesContext
+	name, stream  string
+	createsStream bool // create the stream if it is missing
+	client        *natsClient
+	messages      jetstream.MessagesContext
 }
 
-func openNATSInbox(name, url, topic string, makes bool) (*natsInbox, error) {
-	stream, err := setting(targets.EnvStream)
+func openNATSInbox(name, url, topic string, createsStream bool) (*natsInbox, error) {
+	stream, err := requiredEnv(targets.EnvStream)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +91,7 @@ func openNATSInbox(name, url, topic string, makes bool) (*natsInbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &natsInbox{name: name, stream: stream, makes: makes, client: client}, nil
+	return &natsInbox{name: name, stream: stream, createsStream: createsStream, client: client}, nil
 }
 
 func (i *natsInbox) next(ctx context.Context) (Delivery, error) {
@@ -114,11 +113,11 @@ func (i *natsInbox) next(ctx context.Context) (Delivery, error) {
 	}
 }
 
-// subscribe makes the durable if it is not there yet.
+// subscribe creates the durable consumer if it is missing, and starts to pull messages.
 func (i *natsInbox) subscribe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, subscribeLimit)
+	ctx, cancel := context.WithTimeout(ctx, subscribeTimeout)
 	defer cancel()
-	if i.makes {
+	if i.createsStream {
 		if _, err := i.client.js.CreateStream(ctx, jetstream.StreamConfig{Name: i.stream, Subjects: []string{i.client.topic}}); err != nil {
 			return fmt.Errorf("create the stream %s: %w", i.stream, err)
 		}

@@ -14,7 +14,7 @@ type Row struct {
 	Payload []byte
 }
 
-// Claim returns the rows that a relay's query finds, whose columns are the fields of T.
+// Claim runs a relay's query and returns the rows. The query's columns must match the fields of T.
 func Claim[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]T, error) {
 	claimed, err := tx.Query(ctx, query, args...)
 	if err != nil {
@@ -27,7 +27,7 @@ func Claim[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]
 	return batch, nil
 }
 
-// MarkAndCommit runs the statement that marks rows as published, which nobody sees before the commit.
+// MarkAndCommit runs the statement that marks rows as published, and commits.
 func MarkAndCommit[ID any](ctx context.Context, tx pgx.Tx, mark string, done []ID) error {
 	if _, err := tx.Exec(ctx, mark, done); err != nil {
 		return fmt.Errorf("mark: %w", err)

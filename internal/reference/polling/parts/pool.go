@@ -8,25 +8,23 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// poolSize is the number of idle connections that are kept.
-const poolSize = 8
+// maxIdleConns is the number of idle connections that a pool keeps.
+const maxIdleConns = 8
 
-// requestPatience bounds one piece of work on a pool's connection.
-const requestPatience = 2 * time.Second
+// requestTimeout limits one call to [Pool.With].
+const requestTimeout = 2 * time.Second
 
-// Pool lends connections, as many as are asked for at once, and keeps a few.
-// The zero value is ready. It is smaller than pgxpool and has no goroutine of
-// its own, which a process that lives for milliseconds notices.
+// Pool hands out any number of connections, and keeps a few idle ones. The zero value is ready to use. It is
+// smaller than pgxpool and starts no goroutine, which matters in a process that lives for only milliseconds.
 type Pool struct {
 	mu   sync.Mutex
 	idle []*pgx.Conn
 }
 
-// With runs work on a connection that nobody else uses meanwhile. One that work
-// leaves broken or inside a transaction is closed, and the next caller gets a
-// new one.
+// With runs work on a connection that no other caller uses at the same time. If work leaves the connection broken
+// or inside a transaction, the connection is closed.
 func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
-	ctx, cancel := context.WithTimeout(ctx, requestPatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	conn := p.take()
 	if conn == nil {
@@ -36,20 +34,21 @@ func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) e
 		}
 	}
 	err := work(ctx, conn)
-	if !reusable(conn) || !p.give(conn) {
+	if !isReusable(conn) || !p.putBack(conn) {
 		discard(conn)
 	}
 	return err
 }
 
-// Close closes the idle connections. Nothing may be at work any more.
+// Close closes the idle connections. No call to With may still be running.
 func (p *Pool) Close() {
 	for conn := p.take(); conn != nil; conn = p.take() {
 		discard(conn)
 	}
 }
 
-// take returns the connection that was used last: few stay in use then.
+// take returns the most recently used connection, so that few connections stay in use. It returns nil if none is
+// idle.
 func (p *Pool) take() *pgx.Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -62,10 +61,10 @@ func (p *Pool) take() *pgx.Conn {
 	return conn
 }
 
-func (p *Pool) give(conn *pgx.Conn) bool {
+func (p *Pool) putBack(conn *pgx.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.idle) == poolSize {
+	if len(p.idle) == maxIdleConns {
 		return false
 	}
 	p.idle = append(p.idle, conn)

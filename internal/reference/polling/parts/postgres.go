@@ -11,19 +11,18 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Patience bounds every batch of work on Postgres: a connection that has died
-// without a sign is given up after it.
+// Patience is the timeout for each batch of work on PostgreSQL. It also detects a connection that died without an
+// error.
 const Patience = time.Second
 
-// claimLife bounds how long a transaction of ours may sit idle. It is what
-// frees the rows of a relay that froze with its connection open. It is longer
-// than the longest batch.
-const claimLife = Patience + Patience/2
+// idleTransactionTimeout limits how long a transaction may be idle. It frees the rows of a relay that froze with
+// its connection open. It is longer than the longest batch.
+const idleTransactionTimeout = Patience + Patience/2
 
-// connect opens a connection that the caller closes. claims says that its
-// transactions lock rows that others wait for.
-func connect(ctx context.Context, claims bool) (*pgx.Conn, error) {
-	url, err := setting(targets.EnvPostgresURL)
+// connect opens a connection, which the caller must close. Set locksRows if its transactions lock rows that other
+// processes wait for.
+func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
+	url, err := requiredEnv(targets.EnvPostgresURL)
 	if err != nil {
 		return nil, err
 	}
@@ -32,9 +31,9 @@ func connect(ctx context.Context, claims bool) (*pgx.Conn, error) {
 		return nil, fmt.Errorf("read %s: %w", targets.EnvPostgresURL, err)
 	}
 	config.ConnectTimeout = Patience
-	config.RuntimeParams["application_name"] = instance()
-	if claims {
-		config.RuntimeParams["idle_in_transaction_session_timeout"] = strconv.FormatInt(claimLife.Milliseconds(), 10)
+	config.RuntimeParams["application_name"] = instanceName()
+	if locksRows {
+		config.RuntimeParams["idle_in_transaction_session_timeout"] = strconv.FormatInt(idleTransactionTimeout.Milliseconds(), 10)
 	}
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
@@ -43,8 +42,8 @@ func connect(ctx context.Context, claims bool) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// reusable tells whether a connection can serve the next piece of work.
-func reusable(conn *pgx.Conn) bool {
+// isReusable reports whether a connection is open and outside a transaction.
+func isReusable(conn *pgx.Conn) bool {
 	const idle = 'I' // ReadyForQuery's status outside of any transaction
 	return !conn.IsClosed() && conn.PgConn().TxStatus() == idle
 }

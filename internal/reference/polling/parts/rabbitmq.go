@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	dialPatience = 500 * time.Millisecond
-	// heartbeat is the shortest that AMQP knows. A connection that is silent for
-	// some of them is dead.
+	dialTimeout = 500 * time.Millisecond
+	// heartbeat is the shortest interval that AMQP allows. A connection that misses several heartbeats counts as
+	// dead.
 	heartbeat = time.Second
-	// goodbye is how long the broker gets to answer that a connection may close.
-	goodbye = 50 * time.Millisecond
-	// routingKey is that of every event: queues are bound to all of them.
+	// closeTimeout is how long the broker has to confirm that a connection closes.
+	closeTimeout = 50 * time.Millisecond
+	// routingKey is used for every event. The queues are bound to all routing keys.
 	routingKey = "orders"
 )
 
-// mostAtOnce is how many events are published before the first confirm is waited for.
-const mostAtOnce = 10
+// maxUnconfirmed is how many events are published before the client waits for a confirm.
+const maxUnconfirmed = 10
 
 // rabbitSession is a connection to RabbitMQ with its one channel.
 type rabbitSession struct {
@@ -32,23 +32,23 @@ type rabbitSession struct {
 
 func dialRabbit(url string) (*rabbitSession, error) {
 	properties := amqp.NewConnectionProperties()
-	properties.SetClientConnectionName(instance())
-	conn, err := amqp.DialConfig(url, amqp.Config{Heartbeat: heartbeat, Dial: amqp.DefaultDial(dialPatience), Properties: properties})
+	properties.SetClientConnectionName(instanceName())
+	conn, err := amqp.DialConfig(url, amqp.Config{Heartbeat: heartbeat, Dial: amqp.DefaultDial(dialTimeout), Properties: properties})
 	if err != nil {
 		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)
 	}
 	channel, err := conn.Channel()
 	if err != nil {
-		_ = conn.CloseDeadline(time.Now().Add(goodbye))
+		_ = conn.CloseDeadline(time.Now().Add(closeTimeout))
 		return nil, fmt.Errorf("open a channel: %w", err)
 	}
 	return &rabbitSession{conn, channel}, nil
 }
 
-func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(goodbye)) }
+func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
 
-// rabbitClient publishes on a channel with confirms. A session that fails once is
-// replaced by a new one: what became of its messages nobody would tell.
+// rabbitClient publishes on a channel with publisher confirms. After any failure it replaces the session, because
+// the outcome of the session's messages is unknown.
 type rabbitClient struct {
 	url, exchange string
 
@@ -57,15 +57,15 @@ type rabbitClient struct {
 	returned chan amqp.Return
 }
 
-// openRabbit tries to connect, and leaves it to the first message if that fails.
+// openRabbit tries to connect. If that fails, the first publish tries again.
 func openRabbit(url, exchange string) *rabbitClient {
 	c := &rabbitClient{url: url, exchange: exchange}
 	_ = c.connect(context.Background())
 	return c
 }
 
-// connect makes sure of a session. Where that took all of the time, the session is left to the next
-// round: without it, a relay on a slow machine would connect for ever.
+// connect opens a session if there is none. If ctx ends meanwhile, the session is kept for the next round.
+// Otherwise a relay on a slow machine would do nothing but reconnect.
 func (c *rabbitClient) connect(ctx context.Context) error {
 	if c.session != nil {
 		return ctx.Err()
@@ -78,47 +78,46 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 		s.close()
 		return fmt.Errorf("ask for confirms: %w", err)
 	}
-	// The client gives a returned message here before it takes its confirm.
-	c.returned = s.channel.NotifyReturn(make(chan amqp.Return, mostAtOnce))
+	// The client library sends a returned message to this channel before it handles the message's confirm.
+	c.returned = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmed))
 	c.session = s
 	return ctx.Err()
 }
 
-// publish has the broker give back what no queue takes, which it would confirm and
-// forget.
+// publish sets the mandatory flag. Without that flag, RabbitMQ confirms and drops an event that no queue receives.
 func (c *rabbitClient) publish(ctx context.Context, eventID string, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
-	confirm, err := c.begin(ctx, eventID, data)
+	confirm, err := c.startPublish(ctx, eventID, data)
 	if err != nil {
 		return err
 	}
-	kept, err := confirm.WaitContext(ctx)
-	if err != nil || !kept {
-		c.drop()
+	confirmed, err := confirm.WaitContext(ctx)
+	if err != nil || !confirmed {
+		c.dropSession()
 		return errors.Join(err, errors.New("the broker did not confirm it"))
 	}
-	if len(c.givenBack()) > 0 {
+	if len(c.returnedEventIDs()) > 0 {
 		return ErrUnroutable
 	}
 	return nil
 }
 
-// begin sends an event, of which the broker is to tell what becomes.
-func (c *rabbitClient) begin(ctx context.Context, eventID string, data []byte) (*amqp.DeferredConfirmation, error) {
+// startPublish sends an event and returns its pending confirm.
+func (c *rabbitClient) startPublish(ctx context.Context, eventID string, data []byte) (*amqp.DeferredConfirmation, error) {
 	const mandatory, immediate = true, false
 	confirm, err := c.session.channel.PublishWithDeferredConfirmWithContext(ctx, c.exchange, routingKey, mandatory, immediate, rabbitMessage(eventID, data))
 	if err != nil {
-		c.drop()
+		c.dropSession()
 	}
 	return confirm, err
 }
 
-// publishAll sends all of the events before it waits for the first confirm. The broker may
-// confirm them in any order, several with one confirm, and some of them never.
+// publishAll sends all events before it waits for the first confirm. The broker may confirm them in any order,
+// several at once, or never.
 func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,25 +126,25 @@ func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused 
 	}
 	confirms := make([]*amqp.DeferredConfirmation, len(events))
 	for i, e := range events {
-		if confirms[i], err = c.begin(ctx, e.ID, e.Payload); err != nil {
+		if confirms[i], err = c.startPublish(ctx, e.ID, e.Payload); err != nil {
 			return nil, err
 		}
 	}
 	for i, confirm := range confirms {
-		if kept, err := confirm.WaitContext(ctx); err != nil || !kept {
+		if confirmed, err := confirm.WaitContext(ctx); err != nil || !confirmed {
 			refused = append(refused, events[i].ID)
 		}
 	}
 	unconfirmed := len(refused) > 0
-	refused = append(refused, c.givenBack()...)
+	refused = append(refused, c.returnedEventIDs()...)
 	if unconfirmed {
-		c.drop()
+		c.dropSession()
 	}
 	return refused, nil
 }
 
-// givenBack are the events that no queue wanted, of those whose confirm has come.
-func (c *rabbitClient) givenBack() (ids []string) {
+// returnedEventIDs returns the ids of the confirmed events that no queue received.
+func (c *rabbitClient) returnedEventIDs() (ids []string) {
 	for {
 		select {
 		case r, open := <-c.returned:
@@ -167,24 +166,24 @@ func (c *rabbitClient) send(eventID string, data []byte) error {
 		return err
 	}
 	if err := c.session.channel.Publish(c.exchange, routingKey, false, false, rabbitMessage(eventID, data)); err != nil {
-		c.drop()
+		c.dropSession()
 		return err
 	}
 	return nil
 }
 
-func (c *rabbitClient) drop() {
+func (c *rabbitClient) dropSession() {
 	c.session.close()
 	c.session = nil
 }
 
-func (c *rabbitClient) patience() time.Duration { return ackPatience }
+func (c *rabbitClient) publishTimeout() time.Duration { return ackTimeout }
 
 func (c *rabbitClient) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session != nil {
-		c.drop()
+		c.dropSession()
 	}
 }
 
@@ -192,7 +191,7 @@ func rabbitMessage(eventID string, data []byte) amqp.Publishing {
 	return amqp.Publishing{Headers: amqp.Table{EventIDHeader: eventID}, DeliveryMode: amqp.Persistent, ContentType: "application/json", Body: data}
 }
 
-// rabbitInbox is a durable queue, bound to the exchange by its consumer.
+// rabbitInbox reads a durable queue, which it declares and binds to the exchange.
 type rabbitInbox struct {
 	name, url, exchange string
 
@@ -236,7 +235,7 @@ func (i *rabbitInbox) subscribe() (err error) {
 		return fmt.Errorf("bind the queue to %s: %w", i.exchange, err)
 	}
 	if err := s.channel.Qos(10, 0, false); err != nil {
-		return fmt.Errorf("bound what is delivered at once: %w", err)
+		return fmt.Errorf("set the prefetch limit: %w", err)
 	}
 	const autoAck, noLocal = false, false
 	if i.deliveries, err = s.channel.Consume(i.name, "", autoAck, exclusive, noLocal, noWait, nil); err != nil {

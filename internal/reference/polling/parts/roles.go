@@ -9,7 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// TakeOrders is an app: it has place write each order of standard input, on a connection of a [Pool].
+// TakeOrders runs an app. It reads orders from standard input, and calls place for each order with a connection
+// from a [Pool].
 func TakeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Request) error) error {
 	var db Pool
 	defer db.Close()
@@ -21,7 +22,7 @@ func TakeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Requ
 	})
 }
 
-// Relay is a [Loop] during which the broker is open.
+// Relay opens the broker, runs [Loop], and closes the broker.
 func Relay(ctx context.Context, broker *Broker, step Step) error {
 	defer broker.Close()
 	if err := broker.Open(); err != nil {
@@ -30,24 +31,24 @@ func Relay(ctx context.Context, broker *Broker, step Step) error {
 	return Loop(ctx, step)
 }
 
-// consumers are the names under which events are applied.
-func consumers() []string { return []string{"kitchen", "billing"} }
+// consumerNames returns the names of the two consumers.
+func consumerNames() []string { return []string{"kitchen", "billing"} }
 
-// InboxStep is a [Step] of a consumer.
+// InboxStep is the [Step] of a consumer.
 type InboxStep func(ctx context.Context, conn *pgx.Conn, inbox *Inbox) (worked bool, err error)
 
-// Consume runs [Inbox.Loop] for each consumer, side by side.
+// Consume runs [Inbox.Loop] for each consumer, in parallel.
 func Consume(ctx context.Context, step InboxStep) error {
 	var running sync.WaitGroup
-	for _, name := range consumers() {
+	for _, name := range consumerNames() {
 		inbox := &Inbox{Name: name}
-		running.Go(func() { _ = inbox.Loop(ctx, step) }) // it ends with ctx alone
+		running.Go(func() { _ = inbox.Loop(ctx, step) }) // Loop returns only when ctx ends
 	}
 	running.Wait()
 	return nil
 }
 
-// Loop is a [Loop] at whose end the inbox is closed.
+// Loop runs [Loop] and then closes the inbox.
 func (i *Inbox) Loop(ctx context.Context, step InboxStep) error {
 	defer i.Close()
 	return Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return step(ctx, conn, i) })

@@ -11,65 +11,65 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// sqsConnect bounds the first calls of a process, after which it goes on without.
-const sqsConnect = 500 * time.Millisecond
+// sqsStartTimeout limits the attempt to create the queues when a process starts.
+const sqsStartTimeout = 500 * time.Millisecond
 
-// sqsQueues are clients of SQS and the queues that they have made.
+// sqsQueues is an SQS client with the URLs of the queues that it has created.
 type sqsQueues struct {
 	client *sqs.Client
 	topic  string
 
 	mu   sync.Mutex
-	urls map[string]string // by the consumer
+	urls map[string]string // by consumer name
 }
 
 func newSQSQueues(endpoint, topic string) *sqsQueues {
 	return &sqsQueues{topic: topic, urls: map[string]string{}, client: sqs.New(sqs.Options{
 		BaseEndpoint: aws.String(endpoint), Region: "us-east-1",
-		// An emulator takes any.
+		// The emulator accepts any credentials.
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: "outboxtest", SecretAccessKey: "outboxtest"}, nil
 		}),
-		RetryMaxAttempts: 1, // whoever asks tries again, at its next round
+		RetryMaxAttempts: 1, // the caller retries in its next round
 	})}
 }
 
-// of returns the URL of a consumer's queue, which is made if it is not there.
-func (q *sqsQueues) of(ctx context.Context, consumer string) (string, error) {
+// queueURL returns the URL of a consumer's queue, and creates the queue if it is missing.
+func (q *sqsQueues) queueURL(ctx context.Context, consumer string) (string, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if url, known := q.urls[consumer]; known {
 		return url, nil
 	}
-	made, err := q.client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: aws.String(q.topic + "_" + consumer)})
+	created, err := q.client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: aws.String(q.topic + "_" + consumer)})
 	if err != nil {
 		return "", fmt.Errorf("make the queue of %s: %w", consumer, err)
 	}
-	q.urls[consumer] = aws.ToString(made.QueueUrl)
+	q.urls[consumer] = aws.ToString(created.QueueUrl)
 	return q.urls[consumer], nil
 }
 
-// sqsClient sends each event to every consumer's queue: what one consumer has received from a
-// queue the others do not get, so each has a queue of its own.
+// sqsClient sends each event to every consumer's queue. Each consumer needs its own queue, because SQS gives a
+// message to only one receiver.
 type sqsClient struct{ *sqsQueues }
 
-// openSQS tries to make the queues, and leaves it to the first message if that fails.
+// openSQS tries to create the queues. If that fails, the first publish tries again.
 func openSQS(endpoint, topic string) sqsClient {
 	c := sqsClient{newSQSQueues(endpoint, topic)}
-	ctx, cancel := context.WithTimeout(context.Background(), sqsConnect)
+	ctx, cancel := context.WithTimeout(context.Background(), sqsStartTimeout)
 	defer cancel()
-	for _, consumer := range consumers() {
-		if _, err := c.of(ctx, consumer); err != nil {
+	for _, consumer := range consumerNames() {
+		if _, err := c.queueURL(ctx, consumer); err != nil {
 			break
 		}
 	}
 	return c
 }
 
-// publish returns nil when all queues have the event. After an error some may.
+// publish returns nil when all queues have the event. After an error, some queues may have it.
 func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) error {
-	for _, consumer := range consumers() {
-		url, err := c.of(ctx, consumer)
+	for _, consumer := range consumerNames() {
+		url, err := c.queueURL(ctx, consumer)
 		if err != nil {
 			return err
 		}
@@ -80,15 +80,15 @@ func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) err
 	return nil
 }
 
-// publishAll sends events with one request for each queue, and returns the ids of those that
-// a queue did not take though the request succeeded.
+// publishAll sends the events in one request for each queue. It returns the ids of the events that a queue refused
+// in a successful request.
 func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	entries := make([]types.SendMessageBatchRequestEntry, len(events))
 	for i, e := range events {
 		entries[i] = types.SendMessageBatchRequestEntry{Id: &events[i].ID, MessageBody: aws.String(string(e.Payload)), MessageAttributes: sqsHeader(e.ID)}
 	}
-	for _, consumer := range consumers() {
-		url, err := c.of(ctx, consumer)
+	for _, consumer := range consumerNames() {
+		url, err := c.queueURL(ctx, consumer)
 		if err != nil {
 			return nil, err
 		}
@@ -103,15 +103,15 @@ func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []st
 	return refused, nil
 }
 
-// send does not look at the answer: SQS has no way to send without one.
+// send ignores the response, because SQS cannot send without one.
 func (c sqsClient) send(eventID string, data []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), c.patience())
+	ctx, cancel := context.WithTimeout(context.Background(), c.publishTimeout())
 	defer cancel()
 	_ = c.publish(ctx, eventID, data)
 	return nil
 }
 
-func (c sqsClient) patience() time.Duration { return kafkaPatience } // there are two queues to ask
+func (c sqsClient) publishTimeout() time.Duration { return longAckTimeout } // a publish sends to two queues
 
 func (c sqsClient) close() {}
 

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// sqsPatience bounds a call beside what it waits for messages.
-	sqsPatience = time.Second
-	// sqsWait is how long a call waits for a message, and sqsHidden how long one that was
-	// received is hidden from others, both in seconds: SQS knows no less.
-	sqsWait   = 1
-	sqsHidden = 1
+	// sqsCallTimeout limits a call, in addition to the time that the call waits for messages.
+	sqsCallTimeout = time.Second
+	// sqsWaitSeconds is how long a call waits for a message. sqsVisibilitySeconds is how long a received message
+	// is hidden from other receivers. SQS allows no shorter times.
+	sqsWaitSeconds       = 1
+	sqsVisibilitySeconds = 1
 )
 
 // sqsInbox receives from the queue of one consumer.
@@ -27,14 +27,14 @@ type sqsInbox struct {
 }
 
 func (i sqsInbox) next(ctx context.Context) (Delivery, error) {
-	ctx, cancel := context.WithTimeout(ctx, sqsPatience+sqsWait*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, sqsCallTimeout+sqsWaitSeconds*time.Second)
 	defer cancel()
-	url, err := i.of(ctx, i.name)
+	url, err := i.queueURL(ctx, i.name)
 	if err != nil {
 		return nil, err
 	}
 	got, err := i.client.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
-		QueueUrl: &url, MaxNumberOfMessages: 1, WaitTimeSeconds: sqsWait, VisibilityTimeout: sqsHidden, MessageAttributeNames: []string{"All"},
+		QueueUrl: &url, MaxNumberOfMessages: 1, WaitTimeSeconds: sqsWaitSeconds, VisibilityTimeout: sqsVisibilitySeconds, MessageAttributeNames: []string{"All"},
 	})
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -62,7 +62,7 @@ func (d sqsDelivery) EventID() string {
 	return aws.ToString(d.message.MessageAttributes[EventIDHeader].StringValue)
 }
 
-// Number is made of the message's id, which is another one for each send.
+// Number is a hash of the SQS message id, which is different for each send.
 func (d sqsDelivery) Number() (uint64, error) {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(aws.ToString(d.message.MessageId)))
@@ -71,15 +71,15 @@ func (d sqsDelivery) Number() (uint64, error) {
 
 // Ack deletes the message.
 func (d sqsDelivery) Ack() error {
-	ctx, cancel := context.WithTimeout(context.Background(), sqsPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), sqsCallTimeout)
 	defer cancel()
 	_, err := d.client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: &d.queue, ReceiptHandle: d.message.ReceiptHandle})
 	return err
 }
 
-// Nak ends the time that the message is hidden.
+// Nak makes the message visible again at once.
 func (d sqsDelivery) Nak() error {
-	ctx, cancel := context.WithTimeout(context.Background(), sqsPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), sqsCallTimeout)
 	defer cancel()
 	_, err := d.client.ChangeMessageVisibility(ctx, &sqs.ChangeMessageVisibilityInput{QueueUrl: &d.queue, ReceiptHandle: d.message.ReceiptHandle})
 	return err

@@ -15,8 +15,8 @@ const (
 	OpAbort = "abort"
 )
 
-// longestLine bounds a request.
-const longestLine = 1 << 20
+// maxLineBytes limits the length of a request.
+const maxLineBytes = 1 << 20
 
 // Request is one line of the stdio protocol; see docs/stdio.md.
 type Request struct {
@@ -32,9 +32,9 @@ type answer struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Serve answers each request of in on out as soon as handle returns, so that
-// requests overlap and answers come out of order. It returns when in ends and
-// everything is answered, or with the first line that is no request.
+// Serve reads requests from in and handles them concurrently. It writes each answer to out as soon as handle
+// returns, so answers can come out of order. It returns after the last answer, when in ends or a line is not a
+// request.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context.Context, Request) error) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -43,10 +43,10 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context
 		line, _ := json.Marshal(a) // a number, a bool and a string always encode
 		writing.Lock()
 		defer writing.Unlock()
-		_, _ = out.Write(append(line, '\n')) // whoever asked is gone if this fails
+		_, _ = out.Write(append(line, '\n')) // a failure means that the harness is gone
 	}
 	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, longestLine)
+	lines.Buffer(nil, maxLineBytes)
 	for lines.Scan() {
 		var req Request
 		if err := json.Unmarshal(lines.Bytes(), &req); err != nil {

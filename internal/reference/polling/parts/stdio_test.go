@@ -63,7 +63,7 @@ func TestServeRefusesNoise(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "standard input") {
 		t.Errorf("a line that is no request: %v", err)
 	}
-	err = Serve(t.Context(), strings.NewReader(strings.Repeat("x", longestLine+1)), io.Discard, handle)
+	err = Serve(t.Context(), strings.NewReader(strings.Repeat("x", maxLineBytes+1)), io.Discard, handle)
 	if err == nil {
 		t.Error("an endless line was taken")
 	}

@@ -1,6 +1,6 @@
-// Package transactions is the relay of the polling outbox that publishes in transactions of
-// Kafka. Rows are marked when Kafka has committed theirs: before that it may abort it, though
-// it has acknowledged every event.
+// Package transactions is the relay of the polling outbox that publishes in Kafka transactions. It marks rows only
+// after Kafka has committed. Until then Kafka can still abort the transaction, even if it has acknowledged every
+// event.
 package transactions
 
 import (
@@ -12,8 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes what is in the outbox until ctx ends. It survives the loss
-// of either server and never exits for it.
+// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	defer r.kafka.Close()
@@ -21,17 +20,17 @@ func Relay(ctx context.Context) error {
 }
 
 type relay struct {
-	kafka  parts.KafkaTransaction
-	chores parts.Housekeeping
+	kafka        parts.KafkaTransaction
+	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch and tells whether there was one. The rows stay
-// locked until they are marked, so that no other relay publishes them meanwhile.
+// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
+// other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*parts.Patience)
 	defer cancel()
 
-	if err := r.chores.Do(ctx, conn); err != nil {
+	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
 	}
 	tx, err := conn.Begin(ctx)
@@ -56,14 +55,14 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	if err := r.kafka.Commit(ctx); err != nil {
 		return false, err
 	}
-	if err := finish(ctx, tx, batch); err != nil {
+	if err := markPublished(ctx, tx, batch); err != nil {
 		return false, err
 	}
 	return true, nil
 }
 
-// finish marks rows as published, which nobody sees before the commit.
-func finish(ctx context.Context, tx pgx.Tx, batch []parts.Event) error {
+// markPublished marks the rows as published and commits.
+func markPublished(ctx context.Context, tx pgx.Tx, batch []parts.Event) error {
 	var done []string
 	for _, event := range batch {
 		done = append(done, event.ID)
