@@ -90,7 +90,7 @@ func TestScriptsWithServers(t *testing.T) {
 // runScripts runs the .txtar files of a folder. In a script, `exits N outboxtest ...` runs the
 // command and checks its exit status. After that, stdout and stderr check what it printed.
 func runScripts(t *testing.T, dir string) {
-	shop, err := filepath.Abs("testdata/shop")
+	testdata, err := filepath.Abs("testdata")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,8 @@ func runScripts(t *testing.T, dir string) {
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HISTORIES", histories)
-			e.Setenv("SHOP", shop)
+			e.Setenv("SHOP", filepath.Join(testdata, "shop"))
+			e.Setenv("RELEASED", filepath.Join(testdata, "released"))
 			e.Setenv("DEAD_SERVER", deadServer)
 			e.Setenv("SCHEMA", schema)
 			e.Setenv("MANIFEST_SCHEMA", manifestSchema)

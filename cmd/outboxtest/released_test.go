@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,8 +14,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The files below testdata/released were written by the release that their folder names, and stay
-// as they are: what a release stored opens whole in every later one.
+// Each folder below testdata/released holds files that the named release wrote. Never change
+// those files: every later release must still read them.
 
 func released(t *testing.T, pattern string) []string {
 	t.Helper()
@@ -86,20 +87,41 @@ func TestReleasedHistoriesHaveTheirVerdicts(t *testing.T) {
 }
 
 func TestReleasedShardsAreJoined(t *testing.T) {
-	var parts []report.Result
-	paths := released(t, "shards/*.json")
-	for _, path := range paths {
-		part, err := report.ReadFile(path)
+	for release, want := range map[string]struct{ exercised, total int }{"63f6852": {20, 30}, "4e1c9be": {52, 132}} {
+		paths := []string{filepath.Join("testdata/released", release, "shards/1.json"), filepath.Join("testdata/released", release, "shards/2.json")}
+		var parts []report.Result
+		for _, path := range paths {
+			part, err := report.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			parts = append(parts, part)
+		}
+		whole, err := report.Merge(parts, paths)
 		if err != nil {
 			t.Fatal(err)
 		}
-		parts = append(parts, part)
+		if p := whole.Points; whole.Verdict != properties.Fail || p.Exercised != want.exercised || p.Total != want.total || len(whole.Why) > 0 {
+			t.Errorf("%s: the joined result is %s with %d of %d cells exercised, because of %q; want fail with %+v", release, whole.Verdict, p.Exercised, p.Total, whole.Why, want)
+		}
 	}
-	whole, err := report.Merge(parts, paths)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if p := whole.Points; whole.Verdict != properties.Fail || p.Exercised != 20 || p.Total != 30 || len(whole.Why) > 0 {
-		t.Errorf("the whole is %s with %d of %d cells exercised, because of %q; want fail with 20 of 30", whole.Verdict, p.Exercised, p.Total, whole.Why)
+}
+
+// A result that is read and written again must keep every key and every value.
+func TestReleasedResultsLoseNothing(t *testing.T) {
+	for _, path := range released(t, "result.json") {
+		var result report.Result
+		var stored, rewritten any
+		text := []byte(textOf(t, path))
+		if err := errors.Join(json.Unmarshal(text, &result), json.Unmarshal(text, &stored)); err != nil {
+			t.Fatal(err)
+		}
+		text, err := json.Marshal(result)
+		if err := errors.Join(err, json.Unmarshal(text, &rewritten)); err != nil {
+			t.Fatal(err)
+		}
+		if !reflect.DeepEqual(stored, rewritten) {
+			t.Errorf("%s became\n%s", path, text)
+		}
 	}
 }
