@@ -1,4 +1,4 @@
-// Package docs is not offered to other modules: it holds what the command hands out of the documentation.
+// Package docs embeds the documentation files that the command writes to disk. It is not offered to other modules.
 package docs
 
 import (

@@ -1,4 +1,4 @@
-# The order did not commit, and its app died before it knew.
+# The order does not commit, and the app dies before it learns the result.
 version: 1
 target: polling
 workload:

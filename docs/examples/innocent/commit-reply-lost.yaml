@@ -1,4 +1,4 @@
-# The order committed, and its app died before it knew.
+# The order commits, and the app dies before it learns the result.
 version: 1
 target: polling
 workload:

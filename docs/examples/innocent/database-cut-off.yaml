@@ -1,5 +1,5 @@
 # The app refuses an order because its own database was cut off, while the
-# broker is away as well.
+# broker is also unreachable.
 version: 1
 target: polling
 replicas: 1

@@ -1,5 +1,5 @@
-# Two orders of one customer, and the lower id commits later: the events come out
-# of order. polling documents no ordering.
+# One customer places two orders, and the lower id commits later, so the events arrive
+# out of order. The target polling guarantees no order.
 version: 1
 target: polling
 replicas: 2

@@ -1,4 +1,4 @@
-# A relay dies with a batch half published; the other one publishes it again.
+# A relay dies after it has published half of a batch, and the other relay publishes the batch again.
 version: 1
 target: polling
 pace: batch

@@ -1,4 +1,4 @@
-# The business rolls an order back, and the reply to that is lost.
+# The app rolls an order back, and the reply to the rollback is lost.
 version: 1
 target: polling
 workload:

@@ -1,4 +1,4 @@
-# This job fails unless every shard of shards.yaml is there and has passed.
+# This job fails unless every shard of shards.yaml has a result and has passed.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: outboxtest-join}

@@ -1,4 +1,4 @@
-# A campaign on four pods. docs/ci.md says what the image and the claim have to be.
+# This job runs a sweep on four pods. docs/ci.md describes the required image and volume claim.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: outboxtest-shards}
@@ -17,7 +17,7 @@ spec:
           image: my-outbox-test
           env: [{name: RESULTS, value: /results}]
           command: [sh, -c]
-          # A verdict is no reason to start the pod again: the joining job tells it.
+          # A verdict must not restart the pod. The job in join.yaml reports the verdict.
           args:
             - |
               shard=$((JOB_COMPLETION_INDEX + 1))

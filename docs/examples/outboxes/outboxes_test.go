@@ -1,4 +1,4 @@
-// Package outboxes_test keeps the manifests of the examples sound.
+// Package outboxes_test checks that the example manifests are valid.
 package outboxes_test
 
 import (

@@ -1,7 +1,7 @@
 # consumer: MODE good | ackfirst | memory
 import asyncio, os, sys, json
 import nats, psycopg
-# Without these a connection that falls silent is waited on for hours.
+# Without these settings, the client waits for hours on a silent connection.
 NOTICE = dict(keepalives_idle=2, keepalives_interval=1, tcp_user_timeout=4000)
 MODE = os.environ.get("MODE", "good"); NAME = os.environ.get("NAME", "billing")
 ACKWAIT = os.environ.get("ACKWAIT")

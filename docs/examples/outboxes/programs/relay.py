@@ -1,7 +1,7 @@
 # relay: MODE lease | lease-stuck | delete-first | delete-after | async-acks | async-mark-early | random-id
 import asyncio, os, sys, json, uuid, socket
 import nats, psycopg
-# Without these a connection that falls silent is waited on for hours.
+# Without these settings, the client waits for hours on a silent connection.
 NOTICE = dict(keepalives_idle=2, keepalives_interval=1, tcp_user_timeout=4000)
 MODE = os.environ["MODE"]; ME = f"{os.getpid()}-{uuid.uuid4().hex[:6]}"
 TOPIC = os.environ["OUTBOXTEST_TOPIC"]

@@ -1,4 +1,4 @@
-# The relay has published and dies before anybody knows: the event goes out again.
+# The relay dies after it has published and before it marks the row, so the event is published again.
 version: 1
 replicas: 1
 workload:
