@@ -72,13 +72,13 @@ func (ix *index) drained(order string) string {
 		switch short := outlook.Shortfall(); {
 		case p.Time <= 0:
 			return "the target promises no time for its drain"
-		case short == history.ShortWait && len(ix.stalls) > 0:
+		case short == history.ShortSinceHealthy && len(ix.stalls) > 0:
 			return unspent + " " + sinceStall
-		case short == history.ShortWait:
+		case short == history.ShortSinceHealthy:
 			return unspent
-		case short == history.ShortArrived:
+		case short == history.ShortSinceStart:
 			return unspent + " " + sinceArrived
-		case short == history.ShortReconnected:
+		case short == history.ShortSinceReconnect:
 			return unspent + " " + sinceReconnected
 		}
 	case BasisComplete:

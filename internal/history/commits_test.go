@@ -6,7 +6,7 @@ import (
 )
 
 // The request of a commit is the one that was under way when the server made it.
-func TestCommittedBy(t *testing.T) {
+func TestAttribute(t *testing.T) {
 	var h []Event
 	wire := func(at int, link, what, label string, conn int, exchange uint64) {
 		h = append(h, Event{Seq: len(h) + 1, At: time.Duration(at), Kind: KindWire, Wire: &Wire{Link: link, What: what, Label: label, Conn: conn, Exchange: exchange}})
@@ -25,10 +25,10 @@ func TestCommittedBy(t *testing.T) {
 	wire(60, app, WireRequest, "commit prepared", 1, 2) // never answered
 	commits := []Commit{{At: 5}, {At: 35, Rows: []Changed{{Orders: []string{"o1"}}}}, {At: 45}, {At: 55}, {At: 70}, {At: 80}}
 	want := []string{"", "select v", "update outbox", "delete outbox", "commit prepared", ""}
-	for i, x := range CommittedBy(h, commits) {
+	for i, commit := range NewView(h).Attribute(commits) {
 		got := ""
-		if x.Request != nil {
-			got = x.Request.Wire.Label
+		if commit.By.Request != nil {
+			got = commit.By.Request.Wire.Label
 		}
 		if got != want[i] {
 			t.Errorf("the commit at %v is by %q, want %q", commits[i].At, got, want[i])

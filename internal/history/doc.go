@@ -1,4 +1,4 @@
-// Package history is what was observed in one trial, and what can be read off it without
-// judging: its types, its file, and the times that count for a process. What it has for
-// programs outside is offered by the package properties.
+// Package history defines the record of one trial: its events, and the file that holds them. [View] sorts a
+// history by subject for all its readers. The package also measures how long a process has had to do its work. It
+// judges nothing. The package properties exports the types that other programs need.
 package history

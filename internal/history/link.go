@@ -1,8 +1,9 @@
 package history
 
 import (
-	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
 )
 
 // InstanceOf returns relay.0 for relay.0/postgres and for relay.0.
@@ -11,20 +12,19 @@ func InstanceOf(link string) string {
 	return instance
 }
 
-// RoleOf returns relay for relay.0/postgres and for relay.0.
-func RoleOf(link string) string {
+// TypedRoleOf returns relay for relay.0/postgres and for relay.0.
+func TypedRoleOf(link string) faults.Role {
 	role, _, _ := strings.Cut(InstanceOf(link), ".")
-	return role
+	return faults.Role(role)
 }
 
-// ServerOf returns postgres for relay.0/postgres, and nothing for relay.0.
-func ServerOf(link string) string {
+// TypedServerOf returns postgres for relay.0/postgres, and "" for relay.0.
+func TypedServerOf(link string) faults.Server {
 	_, server, _ := strings.Cut(link, "/")
-	return server
+	return faults.Server(server)
 }
 
-// MakesSlot reports whether an exchange by its label makes a replication slot.
-func MakesSlot(label string) bool {
-	return slices.ContainsFunc([]string{"create_replication_slot", "create_logical_replication_slot", "copy_logical_replication_slot"},
-		func(command string) bool { return strings.Contains(label, command) })
+// Joins reports whether the link connects an instance of the role to the server.
+func Joins(link string, role faults.Role, server faults.Server) bool {
+	return TypedRoleOf(link) == role && TypedServerOf(link) == server
 }

@@ -1,56 +1,66 @@
 package history
 
-import "time"
+import (
+	"time"
 
-// Outlook is a wait for the outbox at one of its moments. A trial asks it whether to wait on, and the
-// rules ask it again when they judge, so that no wait ends on evidence which the rules do not take.
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// Outlook is the state of a wait for the outbox at one moment. A trial uses it to decide whether
+// to go on waiting, and the rules use it again when they judge. So a wait never ends on evidence
+// that the rules would reject.
 type Outlook struct {
 	// Events are the history until At.
 	Events []Event
 	Stalls []Stall
 	At     time.Duration
-	// Publisher is the role that takes the outbox to the broker, and Promise is its promise.
+	// Publisher is the role that publishes the events, and Promise is its delivery deadline.
 	Publisher string
 	Promise   Promise
-	// Waited is how long everything has been healthy, and Polls counts the idle polls of that time.
+	// Waited is how long everything has been healthy. Polls counts the idle polls in that time.
 	Waited time.Duration
 	Polls  int
-	// Margin is how much later the wait may begin for who counts back from its end.
+	// Margin allows for the rules, which count back from the end of the wait and may therefore
+	// take its start to be later by this much.
 	Margin time.Duration
 }
 
-// Shortfall is what keeps a missing event from being a lost one.
+// Shortfall is a reason why a missing event cannot be called lost yet.
 type Shortfall int
 
-// The shortfalls. Each is a time or a number that has not come to ten times the promise.
+// Each shortfall names a period that is still shorter than ten times the delivery deadline.
 const (
-	NoShortfall      Shortfall = iota
-	ShortWait                  // in good health
-	ShortArrived               // see [Arrived]
-	ShortReconnected           // see [Reconnected]
+	NoShortfall         Shortfall = iota
+	ShortSinceHealthy             // since everything became healthy
+	ShortSinceStart               // since the publishers started and connected
+	ShortSinceReconnect           // since the publishers reconnected after a fault
 )
 
-// Shortfall tells what ten times the promise still lacks.
+// Shortfall tells which period is still shorter than ten times the delivery deadline.
 func (o Outlook) Shortfall() Shortfall {
 	switch p := o.Promise; {
-	case o.Waited/10 < p.Time, o.Polls/10 < p.Polls && !o.fellSilent() && !o.wentRound():
-		return ShortWait
+	case o.Waited/10 < p.Time, o.Polls/10 < p.Polls && !o.stoppedPolling() && !o.polledEnough():
+		return ShortSinceHealthy
 	case o.Arrived()/10 < p.Time:
-		return ShortArrived
-	case Reconnected(o.Events, o.Stalls, o.Publisher, o.At)/10 < p.Time:
-		return ShortReconnected
+		return ShortSinceStart
+	case timeSinceReconnect(o.Events, o.Stalls, faults.Role(o.Publisher), o.At)/10 < p.Time:
+		return ShortSinceReconnect
 	}
 	return NoShortfall
 }
 
-// Arrived is how long all publishers have been at work since they were started.
-func (o Outlook) Arrived() time.Duration { return Arrived(o.Events, o.Stalls, o.Publisher, o.At) }
-
-func (o Outlook) fellSilent() bool {
-	return o.Waited >= SilentLeast && FellSilent(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
+// Arrived returns how long all publishers have been at work since they were started.
+func (o Outlook) Arrived() time.Duration {
+	return TimeAtWork(o.Events, o.Stalls, faults.Role(o.Publisher), o.At)
 }
 
-func (o Outlook) wentRound() bool {
-	from := func(at time.Duration) bool { return WentRound(o.Events, o.Publisher, o.Promise, at, o.At) }
-	return from(o.At-o.Waited) && (o.Margin == 0 || from(o.At-o.Waited+o.Margin))
+func (o Outlook) stoppedPolling() bool {
+	return o.Waited >= SilentLeast && stoppedPolling(o.Events, o.Stalls, faults.Role(o.Publisher), o.Promise, o.At)
+}
+
+func (o Outlook) polledEnough() bool {
+	since := func(from time.Duration) bool {
+		return polledEnough(o.Events, faults.Role(o.Publisher), o.Promise, from, o.At)
+	}
+	return since(o.At-o.Waited) && (o.Margin == 0 || since(o.At-o.Waited+o.Margin))
 }

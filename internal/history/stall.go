@@ -5,20 +5,18 @@ import (
 	"time"
 )
 
-// StallLeast is how long the harness may go without a turn of its own on a busy
-// machine. Where it had none for longer, neither may the target have had one:
-// the machine stood still, or the harness with the proxies between the target and
-// its servers.
+// StallLeast is the longest pause of the harness that is normal on a busy machine. During a longer pause the
+// target may have been unable to work, too: either the whole machine stood still, or the proxies did.
 const StallLeast = 2 * time.Second
 
-// Stall is a time in which the harness, waiting for the outbox, had no turn.
+// Stall is a period in which the harness did not run while it waited for the outbox.
 type Stall struct {
-	// From is the time of the last turn before it, since the trial began.
+	// From is when the harness last ran before the stall, counted from the start of the trial.
 	From time.Duration `json:"from_ns"`
 	For  time.Duration `json:"for_ns"`
 }
 
-// End is when the harness had a turn again. It never wraps around.
+// End returns when the harness ran again. The sum never overflows.
 func (s Stall) End() time.Duration {
 	if s.For > 0 && s.From > math.MaxInt64-s.For {
 		return math.MaxInt64
@@ -26,24 +24,22 @@ func (s Stall) End() time.Duration {
 	return s.From + s.For
 }
 
-// Turns finds the stalls of one who takes turns. The zero value has had none.
+// Turns finds stalls from the ticks of a loop. The zero value is ready to use.
 type Turns struct {
-	last  time.Duration
-	begun bool
+	last    time.Duration
+	started bool
 }
 
-// Turn takes a turn, at a time since the trial began, and reports whether the
-// harness stood still before it.
+// Turn records a tick at a time since the trial began. It reports whether the harness stalled before this tick.
 func (t *Turns) Turn(now time.Duration) (Stall, bool) {
 	s := Stall{From: t.last, For: now - t.last}
-	stood := t.begun && s.For > StallLeast
-	t.last, t.begun = now, true
-	return s, stood
+	stalled := t.started && s.For > StallLeast
+	t.last, t.started = now, true
+	return s, stalled
 }
 
-// Waited is how much of the time from one moment of a trial to another counts
-// against the target: a stall ends what was waited until then, and what counts
-// begins anew with its end.
+// Waited returns how much of the time between two moments counts against the target. The count starts over at the
+// end of each stall.
 func Waited(stalls []Stall, from, until time.Duration) time.Duration {
 	for _, s := range stalls {
 		if s.From < until {

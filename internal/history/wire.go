@@ -6,68 +6,74 @@ const (
 	WireClose    = "close"    // a connection ended
 	WireRequest  = "request"  // a request was delivered to the server
 	WireReply    = "reply"    // a reply was delivered to the client
-	WireOneWay   = "one-way"  // a message that nothing confirms was delivered
-	WirePush     = "push"     // a server's own message was delivered to the client
+	WireOneWay   = "one-way"  // a message that gets no reply was delivered
+	WirePush     = "push"     // a message that the server sent unasked was delivered to the client
 	WireHeld     = "held"     // a request, reply or message is kept at the proxy
-	WireReleased = "released" // what was held goes on
-	WireDropped  = "dropped"  // what was held will never arrive
-	WireAnswered = "answered" // the server replied and the reply is withheld
+	WireReleased = "released" // a held message goes on
+	WireDropped  = "dropped"  // a held message will never arrive
+	WireAnswered = "answered" // the server replied, and the proxy withholds the reply
 	WireOpaque   = "opaque"   // the codec cannot read this connection any more: Error says why
 )
 
-// Wire is one thing that passed, or was kept from passing, on a link.
+// The values of [Wire.Ended].
+const (
+	EndedCommit   = "commit"
+	EndedRollback = "rollback"
+)
+
+// Wire is one thing that a proxy forwarded, held or dropped on a link.
 type Wire struct {
 	Link string `json:"link"` // relay.0/postgres
 	Conn int    `json:"conn"` // numbers the connections of the trial
 	What string `json:"what"`
 	// Exchange numbers the exchanges of the connection; 0 for open and close.
 	Exchange uint64 `json:"exchange,omitempty"`
-	// Label is the exchange's label, with the suffix " idle" when it touched
-	// nothing; N is its occurrence on the link.
+	// Label names the exchange. It has the suffix " idle" if the exchange touched nothing. N counts the exchanges
+	// with this label on the link.
 	Label string `json:"label,omitempty"`
 	N     int    `json:"n,omitempty"`
-	// On a reply, and on an answered one:
+	// The next four fields are set on a reply, whether it was delivered or withheld.
 	Ended string `json:"ended,omitempty"` // commit or rollback: a transaction ended with it
 	Write bool   `json:"write,omitempty"`
 	Rows  int64  `json:"rows,omitempty"`
 	Error string `json:"error,omitempty"`
-	// On a broker's message: the order and the event id read from it by the
-	// manifest's rules, and the broker's position where it is told. More are the
-	// other events of a message that holds several; see [Wire.Carried].
+	// Order and EventID are what the manifest's rules read from a message of the broker. More are the other events
+	// of a message that holds several; see [Wire.Carried]. Position is the message's position, if the broker
+	// reports one.
 	Order    string    `json:"order,omitempty"`
 	EventID  string    `json:"event_id,omitempty"`
 	More     []Carried `json:"more,omitempty"`
 	Position uint64    `json:"position,omitempty"`
 	Consumer string    `json:"consumer,omitempty"`
-	// Tag numbers a delivery on its connection, and is on what the consumer says of it,
-	// where the broker tells no position.
+	// Tag numbers a delivery on its connection, if the broker reports no position. The consumer's acknowledgement
+	// has the same tag.
 	Tag uint64 `json:"tag,omitempty"`
 	// Stored is the [Message.Stored] with which the broker acknowledged a publish.
 	Stored string `json:"stored,omitempty"`
-	// Transaction is that of a broker's client, as it calls it, to which a publish belongs
-	// or which ends. The broker shows nothing of it before its commit.
+	// Transaction is the client's name for the broker transaction that a publish belongs to, or that this exchange
+	// ends. The broker shows no message of a transaction before its commit.
 	Transaction string `json:"transaction,omitempty"`
-	// Batch is on a publish that is part of one, and on what the broker says of such publishes.
+	// Batch is set on a publish that is part of a batch, and on the broker's report about such publishes.
 	Batch *Batch `json:"batch,omitempty"`
-	// On a stream of replication: Slot on the reply with which it begins. On WAL data
-	// with a row the orders that the row names, and as Position where its transaction
-	// committed; on a status as Position up to where the client has everything, so
-	// that the server may forget it. Unread says why nothing more is told of it.
+	// The last three fields belong to a replication stream. Slot is set on the reply that starts the stream. On
+	// WAL data, Orders are the orders that the row names, and Position is where its transaction committed. On a
+	// status update, Position is what the client confirms, so that the server may discard the WAL before it.
+	// Unread says why the rest of the stream cannot be read.
 	Slot   string   `json:"slot,omitempty"`
 	Orders []string `json:"orders,omitempty"`
 	Unread string   `json:"unread,omitempty"`
 }
 
-// Batch names messages of a batch of JetStream. The answer to one of them promises only what its
-// own Batch says.
+// Batch names some messages of a JetStream batch. A reply to one of the messages confirms only the messages that
+// the reply's own Batch names.
 type Batch struct {
 	// ID is what the client calls the batch.
 	ID string `json:"id"`
-	// First and Last are numbers within the batch. On a publish both are its own. On what the
-	// server says they span the messages that it has stored or, with an error, has not.
+	// First and Last are numbers within the batch. On a publish, both are the number of that message. On a report
+	// of the server, they span the messages that it has stored, or that it has refused with an error.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
-	// Key on a publish is the id by which the broker finds repeats.
+	// Key is the id by which the broker detects duplicates. It is set on a publish.
 	Key string `json:"key,omitempty"`
 }
 
@@ -77,8 +83,7 @@ type Carried struct {
 	EventID string `json:"event_id,omitempty"`
 }
 
-// Carried lists the events that were read from the message, in a list of its
-// own.
+// Carried returns a new list of the events that were read from the message.
 func (w *Wire) Carried() []Carried {
 	first := Carried{Order: w.Order, EventID: w.EventID}
 	if first == (Carried{}) && len(w.More) == 0 {
@@ -87,7 +92,7 @@ func (w *Wire) Carried() []Carried {
 	return append([]Carried{first}, w.More...)
 }
 
-// Carry makes these the events of the message.
+// Carry sets the events of the message.
 func (w *Wire) Carry(events []Carried) {
 	w.Order, w.EventID, w.More = "", "", nil
 	if len(events) > 0 {

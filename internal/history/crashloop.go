@@ -2,23 +2,23 @@ package history
 
 import "time"
 
-// CrashLoop is a row of lives of one instance that each ended by itself.
+// CrashLoop is a series of runs of one instance in which the process exited by itself each time.
 type CrashLoop struct {
 	Exits int
-	// Time is from the first exit to the last, and Status is how the last life ended.
+	// Time runs from the first exit to the last. Status is how the last run ended.
 	Time   time.Duration
 	Status string
 }
 
-// CrashLoopOf is the row of an instance since anything happened that may end it, or that shows that the
-// system gets on: a fault or its end, an order, an effect. A stall of the harness ends a row, too.
+// CrashLoopOf returns the instance's current series of exits. A series starts over at every event that may end the
+// loop or that shows progress: a fault, a heal, an answered order, an effect, or a stall of the harness.
 func CrashLoopOf(h []Event, instance string) (loop CrashLoop) {
 	var first time.Duration
 	for _, e := range h {
 		switch {
 		case e.Fault != nil, e.Answer != nil, e.Stall != nil, e.Ledger != nil && e.Ledger.Name == LedgerApplied:
 			loop = CrashLoop{}
-		case e.Process != nil && e.Process.Instance == instance && e.Process.What == "exited":
+		case e.Process != nil && e.Process.Instance == instance && e.Process.What == ProcessExited:
 			if loop.Exits == 0 {
 				first = e.At
 			}

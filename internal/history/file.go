@@ -13,16 +13,16 @@ import (
 // its newline.
 const MaxLine = 8 << 20
 
-// Read reads a history, one JSON object a line, and owns nothing of r. It is
-// strict: an unknown key, another version, a gap in the numbering, a line
-// without the payload of its kind or longer than [MaxLine] is an error that
-// names the line and the mend. A history that stops early is read as far as it
-// goes: [Judge] says what that means.
+// Read reads a history with one JSON object on each line. It does not close r.
+//
+// Read is strict. It refuses an unknown key, another version, a gap in the numbering, a line without the payload
+// of its kind, and a line longer than [MaxLine]. The error names the line and the fix. A history that stops early
+// is read as far as it goes.
 func Read(r io.Reader) ([]Event, error) {
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, MaxLine+len("\n"))
 	var h []Event
-	// After an error of r the scanner still hands out the line that it cut short.
+	// After a read error, the scanner still returns the incomplete last line.
 	for in.Scan() && in.Err() == nil {
 		e, err := parseLine(in.Bytes(), len(h)+1)
 		if err != nil {
@@ -46,8 +46,8 @@ func parseLine(line []byte, n int) (Event, error) {
 		return Event{}, errors.New("empty; remove it, a history has one JSON object a line")
 	}
 	if n == 1 {
-		// A later version may have keys that this one does not know: the
-		// version is the better complaint.
+		// A later version may have keys that this one does not know. Check the version first, because that error
+		// is more helpful.
 		var first struct {
 			Trial *struct {
 				Version int `json:"version"`
@@ -78,7 +78,7 @@ func parseLine(line []byte, n int) (Event, error) {
 	return e, nil
 }
 
-// Shape reports an event that does not carry exactly the payload of its kind.
+// Shape returns an error unless the event carries exactly the payload of its kind.
 func Shape(e Event) error {
 	payloads := []struct {
 		kind    Kind
@@ -113,8 +113,8 @@ func Shape(e Event) error {
 	return nil
 }
 
-// Write writes a history as [Read] reads it. An event that Read would refuse
-// is an error, and so is a failing w; what was written until then stays.
+// Write writes a history in the format that [Read] reads. It returns an error for an event that Read would refuse,
+// and if w fails. The lines written until then stay in w.
 func Write(w io.Writer, h []Event) error {
 	out := bufio.NewWriter(w)
 	var line bytes.Buffer

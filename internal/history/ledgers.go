@@ -1,0 +1,137 @@
+package history
+
+// The ledgers, for [Ledger.Name].
+const (
+	LedgerCommitted = "committed" // the rows of the manifest's committed query
+	LedgerLog       = "log"       // the broker's whole log, up to a marker
+	LedgerApplied   = "applied"   // the effects, by event id and consumer
+	LedgerPending   = "pending"   // the manifest's pending query
+	LedgerBroker    = "broker"    // what the broker still holds for each consumer
+	LedgerBackends  = "backends"  // connections to the servers that bypass the proxies
+	LedgerSlots     = "slots"     // the replication slots of the trial's database
+	LedgerCommits   = "commits"   // the committed transactions, read from the log of Postgres
+)
+
+// Ledger is one reading of one ledger. Final marks the readings that are made after every process has stopped and
+// every transaction has ended.
+type Ledger struct {
+	Name      string    `json:"name"`
+	Final     bool      `json:"final,omitempty"`
+	Committed []Row     `json:"committed,omitempty"`
+	Log       []Message `json:"log,omitempty"`
+	Applied   []Effect  `json:"applied,omitempty"`
+	Pending   *int64    `json:"pending,omitempty"`
+	Broker    []Backlog `json:"broker,omitempty"`
+	// Bypassed are the connections to a server that bypass the proxies.
+	Bypassed []string `json:"bypassed,omitempty"`
+	// Missing counts the positions that the log once had and no longer holds.
+	Missing int `json:"missing,omitempty"`
+	// Open means that a client had an open transaction at the broker. Such a transaction may hide messages of the
+	// log until it ends.
+	Open bool `json:"open,omitempty"`
+	// Unroutable are the events that the broker accepted but had no queue for. No reader of the log will ever see
+	// them.
+	Unroutable []Message `json:"unroutable,omitempty"`
+	// Other counts the messages of the log that are not events according to the manifest's event.when.
+	Other int `json:"other,omitempty"`
+	// Slots are the replication slots. Written is the WAL position up to which the harness has written to its own
+	// database on the same server. Unread says why the slots, or the commits, could not be read.
+	Slots   []Slot `json:"slots,omitempty"`
+	Written uint64 `json:"written,omitempty"`
+	Unread  string `json:"unread,omitempty"`
+	// Holders are the transactions that have been open since the first reading of the slots. Checkpointed means
+	// that every slot has confirmed checkpoints since then. Its restart position has therefore advanced as far as
+	// the open transactions allow.
+	Holders      []Holder `json:"holders,omitempty"`
+	Checkpointed bool     `json:"checkpointed,omitempty"`
+	// Commits are in the order in which they became visible.
+	Commits []Commit `json:"commits,omitempty"`
+}
+
+// Slot is a replication slot. Its positions are WAL positions, or 0 if the server reports none.
+type Slot struct {
+	Name string `json:"name"`
+	// Active means that a client streams from the slot.
+	Active bool `json:"active,omitempty"`
+	// Confirmed is the position up to which the client has confirmed everything.
+	Confirmed uint64 `json:"confirmed,omitempty"`
+	// Restart is the position from which the server keeps WAL for the slot, or 0 if it keeps none. Retained is the
+	// size of that WAL in bytes.
+	Restart  uint64 `json:"restart,omitempty"`
+	Retained int64  `json:"retained,omitempty"`
+}
+
+// Holder is an open transaction that may force the slots to keep WAL.
+type Holder struct {
+	// ID is the transaction id.
+	ID string `json:"id"`
+	// Foreign means that the transaction belongs to another database or to the server itself.
+	Foreign bool `json:"foreign,omitempty"`
+	// Prepared means that the transaction waits for the second phase of its commit.
+	Prepared bool `json:"prepared,omitempty"`
+	// Tables are the tables on which the transaction holds more than a read lock.
+	Tables string `json:"tables,omitempty"`
+}
+
+// Row is a committed order: the harness's token and the row's own id.
+type Row struct {
+	Order string `json:"order"`
+	ID    string `json:"id,omitempty"`
+}
+
+// Message is one event of the broker's log. Order is empty if the manifest's rule found no order in the message.
+// Unread then says why.
+type Message struct {
+	Position uint64 `json:"position"`
+	// Part numbers the events of a message that holds several, from 0.
+	Part    int    `json:"part,omitempty"`
+	Order   string `json:"order,omitempty"`
+	EventID string `json:"event_id,omitempty"`
+	Key     string `json:"key,omitempty"`
+	// Partition is the part of the log within which the broker keeps messages in order. It is empty if the broker
+	// keeps the whole log in order.
+	Partition string `json:"partition,omitempty"`
+	// Stored is the broker's own name for the message, if the broker has no single sequence of positions. For
+	// Kafka it is the partition and the offset, as in orders-0@41. For SQS it is the message id.
+	Stored string `json:"stored,omitempty"`
+	// Sequence is the number that the event itself carries to give its place among the events of its order or key.
+	Sequence string `json:"sequence,omitempty"`
+	// Content is a digest of the message without its ids and times. It is empty if the message holds several
+	// events.
+	Content string `json:"content,omitempty"`
+	Unread  string `json:"unread,omitempty"`
+}
+
+// Effect counts how often a consumer applied an event.
+type Effect struct {
+	EventID  string `json:"event_id"`
+	Consumer string `json:"consumer"`
+	Count    int    `json:"count"`
+}
+
+// Effects counts how often a consumer applied an event, according to a reading of the applied ledger.
+func Effects(applied []Effect, eventID, consumer string) (n int) {
+	for _, e := range applied {
+		if e.EventID == eventID && e.Consumer == consumer {
+			n += e.Count
+		}
+	}
+	return n
+}
+
+// Backlog is what the broker still holds for one consumer. Pending messages are not delivered yet. Unacked
+// messages are delivered but not acknowledged.
+type Backlog struct {
+	Consumer string `json:"consumer"`
+	Pending  int64  `json:"pending"`
+	Unacked  int64  `json:"unacked"`
+	// PassedOver counts the messages that the consumer has skipped. Its process died before it committed an
+	// offset, and without an offset it is configured to start at the newest message.
+	PassedOver int64 `json:"passed_over,omitempty"`
+	// Abandoned means that nobody will ever consume this backlog. It belonged to a process that died, and the new
+	// process has created a new consumer.
+	Abandoned bool `json:"abandoned,omitempty"`
+}
+
+// Holds reports whether the broker holds a message that a consumer may still take.
+func (b Backlog) Holds() bool { return !b.Abandoned && (b.Pending != 0 || b.Unacked != 0) }

@@ -1,0 +1,86 @@
+package history
+
+import (
+	"maps"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// AbsentMost is how long a started process may take to connect to a server before the harness assumes that it
+// never will. On a loaded machine, a start takes many times longer than usual.
+const AbsentMost = 30 * time.Second
+
+// TimeAtWork returns how long all running processes of a role had been at work at a moment of the history. A process
+// is at work from its first connection to a server.
+//
+// A start can take longer than the delivery deadline, for example when it loads large libraries. An event that is
+// missing during the start is not lost. A process that does not connect counts as at work, and idle, after
+// [MaxAbsence] or after ten times the slowest earlier start, whichever is longer.
+func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) time.Duration {
+	type life struct {
+		started, connected time.Duration
+		atWork             bool
+	}
+	lives := map[string]*life{}
+	startTimeout := AbsentMost
+	for _, e := range h {
+		if e.At > at {
+			break
+		}
+		switch p, w := e.Process, e.Wire; {
+		case p != nil && TypedRoleOf(p.Instance) == role && p.What == ProcessStarted:
+			lives[p.Instance] = &life{started: e.At}
+		case p != nil && p.Ended():
+			delete(lives, p.Instance)
+		case w != nil && (w.What == WireOpen || w.What == WireRequest || w.What == WireOneWay):
+			if l := lives[InstanceOf(w.Link)]; l != nil && !l.atWork {
+				l.atWork, l.connected = true, e.At
+				startTimeout = max(startTimeout, 10*(e.At-l.started))
+			}
+		}
+	}
+	shortest := at
+	for _, l := range lives {
+		if l.atWork {
+			shortest = min(shortest, Waited(stalls, l.connected, at))
+		} else {
+			shortest = min(shortest, max(0, Waited(stalls, l.started, at)-startTimeout))
+		}
+	}
+	return shortest
+}
+
+// timeSinceReconnect returns how long all running processes of a role had been getting replies again, on the links that
+// faults had broken.
+//
+// A client may wait twenty or thirty seconds for the rest of a broken handshake. An event that is missing during
+// that wait is not lost. A process that has no reply [MaxAbsence] after the end of the fault is assumed to have
+// given up then.
+func timeSinceReconnect(h []Event, stalls []Stall, role faults.Role, at time.Duration) time.Duration {
+	broken := map[string]time.Duration{} // by link: the time of its last fault event
+	lastReconnect := time.Duration(0)
+	for _, e := range h {
+		if e.At > at {
+			break
+		}
+		switch f, p, w := e.Fault, e.Process, e.Wire; {
+		case f != nil && TypedRoleOf(f.On) == role && TypedServerOf(f.On) != "":
+			if _, isBroken := broken[f.On]; isBroken || f.What == FaultFired {
+				broken[f.On] = e.At
+			}
+		case p != nil && p.Ended():
+			maps.DeleteFunc(broken, func(link string, _ time.Duration) bool { return InstanceOf(link) == p.Instance })
+		case w != nil && w.What == WireReply:
+			if _, isBroken := broken[w.Link]; isBroken {
+				delete(broken, w.Link)
+				lastReconnect = e.At
+			}
+		}
+	}
+	shortest := Waited(stalls, lastReconnect, at)
+	for _, since := range broken {
+		shortest = min(shortest, max(0, Waited(stalls, since, at)-AbsentMost))
+	}
+	return shortest
+}

@@ -1,0 +1,66 @@
+package history
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Tables tells the orders table and the outbox from other tables that an app writes, such as an audit trail.
+type Tables struct {
+	// Committed is a text that names the tables of the orders. Asked is a text that names the tables that the
+	// publisher uses.
+	Committed, Asked string
+}
+
+// Tables finds the tables in the manifest's committed and pending queries, and in the requests of the publisher.
+func (v *View) Tables(committed, pending string) Tables {
+	asked, publisher := []string{pending}, v.Publisher()
+	for _, e := range v.Events {
+		w := e.Wire
+		if w != nil && w.What == WireRequest && Joins(w.Link, publisher, faults.Postgres) &&
+			!strings.HasPrefix(w.Label, string(label.Insert)) && !slices.Contains(asked, w.Label) {
+			asked = append(asked, w.Label)
+		}
+	}
+	return Tables{committed, strings.Join(asked, " ")}
+}
+
+// OfOrders reports whether the row is in a table of the orders.
+func (t Tables) OfOrders(r Changed) bool { return mentions(t.Committed, r.Table) }
+
+// AskedFor reports whether the publisher uses the row's table.
+func (t Tables) AskedFor(r Changed) bool { return mentions(t.Asked, r.Table) }
+
+// OutboxRow finds the new row that holds an order's event, and the index of its commit. The index is -1 if there
+// is no such row.
+//
+// The strongest sign is a table that the publisher uses. The next is a row that names an order, and the weakest is
+// a row in the order's own transaction. A row that only names an order is not a sure find, because an audit trail
+// does that too.
+func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
+	const withOrderRow, namesOrder, usedByPublisher = 1, 2, 4
+	at, best := -1, -1
+	for i, c := range commits {
+		for _, r := range c.changes() {
+			score := namesOrder * min(1, len(r.Orders))
+			if slices.ContainsFunc(c.Rows, t.OfOrders) {
+				score += withOrderRow
+			}
+			if r.Table == "" || t.AskedFor(r) {
+				score += usedByPublisher
+			}
+			if r.Adds() && !t.OfOrders(r) && score > best {
+				at, row, best = i, r, score
+			}
+		}
+	}
+	return at, row, best > 0 && best != namesOrder
+}
+
+// mentions reports whether the name is one of the words of the text.
+func mentions(text, name string) bool {
+	return slices.Contains(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(" \t\r\n\".,;()", r) }), strings.ToLower(name))
+}

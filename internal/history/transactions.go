@@ -1,0 +1,108 @@
+package history
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Transaction is a commit in the log of Postgres, and the exchange during which it happened.
+type Transaction struct {
+	Commit
+	// By is zero if no exchange was in flight, because the commit bypassed the proxies.
+	By Exchange
+}
+
+// Attribute finds, for each commit, the exchange during which it happened.
+//
+// Several exchanges may have been in flight. These preferences choose among them, in order:
+//   - The first commit that names an order comes from the app.
+//   - An answer that reports a commit wins, but only once.
+//   - So does one on a connection that has sent statements for the commit's changes.
+//   - A label that usually overlaps a commit wins over a poll, which overlaps one only by chance.
+//   - In a pipeline, the last request wins.
+func (v *View) Attribute(commits []Commit) (list []Transaction) {
+	if len(commits) == 0 {
+		return nil
+	}
+	inFlight := make([][]Exchange, len(commits))
+	sentLabels := map[int]map[string]bool{} // by connection
+	total, overlapping := map[string]int{}, map[string]int{}
+	for _, x := range v.ExchangesAsSent() {
+		if x.Request == nil || x.TypedServer() != faults.Postgres {
+			continue
+		}
+		if sentLabels[x.Conn] == nil {
+			sentLabels[x.Conn] = map[string]bool{}
+		}
+		sentLabels[x.Conn][x.Request.Wire.Label] = true
+		overlaps := false
+		for i, c := range commits {
+			if x.Request.At <= c.At && (x.Answer == nil || c.At <= x.Answer.At) {
+				inFlight[i], overlaps = append(inFlight[i], x), true
+			}
+		}
+		if total[x.roleAndLabel()]++; overlaps {
+			overlapping[x.roleAndLabel()]++
+		}
+	}
+	knownOrders, usedRequests := map[string]bool{}, map[*Event]bool{}
+	for i, c := range commits {
+		hasNewOrder := false
+		for _, r := range c.Rows {
+			for _, order := range r.Orders {
+				hasNewOrder, knownOrders[order] = hasNewOrder || !knownOrders[order], true
+			}
+		}
+		// A request without an answer stays in flight for ever, but it can commit only once.
+		candidates := slices.DeleteFunc(inFlight[i], func(x Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
+		candidates = prefer(candidates, func(x Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
+		candidates = prefer(candidates, func(x Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
+		candidates = prefer(candidates, func(x Exchange) bool { return x.Answer != nil })
+		candidates = prefer(candidates, func(x Exchange) bool {
+			return x.reportsCommit() && slices.ContainsFunc(c.changes(), func(r Changed) bool {
+				// An insert with ON CONFLICT may update a row.
+				return sentLabels[x.Conn][r.Kind+" "+r.Table] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.Table]
+			})
+		})
+		t, best := Transaction{Commit: c}, 0.0
+		for _, x := range candidates {
+			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
+				t.By, best = x, share
+			}
+		}
+		list, usedRequests[t.By.Request] = append(list, t), true
+	}
+	return list
+}
+
+// Changes returns all rows that the transaction changed, whether they name an order or not.
+func (t Transaction) Changes() []Changed { return t.changes() }
+
+// prefer keeps only the exchanges that match, unless none does.
+func prefer(list []Exchange, matches func(Exchange) bool) []Exchange {
+	if !slices.ContainsFunc(list, matches) {
+		return list
+	}
+	return slices.DeleteFunc(list, func(x Exchange) bool { return !matches(x) })
+}
+
+func (x Exchange) roleAndLabel() string { return string(x.TypedRole()) + " " + x.Label }
+
+// reportsCommit reports whether the answer itself says that work was committed.
+func (x Exchange) reportsCommit() bool {
+	return x.Answer != nil && x.Answer.Wire.Ended == EndedCommit && !label.Of(x.Label).Idle()
+}
+
+// CommitsPrepared reports whether the request is the second phase of a commit.
+func (x Exchange) CommitsPrepared() bool {
+	return x.Request != nil && strings.HasPrefix(x.Request.Wire.Label, string(label.CommitPrepared))
+}
+
+// OnlyCommits reports whether a label names a request that commits and does nothing else. Holding
+// such a request keeps its transaction open, with all its rows written.
+func OnlyCommits(text string) bool {
+	return label.Of(text) == label.Commit || label.Of(text) == label.CommitPrepared
+}
