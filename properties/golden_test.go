@@ -1,7 +1,6 @@
 package properties
 
 import (
-	"bytes"
 	"flag"
 	"fmt"
 	"os"
@@ -90,15 +89,7 @@ func TestRecorded(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			raw, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			h, err := Read(bytes.NewReader(raw))
-			if err != nil {
-				t.Fatal(err)
-			}
-			j := Judge(h)
+			j := Judge(readHistory(t, file))
 			if want, ok := written[file]; ok && j.Verdict != want {
 				t.Errorf("verdict %s, want %s", j.Verdict, want)
 			}
