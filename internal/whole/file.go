@@ -3,6 +3,7 @@ package whole
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -41,15 +42,10 @@ func writeBuffered(path string, write func(io.Writer) error) error {
 		return err
 	}
 	b := bufio.NewWriter(f)
-	if err := write(b); err != nil {
-		f.Close()
-		return err
+	if err = write(b); err == nil {
+		err = b.Flush()
 	}
-	if err := b.Flush(); err != nil {
-		f.Close()
-		return err
-	}
-	return f.Close()
+	return cmp.Or(err, f.Close())
 }
 
 // Folder copies a folder to path, by way of a temporary name as [File] does.

@@ -45,11 +45,7 @@ func (s *Stream) Drop(ctx context.Context) error {
 func (s *Stream) drop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, _, err := s.broker.currentClient()
-	if err != nil {
-		return err
-	}
-	admin := kadm.NewClient(client)
+	admin := s.broker.admin()
 	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err
@@ -61,7 +57,7 @@ func (s *Stream) drop(ctx context.Context) error {
 		}
 	}
 	if s.broker.Own() {
-		if err := dropGroups(ctx, client); err != nil {
+		if err := dropGroups(ctx, s.broker.client.Load()); err != nil {
 			return err
 		}
 	}

@@ -15,17 +15,14 @@ const maxFetchBytes = 8 << 20
 
 // fetch reads the requested range of each partition. It asks the broker directly and joins no group.
 func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
-	client, node, err := k.currentClient()
-	if err != nil {
-		return err
-	}
+	node := k.client.Load().Broker(int(k.node.Load()))
 	decompressor := kgo.DefaultDecompressor()
 	for {
 		request, requested := fetchRequestFor(parts)
 		if len(requested) == 0 {
 			return nil
 		}
-		answer, err := client.Broker(int(node)).RetriableRequest(ctx, request)
+		answer, err := node.RetriableRequest(ctx, request)
 		if err != nil {
 			return fmt.Errorf("fetch: %w", err)
 		}

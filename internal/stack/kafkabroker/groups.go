@@ -47,10 +47,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	admin, err := s.broker.admin()
-	if err != nil {
-		return nil, err
-	}
+	admin := s.broker.admin()
 	groups, err := listGroups(ctx, admin)
 	if err != nil || len(groups)+len(s.fetched) == 0 {
 		return nil, err
@@ -178,10 +175,7 @@ func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, _, err := s.broker.currentClient()
-	if err != nil {
-		return err
-	}
+	client := s.broker.client.Load()
 	groups, err := listGroups(ctx, kadm.NewClient(client))
 	if err != nil {
 		return fmt.Errorf("expel dead members: %w", err)

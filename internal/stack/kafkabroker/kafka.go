@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -35,9 +36,9 @@ const (
 type Kafka struct {
 	broker.Base
 
-	mu     sync.Mutex
-	client *kgo.Client
-	node   int32 // the broker's id
+	client    atomic.Pointer[kgo.Client] // replaced after a restart
+	node      atomic.Int32               // the broker's id
+	closeOnce sync.Once
 }
 
 // Start starts a broker or connects to an external one. The context limits only the start. The caller closes the
@@ -106,10 +107,10 @@ func (k *Kafka) connect(ctx context.Context) error {
 		client.Close()
 		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
 	}
-	k.disconnect()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.client, k.node = client, node
+	k.node.Store(node)
+	if old := k.client.Swap(client); old != nil {
+		old.Close()
+	}
 	return nil
 }
 
@@ -144,33 +145,8 @@ func dial(addr string) (*kgo.Client, error) {
 	)
 }
 
-func (k *Kafka) disconnect() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.client != nil {
-		k.client.Close()
-	}
-	k.client = nil
-}
-
-// currentClient returns the harness's client and the broker's id.
-func (k *Kafka) currentClient() (*kgo.Client, int32, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.client == nil {
-		return nil, 0, errors.New("the stack is closed")
-	}
-	return k.client, k.node, nil
-}
-
 // admin returns a client for administrative requests.
-func (k *Kafka) admin() (*kadm.Client, error) {
-	client, _, err := k.currentClient()
-	if err != nil {
-		return nil, err
-	}
-	return kadm.NewClient(client), nil
-}
+func (k *Kafka) admin() *kadm.Client { return kadm.NewClient(k.client.Load()) }
 
 // Codec implements [broker.Broker].
 func (k *Kafka) Codec() func() frame.Conversation { return new(kafkawire.Link).Conversation }
@@ -190,6 +166,8 @@ func (k *Kafka) Restart(ctx context.Context) error {
 
 // Close disconnects and stops a managed broker.
 func (k *Kafka) Close() error {
-	k.disconnect()
+	if client := k.client.Load(); client != nil {
+		k.closeOnce.Do(client.Close)
+	}
 	return k.Stop()
 }

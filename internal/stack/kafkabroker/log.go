@@ -113,13 +113,13 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 // visibleRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
 // means that an open transaction may hide more records.
 func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, open bool, err error) {
-	admin, err := s.broker.admin()
-	if err != nil {
-		return nil, false, err
-	}
+	admin := s.broker.admin()
 	topics, err := s.currentTopics(ctx, admin)
-	if err != nil || len(topics) == 0 {
-		return nil, false, errors.Join(err, s.checkTopicsExist(topics))
+	if len(topics) == 0 {
+		if len(s.Literals()) == len(s.Names) { // without patterns, the harness has created all of them
+			err = errors.Join(err, errors.New("the stream's topics do not exist"))
+		}
+		return nil, false, err
 	}
 	var names []string
 	for _, t := range topics {
@@ -151,14 +151,6 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 		}
 	}
 	return parts, open, nil
-}
-
-// checkTopicsExist returns an error if the harness created topics for the stream and none is left.
-func (s *Stream) checkTopicsExist(topics []kadm.TopicDetail) error {
-	if len(topics) == 0 && len(s.Literals()) == len(s.Names) {
-		return errors.New("its topics are not there")
-	}
-	return nil
 }
 
 // numberNewRecords assigns sequences to the records that have none. It always continues with the partition whose

@@ -150,10 +150,7 @@ func testGiven(t *testing.T, k *Kafka) {
 			t.Errorf("undo %s: %v", name, err)
 		}
 	}
-	admin, err := given.admin()
-	if err != nil {
-		t.Fatal(err)
-	}
+	admin := given.admin()
 	if existing, err := admin.ListTopics(t.Context()); err != nil || !existing.Has("theirs") || existing.Has(s.Name()) {
 		t.Errorf("there are %v, %v", existing.Names(), err)
 	}

@@ -25,11 +25,7 @@ func testParked(t *testing.T, k *Kafka) {
 				}
 			}
 			expect(true, "")
-			admin, err := k.admin()
-			if err == nil {
-				err = createTopics(t.Context(), admin, "again", "dead")
-			}
-			if err != nil {
+			if err := createTopics(t.Context(), k.admin(), "again", "dead"); err != nil {
 				t.Fatal(err)
 			}
 			publish(t, connect(t, k.Addr()), &kgo.Record{Topic: "again"}, &kgo.Record{Topic: "dead"})

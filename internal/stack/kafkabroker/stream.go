@@ -55,10 +55,7 @@ func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, err
 }
 
 func (s *Stream) create(ctx context.Context) error {
-	admin, err := s.broker.admin()
-	if err != nil {
-		return err
-	}
+	admin := s.broker.admin()
 	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -34,7 +33,7 @@ func (k *Kafka) warmUp(ctx context.Context) error {
 func (k *Kafka) initTransactions(ctx context.Context) error {
 	begin := kmsg.NewPtrInitProducerIDRequest()
 	begin.TransactionalID, begin.TransactionTimeoutMillis = kmsg.StringPtr(server.ClientName), 1000
-	answer, err := begin.RequestWith(ctx, k.client)
+	answer, err := begin.RequestWith(ctx, k.client.Load())
 	if err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func (k *Kafka) initTransactions(ctx context.Context) error {
 
 // initGroups asks for the offsets of a group that does not exist.
 func (k *Kafka) initGroups(ctx context.Context) error {
-	_, err := kadm.NewClient(k.client).FetchOffsets(ctx, server.ClientName)
+	_, err := k.admin().FetchOffsets(ctx, server.ClientName)
 	return err
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	ours "github.com/outboxtest/outboxtest/internal/stack/server"
+	stackserver "github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
 // The storage limits of a managed broker, in bytes. No run comes near them.
@@ -36,8 +36,8 @@ type config struct {
 // newConfig returns a configuration with random passwords.
 func newConfig(store string) config {
 	return config{
-		Store: store, User: ours.User, Password: rand.Text(),
-		SystemUser: ours.User + "-system", SystemPassword: rand.Text(),
+		Store: store, User: stackserver.User, Password: rand.Text(),
+		SystemUser: stackserver.User + "-system", SystemPassword: rand.Text(),
 	}
 }
 
@@ -117,7 +117,7 @@ func startNATS(c config) (*server.Server, error) {
 		// The original error is not included, because it may quote a password.
 		return nil, errors.New("make the broker: it refuses its accounts")
 	}
-	options.ServerName, options.Host, options.Port = ours.ClientName, "127.0.0.1", c.Port
+	options.ServerName, options.Host, options.Port = stackserver.ClientName, "127.0.0.1", c.Port
 	if c.Port == 0 {
 		options.Port = server.RANDOM_PORT
 	}
@@ -130,9 +130,9 @@ func startNATS(c config) (*server.Server, error) {
 	}
 	s.ConfigureLogger()
 	go s.Start() // Start returns at once, and Shutdown stops what it started
-	if !s.ReadyForConnections(ours.StartTimeout) {
+	if !s.ReadyForConnections(stackserver.StartTimeout) {
 		s.Shutdown()
-		return nil, fmt.Errorf("the broker does not listen on port %d within %v: is it taken?", c.Port, ours.StartTimeout)
+		return nil, fmt.Errorf("the broker does not listen on port %d within %v: is it taken?", c.Port, stackserver.StartTimeout)
 	}
 	return s, nil
 }
