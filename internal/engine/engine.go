@@ -147,7 +147,7 @@ func findEngine(ctx context.Context) (*Engine, error) {
 		e.version += " (" + response.Platform.Name + ")"
 	}
 	if e.host, err = e.provider.DaemonHost(ctx); err != nil {
-		return nil, fmt.Errorf("find out where its ports are: %w", err)
+		return nil, fmt.Errorf("find the host of the engine's ports: %w", err)
 	}
 	if e.host == "localhost" {
 		e.host = loopback // localhost may resolve to ::1, where no port is published

@@ -78,7 +78,7 @@ func TestKeptFor(t *testing.T) {
 	for process, want := range map[string]string{
 		fmt.Sprint(os.Getpid(), " another time"): "",
 		"0 " + startTime(os.Getpid()):            "",
-		"somebody":                               "none of ours",
+		"somebody":                               "not written by outboxtest",
 	} {
 		got := reasonToKeep(map[string]string{machineLabel: hostname(), processLabel: process})
 		if want == "" && got != "" || !strings.Contains(got, want) {

@@ -76,7 +76,7 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 			return "", fmt.Errorf("look for the image %s: %w", name, err)
 		}
 		if err != nil && e.options.Pull == PullNever {
-			return "", fmt.Errorf("the engine does not have the image %s, and is not to pull any: pull it, or name another", name)
+			return "", fmt.Errorf("the engine does not have the image %s, and pulling is turned off: pull the image, or name another one", name)
 		}
 		e.pulled[name] = err == nil
 	}

@@ -38,12 +38,12 @@ func hostname() string {
 // created the resource is dead.
 func reasonToKeep(labels map[string]string) string {
 	if where := labels[machineLabel]; where != hostname() {
-		return fmt.Sprintf("it was made on the machine %q, where outboxtest doctor --clean removes it", where)
+		return fmt.Sprintf("it was created on the machine %q; run outboxtest doctor --clean there", where)
 	}
 	number, startedAt, _ := strings.Cut(labels[processLabel], " ")
 	pid, err := strconv.Atoi(number)
 	if err != nil {
-		return fmt.Sprintf("its label %s is none of ours", processLabel)
+		return fmt.Sprintf("its label %s was not written by outboxtest", processLabel)
 	}
 	// Process ids are reused, so the start time must match too.
 	if now := startTime(pid); now != "" && now == startedAt {

@@ -14,9 +14,9 @@ import (
 func startTime(pid int) string {
 	command := exec.Command("ps", "-o", "lstart=", "-p", strconv.Itoa(pid))
 	command.Env = append(os.Environ(), "LC_ALL=C", "TZ=UTC")
-	said, err := command.Output()
+	output, err := command.Output()
 	if err != nil {
 		return ""
 	}
-	return strings.Join(strings.Fields(string(said)), "-")
+	return strings.Join(strings.Fields(string(output)), "-")
 }

@@ -30,7 +30,7 @@ func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	w := &guardState{groups: map[int]uint64{}, since: startTime(os.Getpid()), undo: undo, replies: json.NewEncoder(out)}
 	if err := w.replies.Encode(guardReply{Ready: true, Kinds: slices.Sorted(maps.Keys(undo))}); err != nil {
-		w.report(fmt.Errorf("the guard's answer: %w", err))
+		w.report(fmt.Errorf("write the guard's reply: %w", err))
 	}
 	lines := bufio.NewReader(in)
 	for {
@@ -42,7 +42,7 @@ func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 			break
 		}
 		if err != nil {
-			w.report(fmt.Errorf("the guard's orders: %w", err))
+			w.report(fmt.Errorf("read the guard's commands: %w", err))
 			break
 		}
 	}
@@ -128,7 +128,7 @@ func (w *guardState) undoAll() {
 func (w *guardState) undoOne(task guardCommand) (err error) {
 	undo, ok := w.undo[task.Kind]
 	if !ok {
-		return errors.New("the guard does not know how")
+		return errors.New("the guard has no function for this kind of cleanup")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), undoTimeout)
 	defer cancel()

@@ -188,7 +188,7 @@ func (p *Process) copyToLog(output io.Reader) {
 
 func stateOf(end *os.ProcessState) State {
 	if end == nil {
-		return State{Exited: true, Code: -1, Err: errors.New("its end was not seen")}
+		return State{Exited: true, Code: -1, Err: errors.New("the harness did not see the process exit")}
 	}
 	state := State{Exited: true, Code: end.ExitCode()}
 	if status, ok := end.Sys().(syscall.WaitStatus); ok && status.Signaled() {

@@ -42,7 +42,7 @@ func newRecord(token string) *os.File {
 		}
 		err = errors.Join(err, f.Close(), os.Remove(f.Name()))
 	}
-	slog.Debug("what this run makes is not written down", "err", err)
+	slog.Debug("cannot write the record of what this run creates", "err", err)
 	return nil
 }
 
@@ -127,21 +127,21 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 
 // keepOwnedPaths drops the cleanup tasks whose paths no longer belong to this user, and returns the remaining
 // top-level paths. In a shared folder, another user may have taken over a freed name, with everything below it.
-func (w *guardState) keepOwnedPaths() (ours []string) {
+func (w *guardState) keepOwnedPaths() (owned []string) {
 	var others []string
 	w.tasks = slices.DeleteFunc(w.tasks, func(task guardCommand) bool {
 		contains := func(path string) bool { return strings.HasPrefix(task.Arg+"/", path+"/") }
-		if slices.ContainsFunc(ours, contains) || slices.ContainsFunc(others, contains) {
-			return !slices.ContainsFunc(ours, contains)
+		if slices.ContainsFunc(owned, contains) || slices.ContainsFunc(others, contains) {
+			return !slices.ContainsFunc(owned, contains)
 		}
 		if info, err := os.Lstat(task.Arg); err != nil || !ownedByUser(info) {
 			others = append(others, task.Arg)
 			return true
 		}
-		ours = append(ours, task.Arg)
+		owned = append(owned, task.Arg)
 		return false
 	})
-	return ours
+	return owned
 }
 
 func ownedByUser(info fs.FileInfo) bool {

@@ -61,7 +61,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 // startBrokerContainer starts the broker in a container.
 func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) (broker.Broker, error) {
 	if d.Image == "" {
-		return nil, fmt.Errorf("there is no image of %s that the harness knows how to run", d.Kind)
+		return nil, fmt.Errorf("the harness supports no image of %s", d.Kind)
 	}
 	e, err := s.engine(ctx)
 	if err != nil {
@@ -92,10 +92,10 @@ func selectBroker(kind, where string) (brokers.Descriptor, error) {
 	if isURL {
 		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.Scheme == scheme })
 		if !found {
-			return d, fmt.Errorf("the broker's URL %s begins with none of %s://", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
+			return d, fmt.Errorf("the broker's URL %s must begin with one of %s://", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
 		}
 		if kind != "" && kind != string(d.Kind) {
-			return d, fmt.Errorf("the broker at %s is %s, and %s is asked for", server.RedactURL(where), d.Kind, kind)
+			return d, fmt.Errorf("the broker at %s is %s, but the run needs %s", server.RedactURL(where), d.Kind, kind)
 		}
 		return d, nil
 	}
@@ -104,7 +104,7 @@ func selectBroker(kind, where string) (brokers.Descriptor, error) {
 		return d, fmt.Errorf("there is no broker %q; there are %s", kind, strings.Join(brokers.Kinds(), ", "))
 	}
 	if where != "" && where != Auto && where != Local && where != Container {
-		return d, fmt.Errorf("broker %q is none of %s, %s, %s and no URL", where, Auto, Local, Container)
+		return d, fmt.Errorf("broker %q must be %s, %s, %s or a URL", where, Auto, Local, Container)
 	}
 	return d, nil
 }

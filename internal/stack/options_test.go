@@ -16,7 +16,7 @@ func TestMissing(t *testing.T) {
 	if !errors.Is(err, server.ErrMissing) || !errors.As(err, &missing) || len(missing.Attempts) != 1 {
 		t.Fatalf("got %v", err)
 	}
-	for _, want := range []string{"no Postgres to be had:\n  binaries of this machine: ", "\n  mend: name the folder that holds initdb and postgres"} {
+	for _, want := range []string{"cannot start Postgres:\n  binaries of this machine: ", "\n  fix: name the folder that holds initdb and postgres"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in %s", want, err)
 		}
@@ -33,13 +33,13 @@ func TestWrongOptions(t *testing.T) {
 		want string
 	}{
 		{"run id", Options{RunID: "Run_1"}, "the run id"},
-		{"postgres", Options{Postgres: "mysql", Role: noRole}, `postgres "mysql" is none of`},
+		{"postgres", Options{Postgres: "mysql", Role: noRole}, `postgres "mysql" must be`},
 		{"no engine", Options{Postgres: Container, Role: noRole}, "a container: the stack was given no container engine"},
-		{"no engine for the broker", Options{Postgres: "mysql", Broker: Container}, "no nats in a container to be had:\n  a container: the stack was given"},
+		{"no engine for the broker", Options{Postgres: "mysql", Broker: Container}, "cannot start nats in a container:\n  a container: the stack was given"},
 		{"postgres URL", Options{Postgres: "postgres://u:hunter2@h:port/", Role: noRole}, "write it as postgres://"},
 		{"socket", Options{Postgres: "postgres:///db?host=/tmp&password=hunter2", Role: noRole}, "Unix socket"},
 		{"away", Options{Postgres: "postgres://u:hunter2@127.0.0.1:1/", Role: noRole}, "connect to Postgres"},
-		{"broker", Options{Postgres: "mysql", Broker: "somewhere"}, `broker "somewhere" is none of`},
+		{"broker", Options{Postgres: "mysql", Broker: "somewhere"}, `broker "somewhere" must be`},
 		{"broker URL", Options{Postgres: "mysql", Broker: "nats://u:hunter2@h:port"}, "write it as nats://"},
 		{"broker away", Options{Postgres: "mysql", Broker: "nats://u:hunter2@127.0.0.1:1"}, "connect to the broker at 127.0.0.1:1"},
 		{"no role", Options{Postgres: "mysql"}, "Options.Role"},

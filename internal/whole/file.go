@@ -51,7 +51,7 @@ func writeBuffered(path string, write func(io.Writer) error) error {
 // Folder copies a folder to path, by way of a temporary name as [File] does.
 func Folder(path, from string) error {
 	if from == "" {
-		return &Error{path, errors.New("what it is a copy of is not there any more")}
+		return &Error{path, errors.New("the folder to copy no longer exists")}
 	}
 	err := remove(path + partialSuffix)
 	if err == nil {

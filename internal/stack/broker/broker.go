@@ -31,7 +31,7 @@ type Broker interface {
 	// UnproxiedConnections describes each client connection that comes neither from the harness nor from a trial's
 	// proxy, as "a connection to the broker by ...". proxiedIDs are the ids that the server gave to the proxied
 	// connections. The error wraps server.ErrUnknown if the connections cannot be listed.
-	Strangers(ctx context.Context, carried []uint64) ([]string, error)
+	Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error)
 	// Kill sends SIGKILL to a managed server and waits until it is dead. For an external server the error wraps
 	// server.ErrNotManaged.
 	Kill() error
@@ -95,7 +95,7 @@ type Watched interface {
 	// ObservePublish is called before a message goes to the broker. inTransaction means that the message waits
 	// there for a commit. The caller calls resolve when the connection shows whether a queue accepted the message.
 	// If a transaction never commits, resolve may never be called.
-	Sent(m Message, inTransaction bool) (became func(taken bool))
+	Sent(m Message, inTransaction bool) (resolve func(accepted bool))
 }
 
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a

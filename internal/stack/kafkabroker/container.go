@@ -62,7 +62,7 @@ func checkServing(ctx context.Context, addr string) error {
 	defer client.Close()
 	brokers, err := kadm.NewClient(client).ListBrokers(ctx)
 	if err == nil && len(brokers) == 0 {
-		err = fmt.Errorf("it is not yet a part of its cluster")
+		err = fmt.Errorf("the broker has not joined its cluster yet")
 	}
 	return err
 }

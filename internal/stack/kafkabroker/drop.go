@@ -50,10 +50,10 @@ func (s *Stream) drop(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var ours []string
+	var toDelete []string
 	for name, t := range existing {
 		if s.Matches(name) || s.broker.Own() && !s.preexisting[t.ID] {
-			ours = append(ours, name)
+			toDelete = append(toDelete, name)
 		}
 	}
 	if s.broker.Own() {
@@ -61,7 +61,7 @@ func (s *Stream) drop(ctx context.Context) error {
 			return err
 		}
 	}
-	return deleteTopics(ctx, admin, ours...)
+	return deleteTopics(ctx, admin, toDelete...)
 }
 
 // dropGroups deletes all groups, with their members.

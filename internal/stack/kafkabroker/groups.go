@@ -178,12 +178,12 @@ func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
 	client := s.broker.client.Load()
 	groups, err := listGroups(ctx, kadm.NewClient(client))
 	if err != nil {
-		return fmt.Errorf("expel dead members: %w", err)
+		return fmt.Errorf("remove dead members: %w", err)
 	}
 	for _, g := range groups {
 		g.members = slices.DeleteFunc(g.members, func(id string) bool { return !slices.Contains(dead, broker.Member{Group: g.name, ID: id}) })
 		if err := g.removeMembers(ctx, client); err != nil {
-			return fmt.Errorf("expel dead members of the group %s: %w", g.name, err)
+			return fmt.Errorf("remove dead members of the group %s: %w", g.name, err)
 		}
 	}
 	return nil

@@ -123,7 +123,7 @@ func (k *Kafka) awaitNodeID(ctx context.Context, client *kgo.Client) (node int32
 		case err == nil && len(nodes) == 1:
 			return nodes[0].NodeID, nil
 		case err == nil && len(nodes) > 1:
-			return 0, fmt.Errorf("it is one of %d brokers: give the URL of one that is alone", len(nodes))
+			return 0, fmt.Errorf("the cluster has %d brokers: give the URL of a cluster with a single broker", len(nodes))
 		case !k.Own() && err != nil:
 			return 0, err
 		}

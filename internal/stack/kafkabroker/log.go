@@ -90,7 +90,7 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 	for _, p := range parts {
 		next := s.next[p.partition]
 		if p.begin-next > maxMissingRecords {
-			return log, fmt.Errorf("partition %d of %s begins at offset %d, and what was before it is gone", p.number, p.name, p.begin)
+			return log, fmt.Errorf("partition %d of %s begins at offset %d, and the earlier records are gone", p.number, p.name, p.begin)
 		}
 		for ; next < p.begin; next++ {
 			s.assignSequence(recordID{p.partition, next})
@@ -143,7 +143,7 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 			begin, _ := begins.Lookup(t.Topic, p.Partition)
 			end, found := ends.Lookup(t.Topic, p.Partition)
 			if err := errors.Join(begin.Err, end.Err); err != nil || !found {
-				return nil, false, fmt.Errorf("partition %d of %s does not say what it holds: %w", p.Partition, t.Topic, err)
+				return nil, false, fmt.Errorf("partition %d of %s does not report its offsets: %w", p.Partition, t.Topic, err)
 			}
 			last, _ := all.Lookup(t.Topic, p.Partition)
 			open = open || last.Offset > end.Offset

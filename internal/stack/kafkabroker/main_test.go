@@ -134,7 +134,7 @@ func testGiven(t *testing.T, k *Kafka) {
 			t.Error(err)
 		}
 	})
-	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "there already") {
+	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a stream on another's topic: %v", err)
 	}
 	s := freshStream(t, given)
@@ -144,7 +144,7 @@ func testGiven(t *testing.T, k *Kafka) {
 		t.Errorf("the log is %+v, %v", log, err)
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
-	for name, want := range map[string]string{s.Name(): "", "theirs": "it is not ours"} {
+	for name, want := range map[string]string{s.Name(): "", "theirs": "outboxtest did not create it"} {
 		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, k.URL(), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)

@@ -67,7 +67,7 @@ func (s *Stream) create(ctx context.Context) error {
 			continue
 		}
 		if !s.broker.Own() {
-			return fmt.Errorf("the topic %s is there already, on a broker given by URL", name)
+			return fmt.Errorf("the topic %s already exists on the broker that was given by URL", name)
 		}
 		stale = append(stale, name)
 	}

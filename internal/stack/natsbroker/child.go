@@ -21,7 +21,7 @@ type child struct {
 
 func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	if o.Role == nil {
-		return errors.New("start an own broker: Options.Role does not say how")
+		return errors.New("start a managed broker: Options.Role is not set")
 	}
 	store := filepath.Join(o.Dir, "nats")
 	if err := os.Mkdir(store, 0o700); err != nil {
@@ -55,7 +55,7 @@ func (c *child) handshake(ctx context.Context, p *proc.Process) error {
 		return fmt.Errorf("it said %.80q instead of being ready: the program does not call natsbroker.Main", line.Text)
 	}
 	if writeErr != nil {
-		return fmt.Errorf("tell it its configuration: %w", writeErr)
+		return fmt.Errorf("send the broker its configuration: %w", writeErr)
 	}
 	if reply.Error != "" {
 		return errors.New(reply.Error)

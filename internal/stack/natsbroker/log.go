@@ -60,7 +60,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	}
 	config := stream.CachedInfo().Config
 	if config.Retention != jetstream.LimitsPolicy {
-		return broker.Log{}, fmt.Errorf("it forgets what is acknowledged (retention %s), so that nobody can say what was published: have the trial's stream keep it, with the retention limits", config.Retention)
+		return broker.Log{}, fmt.Errorf("the stream deletes acknowledged messages (retention %s), so the harness cannot see what was published: give the trial's stream the retention limits", config.Retention)
 	}
 	state := stream.CachedInfo().State
 	log := broker.Log{Last: state.LastSeq}

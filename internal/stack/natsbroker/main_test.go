@@ -153,7 +153,7 @@ func TestWrongOptions(t *testing.T) {
 	}{
 		"an address that cannot be read": {func(o *server.Options) { o.URL = "nats://u:hunter2@h:port" }, "write it as nats://"},
 		"nobody there":                   {func(o *server.Options) { o.URL = "nats://u:hunter2@127.0.0.1:1" }, "connect to the broker at 127.0.0.1:1"},
-		"no role":                        {func(o *server.Options) { o.Role = nil }, "does not say how"},
+		"no role":                        {func(o *server.Options) { o.Role = nil }, "Options.Role is not set"},
 		"another program": {func(o *server.Options) {
 			o.Role = func(string) ([]string, []string) { return []string{"echo", "hello"}, nil }
 		}, "does not call natsbroker.Main"},

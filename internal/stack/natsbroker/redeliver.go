@@ -23,12 +23,12 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	conn, _, _ := s.broker.clients()
 	infos, err := s.consumerInfos(ctx)
 	if err != nil {
-		return fmt.Errorf("hasten: %w", err)
+		return fmt.Errorf("force redelivery: %w", err)
 	}
 	for _, info := range infos {
 		backoff, err := s.longestBackoff(ctx, info)
 		if err != nil {
-			return fmt.Errorf("hasten: %w", err)
+			return fmt.Errorf("force redelivery: %w", err)
 		}
 		wait := max(info.Config.AckWait, backoff)
 		if info.NumAckPending == 0 || wait <= within {
@@ -40,14 +40,14 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 		for seq := info.AckFloor.Stream + 1; seq <= info.Delivered.Stream; seq++ {
 			subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.%d.0", s.name, info.Name, seq, info.Delivered.Consumer, time.Now().UnixNano())
 			if err := conn.Publish(subject, nak); err != nil {
-				return fmt.Errorf("hasten the consumer %s: %w", info.Name, err)
+				return fmt.Errorf("force redelivery for the consumer %s: %w", info.Name, err)
 			}
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	if err := conn.FlushWithContext(ctx); err != nil {
-		return fmt.Errorf("hasten the consumers of the stream %s: %w", s.name, err)
+		return fmt.Errorf("force redelivery for the consumers of the stream %s: %w", s.name, err)
 	}
 	return nil
 }

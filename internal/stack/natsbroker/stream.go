@@ -24,7 +24,7 @@ type Stream struct {
 
 // errTargetStreamOnExternal exists because the harness would have to delete the target's stream from the user's
 // server.
-var errTargetStreamOnExternal = errors.New("the target makes its stream itself, which is for a server that the harness starts: leave --broker out")
+var errTargetStreamOnExternal = errors.New("the target creates its own stream, which works only on a server that the harness starts: leave out --broker")
 
 // NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
 // gets a generated one. Two streams cannot share a subject, so the previous trial's stream must be dropped first.

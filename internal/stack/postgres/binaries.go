@@ -92,7 +92,7 @@ func binariesIn(ctx context.Context, dir string) (binaries, error) {
 	}
 	match := versionPattern.FindSubmatch(output)
 	if match == nil {
-		return binaries{}, fmt.Errorf("%s calls itself %.60q, not a PostgreSQL", program, output)
+		return binaries{}, fmt.Errorf("%s reports the version %.60q, so it is not a PostgreSQL", program, output)
 	}
 	major, err := strconv.Atoi(string(match[2]))
 	if err != nil || major < minMajorVersion {

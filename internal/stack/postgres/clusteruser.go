@@ -32,7 +32,7 @@ func serverUser() (*proc.Credential, error) {
 		}
 		return &proc.Credential{UID: uint32(uid), GID: uint32(gid)}, nil
 	}
-	return nil, errors.New("we are root, which Postgres refuses, and there is neither a user postgres nor nobody to run it as")
+	return nil, errors.New("PostgreSQL does not run as root, and this machine has neither the user postgres nor the user nobody")
 }
 
 // checkTraversable returns an error unless other users may enter dir and all folders above it.
@@ -40,10 +40,10 @@ func checkTraversable(dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if err != nil {
-			return fmt.Errorf("look at the way to the data folder: %w", err)
+			return fmt.Errorf("check the path to the data folder: %w", err)
 		}
 		if info.Mode().Perm()&0o001 == 0 {
-			return fmt.Errorf("the server's unprivileged user cannot pass through %s: use another folder, for one by setting TMPDIR", at)
+			return fmt.Errorf("the server's unprivileged user cannot pass through %s: use another folder, for example by setting TMPDIR", at)
 		}
 		if at == filepath.Dir(at) {
 			return nil

@@ -89,7 +89,7 @@ func (d *Database) FlushCommits(ctx context.Context) error {
 	var flushed bool
 	if err := d.Conn().QueryRow(ctx, `SELECT set_config('synchronous_commit', 'local', true) || pg_logical_emit_message(true, $1, ''::text) IS NOT NULL`,
 		commitSlotPrefix).Scan(&flushed); err != nil {
-		return fmt.Errorf("have the log of the database %s written: %w", d.Name, err)
+		return fmt.Errorf("flush the log of the database %s: %w", d.Name, err)
 	}
 	return nil
 }

@@ -131,7 +131,7 @@ func (d *Database) Waits(ctx context.Context, waiters, holders []uint64) (waits 
 			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
 		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{waiters, holders}, &waits)
 	if err != nil {
-		return false, fmt.Errorf("look who waits for whom in the database %s: %w", d.Name, err)
+		return false, fmt.Errorf("find the blocked sessions of the database %s: %w", d.Name, err)
 	}
 	return waits, nil
 }

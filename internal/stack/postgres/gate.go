@@ -62,7 +62,7 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 	}
 	if err != nil {
 		closeConn(conn)
-		return nil, fmt.Errorf("keep commits on the table %s back: %w", table, err)
+		return nil, fmt.Errorf("hold back commits on the table %s: %w", table, err)
 	}
 	return &Gate{conn}, nil
 }
@@ -79,7 +79,7 @@ func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) 
 // WaitingBackends returns the process ids of the backends that have reached the gate.
 func (g *Gate) Waiting(ctx context.Context) (pids []uint64, err error) {
 	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
-		return nil, fmt.Errorf("look whose commit is kept back: %w", err)
+		return nil, fmt.Errorf("list the commits that are held back: %w", err)
 	}
 	return pids, nil
 }

@@ -101,7 +101,7 @@ func (p *Server) useExternal(address string) error {
 func (p *Server) startManaged(ctx context.Context, o Options) error {
 	way := cmp.Or(o.Where, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
-		return fmt.Errorf("postgres %q is none of %s, %s, %s, %s and no URL", way, server.Auto, server.Local, server.Container, server.Embedded)
+		return fmt.Errorf("postgres %q must be %s, %s, %s, %s or a URL", way, server.Auto, server.Local, server.Container, server.Embedded)
 	}
 	var tried []server.Attempt
 	if way == server.Auto || way == server.Local {
@@ -133,11 +133,11 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 		"postgresql-server on Fedora), or give a server with --postgres URL"
 	switch {
 	case o.BinDir != "":
-		fix = "name the folder that holds initdb and postgres, of version 13 or newer, or leave it to be found"
+		fix = "name the folder that holds initdb and postgres, of version 13 or newer, or let outboxtest search for it"
 	case way == server.Auto:
 		fix += ", or start Docker"
 	case way == server.Container:
-		fix = "see to the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
+		fix = "repair the container engine, or leave out --postgres container: then PostgreSQL runs on this machine, where it is installed"
 	}
 	return &server.MissingError{Server: "Postgres", Attempts: tried, Fix: fix}
 }

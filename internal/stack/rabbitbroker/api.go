@@ -21,7 +21,7 @@ const (
 )
 
 // errNotFound means that the API answered 404.
-var errNotFound = errors.New("it is not there")
+var errNotFound = errors.New("not found")
 
 // managementAPI is a client for the HTTP API of the management plugin. The server documents that API at /api/.
 type managementAPI struct {

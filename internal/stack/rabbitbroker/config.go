@@ -32,7 +32,7 @@ func (c *child) createFiles() error {
 	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.cookie} {
 		// Erlang refuses a cookie file that other users can read.
 		if err := os.WriteFile(c.path(name), []byte(text), 0o600); err != nil {
-			return fmt.Errorf("furnish the broker's folder: %w", err)
+			return fmt.Errorf("write the broker's files: %w", err)
 		}
 	}
 	return nil

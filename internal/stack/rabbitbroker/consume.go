@@ -40,7 +40,7 @@ func consumeQueues(ctx context.Context, sub broker.Subscription) error {
 		return fmt.Errorf("open a channel: %w", err)
 	}
 	if err := channel.Qos(10, 0, false); err != nil {
-		return fmt.Errorf("bound what is delivered at once: %w", err)
+		return fmt.Errorf("set the prefetch count: %w", err)
 	}
 	merged, lost := make(chan amqp.Delivery), channel.NotifyClose(make(chan *amqp.Error, 1))
 	var readers sync.WaitGroup

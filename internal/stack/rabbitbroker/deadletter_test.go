@@ -126,7 +126,7 @@ func testQuorum(t *testing.T, r *RabbitMQ) {
 	}
 }
 
-// A stream has readers and does not say what it holds for them.
+// A stream has readers and does not report its offsets for them.
 func testStreams(t *testing.T, r *RabbitMQ) {
 	s := freshStream(t, r, broker.Layout{})
 	ch := client(t, s)

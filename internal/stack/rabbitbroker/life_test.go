@@ -208,7 +208,7 @@ func TestWrongURLs(t *testing.T) {
 		"amqp://u:hunter2@h:port": "write it as amqp://",
 		"amqp://u:hunter2@":       "write it as amqp://",
 		"amqp://u:hunter2@127.0.0.1:1/?management=http://127.0.0.1:1":   "ask the broker at 127.0.0.1:1 for its version",
-		"amqp://u:hunter2@127.0.0.1:1/?management=nowhere":              "the address of the management API is none",
+		"amqp://u:hunter2@127.0.0.1:1/?management=nowhere":              "the address of the management API is invalid",
 		"amqp://u@127.0.0.1:1/?management=http://u:hunter2@127.0.0.1:1": "own credentials",
 	} {
 		_, err := Start(t.Context(), server.Options{URL: address})

@@ -155,7 +155,7 @@ func (o *observer) catchUp(ctx context.Context) error {
 		if err := o.vhost.broker.api.enableTracing(ctx, o.vhost.name); err != nil {
 			return fmt.Errorf("trace the virtual host %s again: %w", o.vhost.name, err)
 		}
-		o.vhost.broker.Options.Log.Warn("the broker had stopped to trace what is published", "vhost", o.vhost.name)
+		o.vhost.broker.Options.Log.Warn("the broker had stopped tracing published messages", "vhost", o.vhost.name)
 		o.ledger.recordGap()
 		return nil
 	case <-disconnected:

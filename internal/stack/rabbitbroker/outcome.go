@@ -80,19 +80,19 @@ func changedByBroker(name string) bool {
 }
 
 // ObservePublish implements [broker.PublishObserver].
-func (s *Stream) Sent(m broker.Message, inTransaction bool) (resolve func(taken bool)) {
+func (s *Stream) Sent(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	return s.observer.ledger.observePublish(m, inTransaction)
 }
 
-func (l *ledger) observePublish(m broker.Message, inTransaction bool) (resolve func(taken bool)) {
+func (l *ledger) observePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	fingerprint, s := l.fingerprints.hash(m), &publication{topic: m.Topic, inTransaction: inTransaction}
 	l.fingerprints.untraced[fingerprint] = append(l.fingerprints.untraced[fingerprint], s)
-	return func(took bool) {
+	return func(queued bool) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if took {
+		if queued {
 			l.markAccepted(fingerprint, s)
 		} else if s.outcome == undecided {
 			s.outcome = refused

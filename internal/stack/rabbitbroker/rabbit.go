@@ -105,7 +105,7 @@ func (r *RabbitMQ) useExternal(text string) error {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" {
-		return invalid("it is none") // the parse error would quote the URL
+		return invalid("it is not a valid URL") // the parse error would quote the URL
 	}
 	if u.User == nil {
 		u.User = url.UserPassword("guest", "guest") // the defaults of the AMQP URI
@@ -113,10 +113,10 @@ func (r *RabbitMQ) useExternal(text string) error {
 	management := &url.URL{Scheme: "http", Host: net.JoinHostPort(u.Hostname(), strconv.Itoa(managementPort))}
 	if where := u.Query().Get(managementKey); where != "" {
 		if management, err = url.Parse(where); err != nil || management.Host == "" {
-			return invalid("the address of the management API is none")
+			return invalid("the address of the management API is invalid")
 		}
 		if management.User != nil {
-			return invalid("the management API is asked with the broker's own credentials")
+			return invalid("the management API uses the broker's own credentials, so its address must have none")
 		}
 	}
 	r.setAddresses(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(defaultPort))), management, u.User)

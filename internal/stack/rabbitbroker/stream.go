@@ -41,7 +41,7 @@ func (r *RabbitMQ) Stream(ctx context.Context, l broker.Layout) (broker.Stream, 
 		s.topics = []string{defaultExchange}
 	}
 	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
-		return nil, errors.Join(fmt.Errorf("lay out the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
+		return nil, errors.Join(fmt.Errorf("set up the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
 	}
 	v.used.Store(true)
 	r.prepareSpare()

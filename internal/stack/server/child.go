@@ -47,7 +47,7 @@ func PollUntilReady(ctx context.Context, p *proc.Process, probe func() error) er
 		case <-p.Done():
 			return fmt.Errorf("it %s", p.State())
 		case <-ctx.Done():
-			return fmt.Errorf("it does not get ready: %w: %w", ctx.Err(), err)
+			return fmt.Errorf("the server did not become ready: %w: %w", ctx.Err(), err)
 		case <-time.After(probeInterval):
 		}
 	}

@@ -59,7 +59,7 @@ func (c *Containerized) awaitReady(ctx context.Context) error {
 		case <-c.container.Done():
 			return fmt.Errorf("it %s: %s", c.container.State(), LastLines(c.container.Tail()))
 		case <-ctx.Done():
-			return fmt.Errorf("it does not get ready: %w: %w: %s", ctx.Err(), err, LastLines(c.container.Tail()))
+			return fmt.Errorf("the server did not become ready: %w: %w: %s", ctx.Err(), err, LastLines(c.container.Tail()))
 		case <-slow:
 			c.log.Info("still waiting until the server in a container answers", "server", c.container.Name(), "image", c.image, "why", err)
 		case <-time.After(probeInterval):

@@ -10,7 +10,7 @@ var (
 	// ErrMissing is wrapped by errors that say what this machine lacks to run a server.
 	ErrMissing = errors.New("the environment lacks something")
 	// ErrUnknown means that the harness cannot get some information, usually from an external server.
-	ErrUnknown = errors.New("a server given by URL does not tell")
+	ErrUnknown = errors.New("this cannot be determined for a server given by URL")
 	// ErrNotManaged means that a fault tried to kill or restart an external server.
 	ErrNotManaged = errors.New("the server was given by URL: the harness does not kill what it did not start")
 )
@@ -34,11 +34,11 @@ type Attempt struct {
 // Error puts each attempt on its own line.
 func (e *MissingError) Error() string {
 	var text strings.Builder
-	text.WriteString("no " + e.Server + " to be had:")
+	text.WriteString("cannot start " + e.Server + ":")
 	for _, a := range e.Attempts {
 		text.WriteString("\n  " + a.Way + ": " + strings.ReplaceAll(a.Err.Error(), "\n", "\n    "))
 	}
-	return text.String() + "\n  mend: " + e.Fix
+	return text.String() + "\n  fix: " + e.Fix
 }
 
 // Unwrap returns ErrMissing and the error of each attempt.

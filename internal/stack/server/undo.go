@@ -24,7 +24,7 @@ func Undoer(drop func(context.Context, Resource) error) proc.Undoer {
 			return fmt.Errorf("read what to undo: %w", err)
 		}
 		if !strings.HasPrefix(t.Name, NamePrefix) {
-			return fmt.Errorf("refuse to drop %q: it is not ours", t.Name)
+			return fmt.Errorf("refuse to drop %q: outboxtest did not create it", t.Name)
 		}
 		return drop(ctx, t)
 	}

@@ -37,11 +37,11 @@ func foreignClients(to netip.AddrPort) ([]string, error) {
 		if scan > 0 {
 			sockets = slices.DeleteFunc(sockets, func(s string) bool { return !slices.Contains(suspects, s) })
 		}
-		ours, err := socketsOf("self")
+		ownSockets, err := socketsOf("self")
 		if err != nil {
 			return nil, err
 		}
-		suspects = slices.DeleteFunc(sockets, func(s string) bool { return slices.Contains(ours, s) })
+		suspects = slices.DeleteFunc(sockets, func(s string) bool { return slices.Contains(ownSockets, s) })
 		if len(suspects) == 0 {
 			return nil, nil
 		}

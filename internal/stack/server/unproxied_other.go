@@ -9,5 +9,5 @@ import (
 )
 
 func foreignClients(netip.AddrPort) ([]string, error) {
-	return nil, fmt.Errorf("%s does not say whose a socket is: %w", runtime.GOOS, ErrUnknown)
+	return nil, fmt.Errorf("%s does not report which process owns a socket: %w", runtime.GOOS, ErrUnknown)
 }

@@ -72,7 +72,7 @@ func (m managedService) Kill() error { return m.gateway.shut() }
 // Restart accepts connections again, on the same port.
 func (m managedService) Restart(ctx context.Context) error {
 	if err := m.child.Check(); err != nil {
-		return fmt.Errorf("restart: what it held is lost: %w", err)
+		return fmt.Errorf("restart: the emulator and its messages are lost: %w", err)
 	}
 	return m.gateway.open(ctx)
 }

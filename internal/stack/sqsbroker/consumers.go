@@ -118,7 +118,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 	existing, err := s.currentQueues(ctx)
 	if err != nil {
-		return fmt.Errorf("hasten the queues of %s: %w", s.Name(), err)
+		return fmt.Errorf("force redelivery for the queues of %s: %w", s.Name(), err)
 	}
 	s.ledger.mu.Lock()
 	all := make([]inFlightMessage, 0, len(s.ledger.inFlight))
@@ -130,7 +130,7 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 		// The emulator refuses a message that was deleted or received again meanwhile. That message needs no
 		// redelivery.
 		if err := s.broker.client.makeVisible(ctx, existing[h.queue], h.receipt, within); err != nil && !isAPIError(err) {
-			return fmt.Errorf("hasten the queue %s: %w", h.queue, err)
+			return fmt.Errorf("force redelivery for the queue %s: %w", h.queue, err)
 		}
 	}
 	return nil

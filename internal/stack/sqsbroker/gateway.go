@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	errShut       = errors.New("the door is shut")
+	errShut       = errors.New("the gateway is shut")
 	errClientGone = errors.New("the client is gone")
 	errTooLong    = fmt.Errorf("more than %d bytes", maxBodyBytes)
 )
@@ -87,7 +87,7 @@ func (d *gateway) open(ctx context.Context) error {
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", d.addr)
 	if err != nil {
-		return fmt.Errorf("open the door to the broker: %w", err)
+		return fmt.Errorf("open the gateway to the broker: %w", err)
 	}
 	d.addr = listener.Addr().String()
 	l := &openPeriod{gateway: d, served: make(chan error, 1), ended: make(chan struct{})}
@@ -121,7 +121,7 @@ func (d *gateway) shut() error {
 	}
 	d.period = nil
 	if err != nil {
-		return fmt.Errorf("shut the door to the broker: %w", err)
+		return fmt.Errorf("shut the gateway to the broker: %w", err)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func TestShutWaitsForSends(t *testing.T) {
 		close(entered)
 		select {
 		case err := <-shut:
-			t.Errorf("the door is shut (%v) and a send is under way", err)
+			t.Errorf("the gateway is shut (%v) and a send is under way", err)
 			shut <- err
 		case <-time.After(200 * time.Millisecond): // in which a door that does not wait is shut
 		}
@@ -69,7 +69,7 @@ func TestShutWaitsForSends(t *testing.T) {
 			t.Errorf("observed: %+v", s)
 		}
 	default:
-		t.Error("the door is shut, and the send is not observed")
+		t.Error("the gateway is shut, and the send is not observed")
 	}
 	<-sent // answered or not: the client may have had its answer just before
 	if err := sendTo(d); err == nil {

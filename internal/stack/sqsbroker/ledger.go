@@ -35,7 +35,7 @@ func (l *ledger) observe(c *call, a *answer, err error) {
 	defer l.mu.Unlock()
 	switch {
 	case err != nil && c.isSend():
-		l.broken = fmt.Errorf("it is not known what became of a message: %w", err)
+		l.broken = fmt.Errorf("the outcome of a sent message is unknown: %w", err)
 	case err != nil:
 	case c.action == actionSend:
 		l.recordSend(c, a)

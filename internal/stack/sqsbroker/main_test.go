@@ -156,7 +156,7 @@ func testGiven(t *testing.T, s *SQS) {
 	if _, err := s.client.create(t.Context(), "theirs"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "there already") {
+	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a stream on another's queue: %v", err)
 	}
 	stream := freshStream(t, given)
@@ -172,7 +172,7 @@ func testGiven(t *testing.T, s *SQS) {
 		t.Errorf("the log is %q", got)
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
-	for name, want := range map[string]string{stream.Name(): "", "theirs": "it is not ours"} {
+	for name, want := range map[string]string{stream.Name(): "", "theirs": "outboxtest did not create it"} {
 		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.addr), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)

@@ -24,7 +24,7 @@ import (
 // the first ones. In a FIFO queue it refuses the last entry, because any other choice would change the order.
 const (
 	refusedCode = "InternalError"
-	refusedText = "We encountered an internal error. Please try again. (The emulator's door says so once after a broken connection.)"
+	refusedText = "We encountered an internal error. Please try again. (outboxtest injects this error once after a broken connection.)"
 )
 
 // batchFailures tracks the queues whose next batch loses one entry. The zero value is ready to use.

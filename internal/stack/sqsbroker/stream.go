@@ -57,7 +57,7 @@ func (s *Stream) create(ctx context.Context) error {
 		case !s.namedByLayout || !s.Matches(name):
 			s.preexisting[name] = true
 		case !s.broker.Own():
-			return fmt.Errorf("the queue %s is there already, on a broker given by URL", name)
+			return fmt.Errorf("the queue %s already exists on the broker that was given by URL", name)
 		default:
 			if err := s.broker.client.delete(ctx, address); err != nil {
 				return err
