@@ -40,6 +40,9 @@ func TestStarved(t *testing.T) {
 // Who sleeps toils for next to nothing, and who spins for all of the time, also through a
 // process that it has started.
 func TestToil(t *testing.T) {
+	if testing.Short() {
+		t.Skip("watches processes for seconds")
+	}
 	for script, spins := range map[string]bool{"sleep 1000; :": false, "(while :; do :; done); :": true} {
 		p, err := Start(t.Context(), Spec{Name: "toiler", Argv: []string{"sh", "-c", script}})
 		if err != nil {

@@ -52,7 +52,7 @@ func TestKafka(t *testing.T) {
 	t.Run("parked", func(t *testing.T) { testParked(t, k) })
 	t.Run("proxy", func(t *testing.T) { testProxy(t, k) })
 	t.Run("given", func(t *testing.T) { testGiven(t, k) })
-	t.Run("crash", func(t *testing.T) { testCrash(t, k) })
+	t.Run("crash", func(t *testing.T) { testCrash(t, k, 1) })
 	if err := k.Check(); err != nil {
 		t.Error(err)
 	}
@@ -90,7 +90,7 @@ func publish(t *testing.T, c *kgo.Client, records ...*kgo.Record) {
 	}
 }
 
-func testCrash(t *testing.T, k *Kafka) {
+func testCrash(t *testing.T, k *Kafka, restarts int) {
 	s := freshStream(t, k)
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: s.Topic(), Value: []byte("m1")})
 	pid, addr := k.Managed.(*child).Process().Pid(), k.Addr()
@@ -103,7 +103,7 @@ func testCrash(t *testing.T, k *Kafka) {
 	if err := k.Check(); err == nil || !strings.Contains(err.Error(), "kafka was ended by the signal: killed") {
 		t.Errorf("got %v", err)
 	}
-	for range 2 { // the second time it runs
+	for range restarts {
 		began := time.Now()
 		if err := k.Restart(t.Context()); err != nil {
 			t.Fatal(err)

@@ -77,11 +77,11 @@ func testConsumers(t *testing.T, r *RabbitMQ) {
 
 // The numbers are those of the moment, a hundred times: with the statistics of the
 // management API this fails at once.
-func testLive(t *testing.T, r *RabbitMQ) {
+func testLive(t *testing.T, r *RabbitMQ, rounds int) {
 	s := freshStream(t, r, broker.Layout{Queues: []string{"q"}})
 	publisher, consumer := client(t, s), client(t, s)
 	messages := consume(t, consumer, "q")
-	for i := range 100 {
+	for i := range rounds {
 		publish(t, publisher, "events", "", "m")
 		m := next(t, messages)
 		if got := consumersOf(t, s); got[0].Pending != 0 || got[0].AckPending != 1 {

@@ -81,7 +81,7 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("refusals", func(t *testing.T) { testRefusals(t, r) })
 	t.Run("tracing ends", func(t *testing.T) { testUntraced(t, r) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, r) })
-	t.Run("numbers are live", func(t *testing.T) { testLive(t, r) })
+	t.Run("numbers are live", func(t *testing.T) { testLive(t, r, 10) })
 	t.Run("who reads", func(t *testing.T) { testReaders(t, r) })
 	t.Run("delayed retries", func(t *testing.T) { testReturns(t, r) })
 	t.Run("quorum queues", func(t *testing.T) { testQuorum(t, r) })

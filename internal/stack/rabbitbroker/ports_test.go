@@ -1,3 +1,5 @@
+//go:build whole
+
 package rabbitbroker
 
 import (
@@ -12,6 +14,9 @@ import (
 // TestAPortIsTaken: a port that was free may be somebody else's by the time that the
 // server listens there, and that is no reason to give up.
 func TestAPortIsTaken(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
 	for name, place := range map[string]int{"clients": 0, "management": 1, "mapper": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
