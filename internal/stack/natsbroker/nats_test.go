@@ -120,7 +120,7 @@ func testTheirs(t *testing.T, n *NATS) {
 		switch keeps := retention == jetstream.LimitsPolicy; {
 		case keeps && (err != nil || len(log.Messages) != 1 || log.Messages[0].Topic != "shop.placed"):
 			t.Errorf("it holds %+v, %v", log, err)
-		case !keeps && (err == nil || !strings.Contains(err.Error(), "forgets what is acknowledged")):
+		case !keeps && (err == nil || !strings.Contains(err.Error(), "deletes acknowledged messages")):
 			t.Errorf("a queue of work is read: %+v, %v", log, err)
 		}
 		if err := s.Drop(t.Context()); err != nil {

@@ -90,7 +90,7 @@ func TestUnansweredSend(t *testing.T) {
 	}
 	stream := &Stream{broker: &SQS{gateway: d}, Names: []string{"orders"}}
 	stream.ledger.observe(s.call, nil, s.err)
-	if log, err := stream.Log(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "not known what became of a message") {
+	if log, err := stream.Log(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "the outcome of a sent message is unknown") {
 		t.Errorf("the log is %+v, %v", log, err)
 	}
 }

@@ -272,7 +272,7 @@ func testDeath(t *testing.T, s *SQS) {
 	if err := s.Check(); err == nil || !strings.Contains(err.Error(), "elasticmq was ended by the signal: killed") {
 		t.Errorf("got %v", err)
 	}
-	if err := s.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "what it held is lost") {
+	if err := s.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "the emulator and its messages are lost") {
 		t.Errorf("got %v", err)
 	}
 }
