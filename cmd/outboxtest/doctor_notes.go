@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // notePrinter prints the lines of doctor and init. Each line has a label and a text.
@@ -124,8 +124,8 @@ func (n notePrinter) printTimings(e harness.Examination) {
 		n.print("busy", "the load was %.0f on this machine's %d processors before doctor started, so the times below are longer than on an idle machine", e.Load, processors)
 	}
 	var starts []string
-	for _, role := range []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer} {
-		if d := e.Pace.Starts[role]; d > 0 {
+	for _, role := range faults.Roles() {
+		if d := e.Pace.Starts[string(role)]; d > 0 {
 			starts = append(starts, fmt.Sprintf("the %s %s", role, roundMeasurement(d)))
 		}
 	}

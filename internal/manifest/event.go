@@ -123,16 +123,3 @@ func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
 	fields := EventFields{Event: true, Order: find("order", r.order), ID: find("id", r.id), Key: find("key", r.key), Sequence: find("sequence", r.sequence)}
 	return []EventReading{{fields, errors.Join(errs...)}}
 }
-
-// Read reads a message that has at most one event. The subject is also the message's key. After
-// an error, the fields that were found are still returned.
-func (r *EventReader) Read(subject string, header map[string][]string, data []byte) (EventFields, error) {
-	readings := r.Events(Message{Topic: subject, Key: subject, Header: header, Body: data})
-	switch len(readings) {
-	case 0:
-		return EventFields{}, nil
-	case 1:
-		return readings[0].EventFields, readings[0].Err
-	}
-	return EventFields{}, fmt.Errorf("the message holds %d events, where one is wanted", len(readings))
-}

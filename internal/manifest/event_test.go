@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -141,4 +142,17 @@ event.when: "subject == \"x": the quotes do not close; write RULE == VALUE or RU
 	if got := errorText(err); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
+}
+
+// Read is a shorthand for these tests. It reads a message that has at most one event. The subject is also the message's key. After
+// an error, the fields that were found are still returned.
+func (r *EventReader) Read(subject string, header map[string][]string, data []byte) (EventFields, error) {
+	readings := r.Events(Message{Topic: subject, Key: subject, Header: header, Body: data})
+	switch len(readings) {
+	case 0:
+		return EventFields{}, nil
+	case 1:
+		return readings[0].EventFields, readings[0].Err
+	}
+	return EventFields{}, fmt.Errorf("the message holds %d events, where one is wanted", len(readings))
 }

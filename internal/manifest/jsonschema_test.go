@@ -14,12 +14,12 @@ import (
 
 var eachField, fieldNames, join = yamlfile.EachField, yamlfile.FieldNames, yamlfile.JoinKey
 
-// JSONSchema is the JSON Schema of a manifest, of draft 7, which editors read.
-// It is made from the Go types; what the keys mean comes from the tables of
-// page, the text of docs/manifest.md. A key without a row there is an error.
+// JSONSchema generates docs/manifest.schema.json, the JSON Schema (draft 7) that editors use. The
+// keys come from the Go types. Their descriptions come from the tables in page, which is the text
+// of docs/manifest.md. A key without a row on that page is an error.
 //
-// A manifest that [Load] takes is valid by it, unless it spells out an empty
-// word; templates, rules and what depends on several keys only Load checks.
+// Every manifest that [Load] accepts is valid by the schema, unless it sets a key to an empty
+// word. Only Load checks templates, field rules, and combinations of keys.
 func JSONSchema(page string) ([]byte, error) {
 	w := schemaWriter{page: page, definitions: map[string]any{}}
 	root := w.object(reflect.TypeFor[Manifest]())

@@ -21,9 +21,6 @@ const retryPause = 20 * time.Millisecond
 // PostgreSQL or the broker.
 func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
 
-// OrdersRelay is like [Relay], but publishes the rows of the orders table.
-func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) }
-
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
 	// A round ends only when a connection fails, so it always counts as work.

@@ -4,9 +4,11 @@
 package cdc
 
 import (
+	"context"
 	"embed"
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/internal/reference/cdc/capture"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -15,20 +17,19 @@ import (
 var files embed.FS
 
 // Target returns the reference that reads an outbox table. Each order has two events.
-func Target() targets.Target {
-	return parseTarget("outbox.yaml", Roles())
-}
+func Target() targets.Target { return parseTarget("outbox.yaml", Roles()) }
 
 // Roles returns the roles of [Target].
 func Roles() map[string]targets.RoleFunc { return newRoles(App, Relay) }
 
 // OrdersTarget returns the reference that reads the orders table and has no outbox.
-func OrdersTarget() targets.Target {
-	return parseTarget("orders.yaml", OrdersRoles())
-}
+func OrdersTarget() targets.Target { return parseTarget("orders.yaml", OrdersRoles()) }
 
 // OrdersRoles returns the roles of [OrdersTarget].
 func OrdersRoles() map[string]targets.RoleFunc { return newRoles(OrdersApp, OrdersRelay) }
+
+// OrdersRelay is like [Relay], but publishes the rows of the orders table.
+func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) }
 
 func newRoles(app, relay targets.RoleFunc) map[string]targets.RoleFunc {
 	return map[string]targets.RoleFunc{

@@ -40,9 +40,9 @@ func TestEvents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := reader.Read("t1.orders", map[string][]string{"Event-Id": {e.ID}}, e.Payload)
-		if got != c.want || err != nil {
-			t.Errorf("the manifest of %s reads its event as %+v, %v", c.target.Name, got, err)
+		got := reader.Events(manifest.Message{Topic: "t1.orders", Header: map[string][]string{"Event-Id": {e.ID}}, Body: e.Payload})
+		if len(got) != 1 || got[0].EventFields != c.want || got[0].Err != nil {
+			t.Errorf("the manifest of %s reads its event as %+v", c.target.Name, got)
 		}
 		for _, column := range c.source.Columns {
 			if c.row[column] == "" {

@@ -16,7 +16,5 @@ func BatchesTarget() targets.Target {
 
 // BatchesRoles returns the roles of [BatchesTarget].
 func BatchesRoles() map[string]targets.RoleFunc {
-	roles := Roles()
-	roles[targets.RoleRelay] = batches.Relay
-	return roles
+	return rolesWith(targets.RoleRelay, batches.Relay)
 }

@@ -35,9 +35,7 @@ CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON outbox INITIALLY DEFE
 
 // InOrderRoles returns the roles of [InOrderTarget].
 func InOrderRoles() map[string]targets.RoleFunc {
-	roles := Roles()
-	roles[targets.RoleRelay] = InOrderRelay
-	return roles
+	return rolesWith(targets.RoleRelay, InOrderRelay)
 }
 
 // InOrderRelay is like [Relay], but waits for locked rows instead of skipping them. PostgreSQL may still hold the

@@ -19,9 +19,7 @@ func OwnQueueTarget() targets.Target {
 
 // OwnQueueRoles returns the roles of [OwnQueueTarget].
 func OwnQueueRoles() map[string]targets.RoleFunc {
-	roles := Roles()
-	roles[targets.RoleConsumer] = OneConsumer
-	return roles
+	return rolesWith(targets.RoleConsumer, OneConsumer)
 }
 
 const onlyConsumer = "kitchen"

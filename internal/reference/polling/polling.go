@@ -10,22 +10,20 @@ package polling
 
 import (
 	"embed"
-	"fmt"
 
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-//go:embed manifest.yaml schema.sql
+//go:embed manifest.yaml
+var manifestText []byte
+
+//go:embed schema.sql
 var files embed.FS
 
 // Target returns the manifest of this folder, with its three roles as Go functions. It panics if the embedded
 // manifest is invalid, which a test rules out.
 func Target() targets.Target {
-	text, err := files.ReadFile("manifest.yaml")
-	if err != nil {
-		panic(fmt.Errorf("read the embedded manifest: %w", err))
-	}
-	t, err := targets.Parse("manifest.yaml", text, files, Roles())
+	t, err := targets.Parse("manifest.yaml", manifestText, files, Roles())
 	if err != nil {
 		panic(err)
 	}
@@ -39,4 +37,11 @@ func Roles() map[string]targets.RoleFunc {
 		targets.RoleRelay:    Relay,
 		targets.RoleConsumer: Consumer,
 	}
+}
+
+// rolesWith returns [Roles] with one role replaced.
+func rolesWith(role string, run targets.RoleFunc) map[string]targets.RoleFunc {
+	roles := Roles()
+	roles[role] = run
+	return roles
 }

@@ -18,8 +18,8 @@ func TestTarget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := reader.Read("t1.orders", map[string][]string{"Event-Id": {"e1"}}, []byte(`{"order":"o1","customer":"c1"}`))
-	if want := (manifest.EventFields{Order: "o1", ID: "e1", Event: true}); got != want || err != nil {
-		t.Errorf("the manifest reads its event as %+v, %v", got, err)
+	got := reader.Events(manifest.Message{Topic: "t1.orders", Header: map[string][]string{"Event-Id": {"e1"}}, Body: []byte(`{"order":"o1","customer":"c1"}`)})
+	if want := (manifest.EventFields{Order: "o1", ID: "e1", Event: true}); len(got) != 1 || got[0].EventFields != want || got[0].Err != nil {
+		t.Errorf("the manifest reads its event as %+v", got)
 	}
 }

@@ -15,7 +15,5 @@ func TransactionsTarget() targets.Target {
 
 // TransactionsRoles returns the roles of [TransactionsTarget].
 func TransactionsRoles() map[string]targets.RoleFunc {
-	roles := Roles()
-	roles[targets.RoleRelay] = transactions.Relay
-	return roles
+	return rolesWith(targets.RoleRelay, transactions.Relay)
 }
