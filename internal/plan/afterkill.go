@@ -2,156 +2,141 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// The races of this file need a kill first, so only the trial with that kill shows their two points.
+// The races in this file need a kill first, so only the trial with that kill shows their two points.
 
-// Unheard derives, from a trial in which a relay was killed when it had nothing left to
-// do, the cell in which the next order commits between the relay's look at what is there
-// and its LISTEN: a relay that reads first and listens afterwards misses that order. None where the
-// relay listens first, or not at all.
+// Unheard returns the cell in which the next order commits between a restarted relay's first read and
+// its LISTEN. A relay that reads first and listens afterwards misses that order. The recording is a
+// trial in which the relay was killed with no work left. There is no cell if the relay listens
+// first, or never listens.
 func Unheard(rec Recording) []Cell {
-	s := rec.Run.Scenario
-	struck, at, ok := strike(rec.History)
-	if !ok || len(s.Faults) != 1 || s.Faults[0].Do != faults.Kill || struck.Role != "relay" || s.Replicas > 1 {
+	run := parse(rec)
+	s := run.Scenario
+	on, firedAt, fired := run.firstFault()
+	if !fired || len(s.Faults) != 1 || s.Faults[0].Do != faults.Kill || !on.Is(faults.Relay) || s.Replicas > 1 {
 		return nil
 	}
-	seen, listens := looked(rec.History, faults.Link{Instance: struck.Instance, Server: faults.Postgres}, at)
-	commit := nextCommit(rec.History, at, "")
-	if seen == nil || commit == nil || repeated(rec.History, at) {
+	read, listen := readBeforeListen(rec.History, on.To(faults.Postgres), firedAt)
+	commit := run.traffic.NextCommit(firedAt, "")
+	// If the two numbers differ, an earlier order's request had the same name, and the hold would catch that one.
+	if read == nil || commit == nil || commit.Before.N != commit.After.N || publishesEarlierOrder(rec.History, firedAt) {
 		return nil
 	}
-	if commit.before.N != commit.after.N { // the request of an earlier order had that name, and would be held
-		return nil
-	}
-	s.Faults = slices.Insert(commit.between(seen, listens), 1, s.Faults[0])
-	return []Cell{{Run: afterFirst(rec), Fault: s.Faults[2], Scenario: s, Rank: rankLate}}
+	s.Faults = slices.Insert(commit.Between(read, listen), 1, s.Faults[0])
+	return []Cell{{Run: run.nameAfterFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
 }
 
-// looked finds the reading of a relay that was started again, as it is when nothing is
-// there, and the LISTEN behind it.
-func looked(h []properties.Event, link faults.Link, at int) (seen, listens *faults.Point) {
-	label, idle := "", map[string]int{}
+// readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after it.
+// The read has the name that it would have if it found nothing.
+func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, listen *faults.Point) {
+	var idleRead label.Label
+	idleReplies := map[label.Label]int{}
 	for i, e := range h {
 		w := e.Wire
 		if w == nil || w.Link != link.String() {
 			continue
 		}
-		base, isIdle := strings.CutSuffix(w.Label, " idle")
-		switch {
-		case i < at:
-			if isIdle && w.What == properties.WireReply {
-				idle[base]++
-			}
-		case w.What != properties.WireRequest:
-		case w.Label == "listen":
-			if label == "" {
-				return nil, nil
-			}
-			return &faults.Point{Link: link, Label: label + " idle", N: idle[label] + 1, Moment: faults.After},
+		switch l := label.Of(w.Label); {
+		case i < killedAt && l.Idle() && w.What == history.WireReply:
+			idleReplies[l]++
+		case i < killedAt || w.What != history.WireRequest:
+		case l == label.Listen && idleRead == "":
+			return nil, nil
+		case l == label.Listen:
+			return &faults.Point{Link: link, Label: string(idleRead), N: idleReplies[idleRead] + 1, Moment: faults.After},
 				&faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before}
-		case label == "" && strings.HasPrefix(base, "select "):
-			label = base
+		case idleRead == "" && l.Verb() == label.Select && l.Object() != "":
+			idleRead = l.WithoutIdle().WithIdle()
 		}
 	}
 	return nil, nil
 }
 
-// repeated reports whether an order from before a place of the history is published
-// after it.
-func repeated(h []properties.Event, at int) bool {
-	asked := map[string]bool{}
-	for i, e := range h {
-		switch {
-		case e.Call != nil && i < at:
-			asked[e.Call.Order] = true
-		case e.Wire != nil && i > at && e.Wire.Label == "publish" && asked[e.Wire.Order]:
-			return true
-		}
-	}
-	return false
-}
-
-// Parallel reports whether a consumer was seen to end a transaction while it had another one
-// open: it works on more than one message at a time.
-func Parallel(rec Recording) bool {
-	return slices.ContainsFunc(exchanges(rec.History), func(e exchange) bool {
-		return e.withPostgres("consumer") && e.ended && e.inTransaction
+// publishesEarlierOrder reports whether an order from before an index of the history is published after that index.
+func publishesEarlierOrder(h []history.Event, index int) bool {
+	before := history.NewView(h[:index])
+	return slices.ContainsFunc(h[index:], func(e history.Event) bool {
+		return e.Wire != nil && label.Of(e.Wire.Label) == label.Publish && before.Call(e.Wire.Order) != nil
 	})
 }
 
-// Twice derives, from a trial in which a role was killed and an event was delivered once more,
-// the cell in which a consumer has both deliveries at hand at once: the first one's effect
-// waits until the second has looked whether there is one. A consumer that looks first, and
-// writes then, applies both.
+// Parallel reports whether a consumer ended one transaction while it had another one open. Such a
+// consumer works on several messages at once.
+func Parallel(rec Recording) bool {
+	return slices.ContainsFunc(traffic.Read(rec.History).Completed, func(e traffic.Exchange) bool {
+		return e.WithPostgres(faults.Consumer) && e.EndsTx && e.InstanceInTx
+	})
+}
+
+// Twice returns the cell in which a consumer works on an event and its duplicate at once. The effect
+// of the first delivery waits until the second delivery has checked for it. A consumer that checks
+// first and writes afterwards applies both. The recording is a trial in which a kill caused a duplicate.
 //
-// None where a consumer writes without a look, so that Postgres tells the second of the
-// first, and where nobody is seen to have two deliveries at a time: both went to one instance,
-// as those of a partition do, and it is not parallel.
-func Twice(rec Recording, parallel bool) []Cell {
-	s := rec.Run.Scenario
-	if len(s.Faults) != 1 || s.Faults[0].Do != faults.Kill || s.Faults[0].Instance().Role == "consumer" {
+// There is no cell if the consumer writes without a check, because Postgres then reports the conflict.
+// Nor is there one if both deliveries went to one instance, as those of a partition do, and the
+// consumer is not concurrent.
+func Twice(rec Recording, concurrent bool) []Cell {
+	list := rec.Run.Scenario.Faults
+	if len(list) != 1 || list[0].Do != faults.Kill || list[0].Instance().Is(faults.Consumer) {
 		return nil
 	}
-	first, again := deliveredTwice(rec.History)
-	if again < 0 || !parallel && history.InstanceOf(rec.History[first].Wire.Link) == history.InstanceOf(rec.History[again].Wire.Link) {
+	first, duplicate := firstDuplicate(rec.History)
+	instanceAt := func(index int) string { return history.InstanceOf(rec.History[index].Wire.Link) }
+	if duplicate < 0 || !concurrent && instanceAt(first) == instanceAt(duplicate) {
 		return nil
 	}
-	all := exchanges(rec.History)
-	look, effect := decides(all, history.InstanceOf(rec.History[first].Wire.Link), first)
+	all := traffic.Read(rec.History).Completed
+	check, effect := checkBeforeEffect(all, instanceAt(first), first)
 	if effect == nil {
 		return nil
 	}
-	until := look.point(faults.After, true)
-	until.N = 1 // behind those that were there when it was delivered again
+	until := check.Point(faults.After, true)
+	until.N = 1 // the first check after the duplicate was delivered
 	for _, e := range all {
-		if e.withPostgres("consumer") && e.label == look.label && e.sent < again {
+		if e.Series() == check.Series() && e.Sent < duplicate {
 			until.N++
 		}
 	}
-	return []Cell{rec.cell(s.Faults[0], hold(effect.point(faults.Before, true), until))}
+	return []Cell{rec.Run.cell(list[0], traffic.Hold(effect.Point(faults.Before, true), until))}
 }
 
-// deliveredTwice finds the first two deliveries of one event to one consumer, by their places
-// in the history; again is -1 when there are none.
-func deliveredTwice(h []properties.Event) (first, again int) {
+// firstDuplicate returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
+func firstDuplicate(h []history.Event) (first, duplicate int) {
 	type delivery struct{ event, consumer string }
 	seen := map[delivery]int{}
 	for i, e := range h {
 		w := e.Wire
-		if w == nil || w.EventID == "" || history.RoleOf(w.Link) != "consumer" {
+		if w == nil || w.EventID == "" || history.TypedRoleOf(w.Link) != faults.Consumer {
 			continue
 		}
 		d := delivery{w.EventID, w.Consumer}
-		if at, known := seen[d]; known {
-			return at, i
+		if first, known := seen[d]; known {
+			return first, i
 		}
 		seen[d] = i
 	}
 	return -1, -1
 }
 
-// decides finds what an instance read last before it wrote first, from a place of the history
-// on, and that write. None when it writes without a look.
-func decides(all []exchange, instance string, delivery int) (look, effect *exchange) {
+// checkBeforeEffect returns an instance's first write after a delivery, and its last read before
+// that write. Both are nil if the instance writes without a read.
+func checkBeforeEffect(all traffic.List, instance string, delivery int) (check, effect *traffic.Exchange) {
 	for _, e := range all {
-		if e.sent < delivery || e.link.Instance.String() != instance || e.link.Server != faults.Postgres {
-			continue
-		}
 		switch {
-		case e.effect():
-			if look == nil || e.blind {
-				return nil, nil
-			}
-			return look, &e
-		case strings.HasPrefix(e.label, "select "):
-			look = &e
-		case strings.HasSuffix(e.label, " idle"): // a write that met its like
+		case e.Sent < delivery || e.Link.Instance.String() != instance || e.Link.Server != faults.Postgres:
+		case e.HasEffect() && (check == nil || e.NamedByReply):
+			return nil, nil
+		case e.HasEffect():
+			return check, &e
+		case e.Label.Verb() == label.Select && e.Label != label.Select:
+			check = &e
+		case e.Label.Idle(): // a write that met an existing row
 			return nil, nil
 		}
 	}

@@ -35,15 +35,6 @@ func NewAgenda(cells []Cell, length int) *Agenda {
 	return &Agenda{length: length, waiting: slices.Clone(cells), breaks: map[string]int{}}
 }
 
-// Alone returns the cells as ones that no chain visits.
-func Alone(cells ...Cell) []Cell {
-	cells = slices.Clone(cells)
-	for i := range cells {
-		cells[i].Segment = nil
-	}
-	return cells
-}
-
 // Add puts cells behind so many of those that wait.
 func (a *Agenda) Add(behind int, cells ...Cell) {
 	a.mu.Lock()

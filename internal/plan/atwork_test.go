@@ -9,6 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
+var broadRows = []string{"lingering-session", "pause", "pause-one-relay", "stop", "silence"}
+
 // A run of one order, and one that is rolled back, has cells at work and at rest, with orders to follow.
 func TestCellsAtWork(t *testing.T) {
 	h := newTape("app", "relay")
@@ -32,7 +34,7 @@ func TestCellsAtWork(t *testing.T) {
 	}
 	for _, run := range Runs(Shape{Orders: 1, Aborts: true, Overlaps: true}) {
 		var got []string
-		for _, c := range AtWork(Recording{run, h.recording().History}, Options{PlayedApp: true, Leases: map[string]time.Duration{"relay": 5 * time.Second}}) {
+		for _, c := range cellsOfRows(Recording{run, h.recording().History}, Options{PlayedApp: true, Leases: map[string]time.Duration{"relay": 5 * time.Second}}, broadRows...) {
 			got = append(got, c.Fault.String())
 			if placed, _ := c.Scenario.Orders(); len(placed) != 3 || c.Scenario.Validate() != nil {
 				t.Errorf("%s places %v: %v", c, placed, c.Scenario.Validate())
@@ -59,7 +61,7 @@ func TestSilenceMeetsEachCallOfAnOrder(t *testing.T) {
 	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o2", Instance: "app.0"}})
 	h.exchange("relay.0/postgres", 2, 8, "commit", 2, "commit", true)
 	var got []string
-	for _, c := range AtWork(Recording{Runs(Shape{Orders: 2})[0], h.recording().History}, Options{PlayedApp: true}) {
+	for _, c := range cellsOfRows(Recording{Runs(Shape{Orders: 2})[0], h.recording().History}, Options{PlayedApp: true}, broadRows...) {
 		got = append(got, c.Fault.String())
 	}
 	if !slices.Equal(got, want) {

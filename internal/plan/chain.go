@@ -6,113 +6,103 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // Links is a chain: one scenario that visits several cells.
 type Links struct {
 	Scenario scenario.Scenario
-	// Cells tells for each segment of the scenario's Segments which of the cells
-	// it visits; -1 for an order in peace.
+	// Cells has the index of the cell that each of the scenario's Segments visits, or -1 for a fault-free order.
 	Cells []int
-	// Orders tells which order of the recorded run each of the scenario's repeats.
+	// Orders maps each order of the scenario to the order of the recorded run that it copies.
 	Orders map[string]string
 }
 
-// Chain makes one scenario of cells of one run that have segments. It begins and ends with an
-// order in peace. One follows each broken connection too: the client may learn of it only then, and
-// the next fault might restart a role that has ended its work for good.
+// Chain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and
+// ends with a fault-free order, and has one after each broken connection. The client may notice the
+// break only at that order, and the next fault might restart a role that has stopped working for good.
 func Chain(cells []Cell) Links {
-	of := cells[0].Scenario
-	first := firstPlaced(of)
-	out := Links{Orders: map[string]string{}}
-	// Another token, and nothing else of the order, is new.
+	run := cells[0].Scenario
+	chain := Links{Orders: map[string]string{}}
+	number := 0 // of the segment; the scenario's own workload is 0
 	rename := func(o scenario.Order) scenario.Order {
-		was := o.Order
-		o.Order = fmt.Sprintf("%s-%d", o.Order, len(out.Cells))
-		out.Orders[o.Order] = was
+		original := o.Order
+		o.Order = fmt.Sprintf("%s-%d", original, number)
+		chain.Orders[o.Order] = original
 		return o
 	}
-	peace := func() []scenario.Step {
-		o := rename(first)
-		return []scenario.Step{{Place: &o}}
-	}
-	out.Scenario = scenario.Scenario{Target: of.Target, Replicas: of.Replicas, Workload: peace()}
 	add := func(s scenario.Segment, cell int) {
-		out.Scenario.Segments = append(out.Scenario.Segments, s)
-		out.Cells = append(out.Cells, cell)
+		number++
+		s.Workload = renameOrders(s.Workload, rename)
+		chain.Scenario.Segments, chain.Cells = append(chain.Scenario.Segments, s), append(chain.Cells, cell)
 	}
-	out.Cells = []int{-1} // so that the first segment has a number of its own
+	faultFree := []scenario.Step{firstPlacement(run)}
+	chain.Scenario = scenario.Scenario{Target: run.Target, Replicas: run.Replicas, Workload: renameOrders(faultFree, rename)}
 	for i, c := range cells {
-		segment := *c.Segment
-		segment.Workload = nil
-		for _, step := range c.Segment.Workload {
-			segment.Workload = append(segment.Workload, renamed(step, rename))
-		}
-		add(segment, i)
-		if i == len(cells)-1 || c.Fault.Do != faults.Kill {
-			add(scenario.Segment{Workload: peace()}, -1)
+		add(*c.Segment, i)
+		if i == len(cells)-1 || c.Fault.Do.Traits().ActsOn == faults.ALink {
+			add(scenario.Segment{Workload: faultFree}, -1)
 		}
 	}
-	out.Cells = out.Cells[1:]
-	return out
+	return chain
 }
 
-// Struck tells for each of the Segments of what was played of the chain which cell's fault it has; -1 for none.
-func (l Links) Struck(played scenario.Scenario) (cells []int) {
-	for _, p := range played.Segments {
+// Struck returns the index of the cell for each of the Segments of the part of the chain that was
+// executed. The index is -1 for a segment without a fault.
+func (l Links) Struck(executed scenario.Scenario) (cells []int) {
+	for _, segment := range executed.Segments {
 		cell := -1
-		if len(p.Faults) > 0 {
-			cell = l.Cells[slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(p.Workload[0])) })]
+		if len(segment.Faults) > 0 {
+			cell = l.Cells[slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(segment.Workload[0])) })]
 		}
 		cells = append(cells, cell)
 	}
 	return cells
 }
 
-// renamed is the step with other orders.
-func renamed(step scenario.Step, rename func(scenario.Order) scenario.Order) scenario.Step {
-	switch {
-	case step.Place != nil:
-		o := rename(*step.Place)
-		step.Place = &o
-	case step.Abort != nil:
-		o := rename(*step.Abort)
-		step.Abort = &o
-	}
-	step.Overlap, step.Together = slices.Clone(step.Overlap), slices.Clone(step.Together)
-	for i := range step.Overlap {
-		step.Overlap[i] = rename(step.Overlap[i])
-	}
-	for i := range step.Together {
-		step.Together[i] = renamed(step.Together[i], rename)
-	}
-	return step
-}
-
-// firstPlaced is the first order that a scenario places.
-func firstPlaced(s scenario.Scenario) scenario.Order {
-	for _, step := range s.Workload {
-		for _, one := range append([]scenario.Step{step}, step.Apart()...) {
-			if one.Place != nil {
-				return *one.Place
-			}
-		}
-	}
-	return order(1)
-}
-
-// Baseline is what the chain must show of its orders: what the recorded run
-// showed of those that they repeat.
-func (l Links) Baseline(of *properties.Baseline) *properties.Baseline {
-	if of == nil {
+// Baseline converts the baseline of the recorded run into that of the chain. Each order must show
+// what the order that it copies showed.
+func (l Links) Baseline(ofRun *history.Baseline) *history.Baseline {
+	if ofRun == nil {
 		return nil
 	}
-	b := &properties.Baseline{Events: map[string]int{}, Apart: of.Apart, Later: of.Later, Told: of.Told}
-	for is, was := range l.Orders {
-		if n, known := of.Events[was]; known {
-			b.Events[is] = n
+	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told}
+	for order, original := range l.Orders {
+		if n, known := ofRun.Events[original]; known {
+			b.Events[order] = n
 		}
 	}
 	return b
+}
+
+// renameOrders returns a copy of the steps in which rename has been applied to each order.
+func renameOrders(steps []scenario.Step, rename func(scenario.Order) scenario.Order) (list []scenario.Step) {
+	for _, step := range steps {
+		switch {
+		case step.Place != nil:
+			o := rename(*step.Place)
+			step.Place = &o
+		case step.Abort != nil:
+			o := rename(*step.Abort)
+			step.Abort = &o
+		}
+		step.Overlap, step.Together = slices.Clone(step.Overlap), renameOrders(step.Together, rename)
+		for i := range step.Overlap {
+			step.Overlap[i] = rename(step.Overlap[i])
+		}
+		list = append(list, step)
+	}
+	return list
+}
+
+// firstPlacement returns a step that places the scenario's first placed order.
+func firstPlacement(s scenario.Scenario) scenario.Step {
+	for _, step := range s.Workload {
+		for _, one := range append([]scenario.Step{step}, step.Apart()...) {
+			if one.Place != nil {
+				return scenario.Step{Place: one.Place}
+			}
+		}
+	}
+	return place(1)
 }

@@ -33,7 +33,7 @@ func stepByStep(orders int) Recording {
 		t.exchange("app.0/postgres", 3, n+1, "insert outbox", n, "commit", true)
 		relay(10*(n-1), n)
 	}
-	return Recording{Run: Run{Name: "stepwise", Scenario: scenario.Scenario{Target: "t", Workload: workload(Shape{Orders: orders})}}, History: t.events}
+	return Recording{Run: Run{Name: "stepwise", Scenario: scenario.Scenario{Target: "t", Workload: basicWorkload(orders, false)}}, History: t.events}
 }
 
 func TestSegmentsCountFromTheirStep(t *testing.T) {
@@ -155,7 +155,7 @@ func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
 }
 
 func TestAMessageThatIsRepeatedAddsNoCells(t *testing.T) {
-	for times, want := range map[int]int{3: 3, 1000: repeatsMost + 1} {
+	for times, want := range map[int]int{3: 3, 1000: maxOccurrences + 1} {
 		tape := newTape("relay")
 		for n := 1; n <= times; n++ {
 			tape.exchange("relay.0/broker", 1, n, "publish", n, "", true)

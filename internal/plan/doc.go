@@ -1,10 +1,11 @@
-// Package plan decides which trials are worth executing. It names the
-// fault-free runs, lists every exchange that they show, derives the cells (a
-// point and a fault) that a single crash or a broken connection could reach,
-// leaves out what cannot matter and says so, and hands out the rest to as many
-// jobs as there are. It also draws random scenarios (explore), makes a failing one
-// smaller ([Shrink]), and proposes how to bring a schedule back ([Holds]).
+// Package plan decides which trials are worth executing. It is pure: cells are a function of
+// histories, and a random scenario is a function of a seed and a number.
 //
-// All but the [Agenda] is pure: cells, second faults and holds are functions of a
-// history, draws of a seed and a number.
+// [Runs] lists the fault-free runs that a sweep records. [New] is the entry point: it turns the
+// recordings into the ordered list of cells, and gives a reason for each cell that it omits. Most
+// cells are a kill or a broken connection at one exchange. The special runs and the timed cells are
+// the rows of the [Catalogue].
+//
+// During the sweep, the package joins cells into chains and derives second faults from the history
+// of a trial with one fault. A [Space] draws random scenarios.
 package plan

@@ -5,36 +5,41 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Hazard derives the cells that turn a hazard into a loss. In the recording a relay gave an event up at
-// Postgres before the broker had it, so for a while only its memory held the event: it dies then.
+// Hazard returns the cells that turn a hazard into a loss. In the recording, a relay released an
+// event in Postgres before the broker had it, so for a while only the relay's memory held the event.
+// The cells kill the relay in that state.
 //
-// In one cell the broker is away from the relay's first publish on, for longer than the whole recording
-// took until the broker had the event. A timer that gave the event up runs out in that time, wherever it stands.
-// In the other the recording's own faults strike again, and the publish that got through does not.
-func Hazard(rec Recording, event string) (cells []Cell) {
-	d := newDeriver(rec, Options{})
-	ofEvent := func(e properties.Event) bool {
-		return e.Wire != nil && e.Wire.Label == "publish" && slices.ContainsFunc(e.Wire.Carried(), func(c properties.Carried) bool { return c.EventID == event })
-	}
-	through := firstOf(d.all, func(e exchange) bool { return ofEvent(rec.History[e.sent]) && rec.History[e.done].Wire.Error == "" })
-	if through == nil || len(rec.Run.Scenario.Segments) > 0 {
+// In the first cell the broker is down from the relay's first publish on, for longer than the
+// recording took to publish the event. Any timer that released the event expires in that time. In
+// the second cell the recording's own faults fire again, and the publish that succeeded is lost.
+func Hazard(rec Recording, eventID string) []Cell {
+	run := parse(rec)
+	publish := run.exchanges.First(func(e traffic.Exchange) bool {
+		request := run.traffic.Wire(e.Sent)
+		hasEvent := slices.ContainsFunc(request.Carried(), func(c history.Carried) bool { return c.EventID == eventID })
+		return label.Of(request.Label) == label.Publish && hasEvent && run.traffic.Wire(e.Done).Error == ""
+	})
+	if publish == nil || len(run.Scenario.Segments) > 0 {
 		return nil
 	}
-	add := func(before []faults.Fault, at *faults.Point, later time.Duration) {
-		cells = append(cells, rec.cell(append(slices.Clone(before), faults.Fault{At: at, Do: faults.Kill, Later: later})...))
+	longerThan := func(d time.Duration) time.Duration {
+		return min(d.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
-	longer := func(than time.Duration) time.Duration {
-		return min(than.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
-	}
-	first := d.point(*through, faults.Before)
+	sent, done := rec.History[publish.Sent].At, rec.History[publish.Done].At
+	first := run.point(*publish, faults.Before)
 	first.N = 1
-	away := longer(rec.History[through.done].At)
-	add([]faults.Fault{{At: first, Do: faults.Cut, For: away + time.Second}}, first, away)
-	if own := rec.Run.Scenario.Faults; len(own) > 0 {
-		add(own, d.point(*through, faults.Before), longer(rec.History[through.done].At-rec.History[through.sent].At))
+	cells := []Cell{run.cell(
+		faults.Fault{At: first, Do: faults.Cut, For: longerThan(done) + time.Second},
+		faults.Fault{At: first, Do: faults.Kill, Later: longerThan(done)},
+	)}
+	if own := run.Scenario.Faults; len(own) > 0 {
+		kill := faults.Fault{At: run.point(*publish, faults.Before), Do: faults.Kill, Later: longerThan(done - sent)}
+		cells = append(cells, run.cell(append(slices.Clone(own), kill)...))
 	}
 	return cells
 }

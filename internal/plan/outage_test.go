@@ -35,10 +35,10 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			rec := c.tape.recording()
 			rec.Run.Name = c.run
-			cells := Outage(rec, c.o)
-			sound(t, cells, c.want)
+			cells := cellsOfRows(rec, c.o, "broker-outage", "relay-postgres-outage", "consumer-outage", "claim-outage")
+			wantCells(t, cells, c.want)
 			if got := Firsts(cells); len(got) > 0 {
-				t.Errorf("%v is struck once more", texts(got))
+				t.Errorf("%v gets a second fault", texts(got))
 			}
 		})
 	}

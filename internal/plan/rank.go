@@ -1,69 +1,58 @@
 package plan
 
-import "github.com/outboxtest/outboxtest/faults"
+import (
+	"slices"
 
-// The ranks, likeliest first. They are rules about the wire, none about a
-// target: a dual write goes wrong between an effect on one server and the next
-// effect on the other.
-const (
-	rankBetween = iota // a kill between effects on different servers
-	rankEnd            // a kill at the end of a transaction
-	rankLate           // a late commit between two statements of a relay
-	rankDrop           // a kill with messages in flight lost
-	rankDoubt          // a connection broken at an effect: the client cannot know whether it happened
-	rankKill           // any other kill
-	rankBreak          // any other broken connection
-	rankLinger         // a kill whose backends linger
-	rankRest           // what the rules leave out
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// rankKill ranks a kill just after exchange i.
-func (d *deriver) rankKill(i int, e exchange) int {
-	if e.idle() || setup(e.label) {
-		return rankKill
-	}
-	if e.effect() {
-		for _, next := range d.all[i+1:] {
-			if next.link.Instance != e.link.Instance || !next.effect() {
-				continue
-			}
-			if next.link.Server != e.link.Server {
-				return rankBetween
-			}
-			break
+// The ranks, likeliest first. They depend only on the wire and not on the target. The first rank
+// is where a dual write goes wrong.
+const (
+	rankBetweenEffects = iota // a kill between an effect on one server and the next effect on the other
+	rankTxEnd                 // a kill at the end of a transaction
+	rankLateCommit            // a late commit between two statements of a relay
+	rankDrop                  // a kill that loses messages in flight
+	rankUnknownOutcome        // a connection that breaks at an effect, so the client cannot know the outcome
+	rankOtherKill
+	rankOtherBreak
+	rankLingeringKill // a kill whose backends linger
+	rankOmitted       // a cell that exists only with [Options.Everything]
+)
+
+// Likeliest sorts cells by rank, and keeps the order of cells with the same rank.
+func Likeliest(cells []Cell) {
+	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })
+}
+
+// rankOfKill ranks a kill just after an exchange. Later are the run's exchanges that follow it.
+func rankOfKill(e traffic.Exchange, later traffic.List) int {
+	if e.HasEffect() {
+		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasEffect() })
+		if next != nil && next.Link.Server != e.Link.Server {
+			return rankBetweenEffects
 		}
 	}
-	if e.ended {
-		return rankEnd
+	if e.IsWork() && e.EndsTx {
+		return rankTxEnd
 	}
-	return rankKill
+	return rankOtherKill
 }
 
-// rankBreak ranks a broken connection at a moment of e.
-func (e exchange) rankBreak(m faults.Moment) int {
-	if e.effect() && m != faults.After && (e.link.Server == faults.Broker || e.ended) {
-		return rankDoubt
+// rankOfBreak ranks a connection that breaks at a moment of an exchange.
+func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
+	if e.HasEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
+		return rankUnknownOutcome
 	}
-	return rankBreak
+	return rankOtherBreak
 }
 
-// rankDrop ranks a kill just after e that loses a message on its way: between
-// effects on different servers too, if the lost one is the other effect.
-func (e exchange) rankDrop(lost exchange) int {
-	if e.effect() && lost.effect() && e.link.Server != lost.link.Server {
-		return rankBetween
+// rankOfDrop ranks a kill just after an exchange that loses a message in flight. If the two are
+// effects on different servers, the kill comes between effects too.
+func rankOfDrop(e, lost traffic.Exchange) int {
+	if e.HasEffect() && lost.HasEffect() && e.Link.Server != lost.Link.Server {
+		return rankBetweenEffects
 	}
 	return rankDrop
-}
-
-// effect reports whether the exchange changes something that others can see.
-func (e exchange) effect() bool {
-	if e.idle() || setup(e.label) {
-		return false
-	}
-	if e.link.Server == faults.Broker {
-		return e.shape != push
-	}
-	// What a client says to Postgres and nothing answers moves a replication slot.
-	return e.write || e.ended || e.shape == oneWay
 }

@@ -29,13 +29,13 @@ func TestAnEffectThatIsNotAnsweredIsAnEffect(t *testing.T) {
 		rank  int
 	}{
 		{"a mark, the publish before it lost", relay(properties.WireOneWay),
-			`kill at relay.0/postgres "update outbox" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetween},
+			`kill at relay.0/postgres "update outbox" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
 		{"a commit, the publish before it lost", relay(properties.WireOneWay),
-			`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetween},
+			`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
 		{"a position confirmed, the publish lost", slotReader(),
-			`kill at relay.0/postgres "status" #1 after, dropping relay.0/broker "publish" #1`, rankBetween},
+			`kill at relay.0/postgres "status" #1 after, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
 		{"a publish, the position confirmed lost", slotReader(),
-			`kill at relay.0/broker "publish" #1 unanswered, dropping relay.0/postgres "status" #1`, rankBetween},
+			`kill at relay.0/broker "publish" #1 unanswered, dropping relay.0/postgres "status" #1`, rankBetweenEffects},
 		{"nothing confirmed, the publish lost", slotReader(),
 			`kill at relay.0/postgres "status idle" #1 after, dropping relay.0/broker "publish" #1`, rankDrop},
 	} {

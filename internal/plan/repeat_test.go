@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -99,12 +100,12 @@ func TestAReadAgainInARoundOfWorkIsVisited(t *testing.T) {
 	h := cursorRelay(t)
 	published := false
 	var again []string
-	for _, x := range exchanges(h.events) {
+	for _, x := range traffic.Read(h.events).Completed {
 		switch {
-		case x.label == "publish":
+		case x.Label == "publish":
 			published = true
-		case published && strings.HasPrefix(x.label, "select positions"):
-			again = append(again, faults.Fault{At: x.point(faults.Unanswered, false), Do: faults.Cut}.String())
+		case published && strings.HasPrefix(string(x.Label), "select positions"):
+			again = append(again, faults.Fault{At: x.Point(faults.Unanswered, false), Do: faults.Cut}.String())
 			published = false
 		}
 	}

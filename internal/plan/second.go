@@ -2,210 +2,146 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Likely returns the cells whose recovery is struck once more when no more of them are
-// asked for: the first exchange by which a role publishes, and the end of a consumer's first
-// transaction, each with its connection broken; and one kill at each kind of exchange of
-// those that publish and consume, which is to come again: see [Repeated].
+// Likely returns the cells that get a second fault by default. These are a cut at a role's first
+// publish, a cut at the end of a consumer's first transaction, and one kill at each kind of exchange
+// of the roles that publish or consume.
 func Likely(cells []Cell) []Cell {
-	var list []Cell
-	relays := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Role == "relay" })
-	for _, c := range Firsts(cells) {
-		p := c.Fault.At
-		plain := len(c.Fault.Drop) == 0 && c.Fault.Then.Restart == ""
-		switch c.Fault.Do {
-		case faults.Cut:
-			publishes := p.Label == "publish" && p.Moment != faults.After
-			applies := p.Link.Role == "consumer" && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankDoubt
-			if plain && p.N == 1 && (publishes || applies) {
-				list = append(list, c)
-			}
-		case faults.Kill:
-			if plain && !setup(p.Label) && !strings.HasSuffix(p.Label, " idle") && (p.Link.Role != "app" || !relays) {
-				list = append(list, c)
-			}
-		}
-	}
-	return list
-}
-
-// Repeated returns, of the second faults behind a kill, the same kill once more: a role that counts
-// its tries before it works, and dies twice, may have none left.
-func Repeated(seconds []Cell, first faults.Fault) []Cell {
-	at := slices.IndexFunc(seconds, func(c Cell) bool {
-		p := c.Fault.At
-		return p.Link.Server == first.At.Link.Server && p.Label == first.At.Label && p.Moment == first.At.Moment
+	hasRelay := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Is(faults.Relay) })
+	return slices.DeleteFunc(Firsts(cells), func(c Cell) bool {
+		p, l := c.Fault.At, label.Of(c.Fault.At.Label)
+		publishes := l == label.Publish && p.Moment != faults.After
+		applies := p.Link.Is(faults.Consumer) && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankUnknownOutcome
+		cut := c.Fault.Do == faults.Cut && p.N == 1 && (publishes || applies)
+		kill := c.Fault.Do == faults.Kill && !l.IsSetup() && !l.Idle() && !(p.Link.Is(faults.App) && hasRelay)
+		return len(c.Fault.Drop) > 0 || c.Fault.Then.Restart != "" || !cut && !kill
 	})
-	if at < 0 {
-		return nil
+}
+
+// Firsts returns one cell for each kind of first fault, likeliest first. Cells are of one kind if
+// they differ only in the occurrence, the replica, the run, or the messages that they drop.
+func Firsts(cells []Cell) (list []Cell) {
+	type kind struct {
+		do      faults.Kind
+		series  traffic.Series
+		moment  faults.Moment
+		restart faults.Restart
 	}
-	return seconds[at : at+1]
-}
-
-// first is a kind of first fault: a fault without its occurrence, its replica
-// and what it drops.
-type first struct {
-	do      faults.Kind
-	role    string
-	server  faults.Server
-	label   string
-	moment  faults.Moment
-	restart faults.Restart
-}
-
-// Firsts returns one cell for every kind of first fault: of the cells that
-// differ only in the occurrence, the replica, the run or the messages that they
-// drop, the one of the stepwise run that comes first. They are likeliest first.
-func Firsts(cells []Cell) []Cell {
-	best := map[first]int{}
-	var list []Cell
+	indexOfKind := map[kind]int{}
 	for _, c := range cells {
 		f := c.Fault
-		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.For > 0 || f.Do == faults.Silence || f.Do == faults.Stop { // nothing to recover from, or what takes its time
-			continue
+		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.For > 0 || f.Do.Traits().Slow {
+			continue // the fault leaves nothing to recover from, or it takes too long
 		}
-		k := first{f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment, f.Then.Restart}
-		at, known := best[k]
-		switch {
-		case !known:
-			best[k] = len(list)
-			list = append(list, c)
-		case plainer(c, list[at]):
-			list[at] = c
+		k := kind{f.Do, traffic.SeriesOf(*f.At), f.At.Moment, f.Then.Restart}
+		if i, known := indexOfKind[k]; !known {
+			indexOfKind[k], list = len(list), append(list, c)
+		} else if isSimpler(c, list[i]) {
+			list[i] = c
 		}
 	}
 	Likeliest(list)
 	return list
 }
 
-// plainer reports whether a stands for its kind of fault better than b.
-func plainer(a, b Cell) bool {
-	return cmp.Or(
-		trueFirst(a.Run == RunStepwise, b.Run == RunStepwise),
-		cmp.Compare(len(a.Fault.Drop), len(b.Fault.Drop)),
-		cmp.Compare(a.Fault.At.N, b.Fault.At.N),
-	) < 0
+// isSimpler reports whether a represents its kind of fault better than b: it is in the stepwise run,
+// drops fewer messages, or fires at an earlier occurrence.
+func isSimpler(a, b Cell) bool {
+	if (a.Run == RunStepwise) != (b.Run == RunStepwise) {
+		return a.Run == RunStepwise
+	}
+	return cmp.Or(len(a.Fault.Drop)-len(b.Fault.Drop), a.Fault.At.N-b.Fault.At.N) < 0
 }
 
-// Recovery derives the second faults of a trial whose first fault has fired,
-// from that trial's history, at most bound of them. While the role recovers,
-// whichever of its instances works on: a kill at the next exchange of every kind
-// that matters, and at each write until the struck exchange is tried again, since to put a row off and to claim it
-// may have one name; and when the first fault broke a connection, the same again at
-// the next exchange of that label, and at the next reconnect of that link. After a broken publish the writes before
-// the retry lose their connection too: the code that records a failure seldom expects one itself. Each
-// cell's scenario has both faults.
-func Recovery(rec Recording, bound int) []Cell {
-	struck, at, ok := strike(rec.History)
-	if !ok || len(rec.Run.Scenario.Faults) == 0 {
+// Repeated picks from the second faults after a kill the one that is the same kill again. A role
+// that counts an attempt before it does the work may run out of retries after two crashes.
+func Repeated(seconds []Cell, first faults.Fault) []Cell {
+	i := slices.IndexFunc(seconds, func(c Cell) bool {
+		p := c.Fault.At
+		return p.Link.Server == first.At.Link.Server && p.Label == first.At.Label && p.Moment == first.At.Moment
+	})
+	if i < 0 {
 		return nil
 	}
-	d := newDeriver(rec, Options{})
-	first := rec.Run.Scenario.Faults[0]
-	if first.Do == faults.Cut || first.Do == faults.Hang {
-		d.again(first, struck, at)
+	return seconds[i : i+1]
+}
+
+// Recovery derives at most limit second faults from a trial whose first fault has fired. Each
+// cell's scenario has both faults. The second fault hits whichever instance of the role does the recovery:
+//   - If the first fault broke a link, the same fault hits the link's next reconnect and its next
+//     exchange with the same label.
+//   - A kill hits the next exchange of each kind. It also hits each write before the retry, because
+//     postponing a row and claiming it may have the same label.
+//   - After a cut publish, a cut hits each write to Postgres before the retry. Code that records a
+//     failure seldom expects to fail itself.
+func Recovery(rec Recording, limit int) []Cell {
+	run := parse(rec)
+	on, firedAt, fired := run.firstFault()
+	if !fired || len(run.Scenario.Faults) == 0 {
+		return nil
 	}
-	seen, retried := map[string]bool{}, d.retry(first.At, at)
-	for i, e := range d.all {
-		if e.link.Role != struck.Role || e.sent <= at || e.idle() || setup(e.label) || len(d.cells) >= bound {
+	d, first := newDeriver(run, Options{}), run.Scenario.Faults[0]
+	if breaksLink(first.Do.Traits()) {
+		d.addSameBreak(first, on, firedAt)
+	}
+	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
+	for i, e := range run.exchanges {
+		if e.Link.Role != on.Role || e.Sent <= firedAt || !e.IsWork() || len(d.cells) >= limit {
 			continue
 		}
-		if kind := d.kindOf(i); !seen[kind] || i < retried && e.effect() {
+		at, writeBeforeRetry := run.point(e, e.ProcessedMoment()), i < retry && e.HasEffect()
+		if kind := run.kindOf(i); !seen[kind] || writeBeforeRetry {
 			seen[kind] = true
-			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Kill}, d.rankKill(i, e))
+			d.add(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
 		}
-		if first.Do == faults.Cut && struck.Server == faults.Broker && e.link.Server == faults.Postgres && i < retried && e.effect() && e.label != "rollback" {
-			d.add(faults.Fault{At: d.point(e, e.processed()), Do: faults.Cut}, e.rankBreak(e.processed()))
+		if first.Do == faults.Cut && on.Server == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Label != label.Rollback {
+			d.add(faults.Fault{At: at, Do: faults.Cut}, rankOfBreak(e, at.Moment))
 		}
 	}
-	d.cells = d.cells[:min(len(d.cells), bound)]
+	d.cells = d.cells[:min(len(d.cells), limit)]
 	for i := range d.cells {
-		d.cells[i].Run = afterFirst(rec)
+		d.cells[i].Run = run.nameAfterFirstFault()
 	}
 	return d.cells
 }
 
-// retry finds where the exchange of a point, which was struck at a place of the history, is tried again: the
-// next of its name with its event, since other orders may pass meanwhile. It is -1 where it never is.
-func (d *deriver) retry(p *faults.Point, at int) int {
+// addSameBreak adds the first fault again where its link reconnects, and where the link retries the exchange.
+func (d *deriver) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
+	retried, reconnected := false, false
+	for _, e := range d.run.exchanges {
+		if e.Sent < firedAt || e.Link != on {
+			continue
+		}
+		if !reconnected && e.Label == label.Connect {
+			reconnected = true
+			d.add(faults.Fault{At: d.run.point(e, e.ProcessedMoment()), Do: first.Do}, rankOtherBreak)
+		}
+		if first.At != nil && !retried && e.Label == label.Of(first.At.Label) && slices.Contains(e.Moments(), first.At.Moment) {
+			retried = true
+			d.add(faults.Fault{At: d.run.point(e, first.At.Moment), Do: first.Do}, rankOfBreak(e, first.At.Moment))
+		}
+	}
+}
+
+// indexOfRetry returns the index of the exchange that retries the one at which a fault fired, or -1.
+// The retry has the same label and the same order, since other orders may pass before it.
+func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 	if p == nil {
 		return -1
 	}
-	order := func(e exchange) string { return d.rec.History[e.came].Wire.Order }
-	struck := ""
-	for _, e := range read(d.rec.History[:at]) {
-		if p.Link.Matches(e.link) && e.label == p.Label {
-			struck = order(e)
+	l, order := label.Of(p.Label), ""
+	for _, e := range traffic.Read(r.traffic.View.Events[:firedAt]).All {
+		if p.Link.Matches(e.Link) && e.Label == l {
+			order = r.traffic.Wire(e.Seen).Order
 		}
 	}
-	return slices.IndexFunc(d.all, func(e exchange) bool {
-		return e.sent > at && e.link.Role == p.Link.Role && e.label == p.Label && (struck == "" || order(e) == struck)
+	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool {
+		return e.Sent > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.Wire(e.Seen).Order == order)
 	})
-}
-
-// afterFirst is how the cells are called that come from a trial with a first fault.
-func afterFirst(rec Recording) string {
-	return fmt.Sprintf("%s, after %s", rec.Run.Name, rec.Run.Scenario.Faults[0])
-}
-
-// kindOf is the label of an exchange. A commit is of the kind of what it commits.
-func (d *deriver) kindOf(i int) string {
-	if label := d.all[i].label; label != "commit" {
-		return label
-	}
-	for _, e := range slices.Backward(d.all[:i]) {
-		if e.link == d.all[i].link && e.conn == d.all[i].conn {
-			return "commit " + e.label
-		}
-	}
-	return "commit "
-}
-
-// strike finds whom the first fault struck, and its place in the history. Of an
-// instance the link has no server.
-func strike(h []properties.Event) (on faults.Link, at int, ok bool) {
-	at = slices.IndexFunc(h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == "fired" })
-	if at < 0 {
-		return on, at, false
-	}
-	text := h[at].Fault.On
-	instance, err := faults.ParseInstance(history.InstanceOf(text))
-	return faults.Link{Instance: instance, Server: faults.Server(history.ServerOf(text))}, at, err == nil
-}
-
-// again adds the first fault once more: where its link tries again what was
-// broken, and where it connects again.
-func (d *deriver) again(first faults.Fault, struck faults.Link, at int) {
-	retried, reconnected := false, false
-	for _, e := range d.all {
-		if e.sent < at || e.link != struck {
-			continue
-		}
-		if !reconnected && e.label == "connect" {
-			reconnected = true
-			d.add(faults.Fault{At: d.point(e, e.processed()), Do: first.Do}, rankBreak)
-		}
-		if first.At != nil && !retried && e.label == first.At.Label && slices.Contains(e.moments(), first.At.Moment) {
-			retried = true
-			d.add(faults.Fault{At: d.point(e, first.At.Moment), Do: first.Do}, e.rankBreak(first.At.Moment))
-		}
-	}
-}
-
-// processed is the moment of the exchange at which its request has done all
-// that it can and the client does not know: what a kill leaves there, it leaves
-// at every moment until the instance's next request.
-func (e exchange) processed() faults.Moment {
-	if e.shape == twoWay {
-		return faults.Unanswered
-	}
-	return faults.After
 }

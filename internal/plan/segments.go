@@ -6,183 +6,101 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// stretch is the part of a recorded run that belongs to one step of its
-// workload, or of a batch to all of them: from the call on, until the next
-// step's.
-type stretch struct {
-	from, until int // places in the history
-	workload    []scenario.Step
-	// first: the processes and the tables are as new.
-	first bool
-}
-
-// stretches cuts a recorded run at its calls.
-func stretches(rec Recording) []stretch {
-	calls := map[string]int{}
-	for at, e := range slices.Backward(rec.History) {
-		if e.Call != nil {
-			calls[e.Call.Order] = at // in the end the first call of each order
-		}
-	}
-	var list []stretch
-	for _, step := range rec.Run.Scenario.Workload {
-		at, called := calls[firstOrder(step)]
-		if !called {
-			return nil
-		}
-		if n := len(list); n > 0 {
-			if rec.Run.Scenario.Pace == scenario.Batch {
-				list[0].workload = append(list[0].workload, step)
-				continue
-			}
-			list[n-1].until = at
-		}
-		list = append(list, stretch{from: at, until: len(rec.History), workload: []scenario.Step{step}})
-	}
-	if len(list) > 0 && rec.Run.Scenario.Pace != scenario.Batch {
-		// Its cells keep the orders that follow, which come at once where a relay is struck.
-		list[0].first, list[0].workload = true, rec.Run.Scenario.Workload
-	}
-	return list
-}
-
-// overlapBegins is the place in the history of an overlap run at which its
-// transactions begin to overlap; 0 in any other run.
-func overlapBegins(rec Recording) int {
-	if rec.Run.Name != RunOverlap {
-		return 0
-	}
-	all := stretches(rec)
-	for i, step := range rec.Run.Scenario.Workload {
-		if len(step.Overlap) > 0 && i < len(all) {
-			return all[i].from
-		}
-	}
-	return 0
-}
-
-func firstOrder(step scenario.Step) string {
-	switch {
-	case step.Place != nil:
-		return step.Place.Order
-	case step.Abort != nil:
-		return step.Abort.Order
-	}
-	return firstOrder(step.Apart()[0])
-}
-
-// segments gives the cells that a chain can visit their segment: the step whose exchange is struck,
-// with the occurrences counted from its call. A standing system does not know which order of a run
-// a segment stands for, so of the cells with the same segment one is visited.
-//
-// The first order meets empty tables and a new customer, and the wire does not show whether the code that
-// recovers depends on that. So a kill and a cut there stay alone for each state that they leave on the servers.
-func (d *deriver) segments() {
-	all, visited := stretches(d.rec), map[string]bool{}
+// assignSegments gives a segment to each cell that a chain can visit. A running system does not know
+// which order of the recorded run a segment stands for. So of the cells with the same segment, only one is kept.
+func (d *deriver) assignSegments() {
+	seen := map[string]bool{}
 	var cells []Cell
 	for _, c := range d.cells {
-		if c.Segment = d.segment(all, c.Fault); c.Segment != nil && d.options.Chained && !d.options.Everything {
+		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.Chained && !d.options.Everything {
 			step := c.Segment.Workload[0]
 			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
-			if visited[state] {
-				delete(d.seen, c.Fault.String())
-				d.skip(c.Fault, ReasonSame)
+			if seen[state] {
+				delete(d.isCell, c.Fault.String())
+				d.omit(c.Fault, ReasonSame)
 				continue
 			}
-			visited[state] = true
+			seen[state] = true
 		}
 		cells = append(cells, c)
 	}
 	d.cells = cells
 }
 
-func (d *deriver) segment(all []stretch, f faults.Fault) *scenario.Segment {
+// segmentOf returns the step in which the fault fires, with the fault's occurrences counted from the
+// step's call. It returns nil if the fault needs a trial of its own.
+//
+// The first order meets empty tables and a new customer, and the wire does not show whether the
+// recovery code depends on that. So each state that a fault leaves on the servers there gets one
+// kill and one cut in trials of their own.
+func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
 	if f.Until != nil {
 		return nil
 	}
-	points := append([]faults.Point{*f.At}, f.Drop...)
-	var in *stretch
+	steps, points := d.run.steps, append([]faults.Point{*f.At}, f.Drop...)
+	step := -1
 	for i := range points {
-		at := d.find(points[i])
+		at := d.run.indexOf(points[i])
 		if at < 0 {
 			return nil
 		}
-		e := d.all[at]
-		s := firstOf(all, func(s stretch) bool { return e.sent >= s.from && e.done < s.until })
-		if len(all) > 0 && e.idle() && e.done < all[0].from && len(points) == 1 && d.leftByAnother(at, f) {
-			in = &all[0] // a poll before the first order comes again when the relay is at rest
+		e := d.run.exchanges[at]
+		if len(steps) > 0 && e.Idle() && e.Done < steps[0].from && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
+			step = 0 // a poll before the first order occurs again when the relay is idle
 			break
 		}
-		// A relay without a checkpoint may send the batch that it finds by other code, as a snapshot.
-		snapshot := d.rec.Run.Scenario.Pace == scenario.Batch && e.label == "publish" && i == 0 && f.At.N == 1
-		if s == nil || (s.first || snapshot) && !d.leftByAnother(at, f) || in != nil && s != in || !d.recurs(e) {
+		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.Sent >= s.from && e.Done < s.until })
+		// A relay without a checkpoint may send the batch that it finds as a snapshot, with other code.
+		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
+		if s < 0 || (steps[s].fresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
 			return nil
 		}
-		in = s
-		before, sure := d.before(e, s.from)
-		if points[i].N -= before; !sure || points[i].N < 1 {
+		step = s
+		before, certain := d.run.countBefore(e, steps[s].from)
+		if points[i].N -= before; !certain || points[i].N < 1 {
 			return nil
 		}
 	}
-	f.At, f.Drop = &points[0], points[1:]
-	if len(f.Drop) == 0 {
-		f.Drop = nil
-	}
-	return &scenario.Segment{Pace: d.rec.Run.Scenario.Pace, Workload: in.workload, Faults: []faults.Fault{f}}
+	f.At, f.Drop = &points[0], append([]faults.Point(nil), points[1:]...)
+	return &scenario.Segment{Pace: d.run.Scenario.Pace, Workload: steps[step].workload, Faults: []faults.Fault{f}}
 }
 
-// leftByAnother reports whether another cell of the same fault leaves on the servers what one at exchange i does:
-// that at an earlier idle poll, the same kill without backends that linger, the cut before the reply, or the one at
-// the next statement of the transaction.
-func (d *deriver) leftByAnother(i int, f faults.Fault) bool {
-	e := d.all[i]
-	for j := 0; j < i && e.idle(); j++ {
-		if x := d.all[j]; x.idle() && x.link.Role == e.link.Role && x.link.Server == e.link.Server && d.asked(x, f.Do) && !d.superseded(j, f.Do) {
+// otherCellLeavesSameState reports whether another cell leaves the servers as the fault at exchange i
+// does. That cell is the same fault at an earlier idle poll, the same kill without lingering
+// backends, the cut before the reply, or the cut at the next statement of the transaction.
+func (d *deriver) otherCellLeavesSameState(i int, f faults.Fault) bool {
+	e := d.run.exchanges[i]
+	for j := 0; j < i && e.Idle(); j++ {
+		if x := d.run.exchanges[j]; x.Idle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsProcessed(x, f.Do) && !d.coveredByNext(j, f.Do) {
 			return true
 		}
 	}
 	if f.Do == faults.Kill {
 		return f.Then.Restart != ""
 	}
-	return f.At.Moment == faults.After && e.shape == twoWay && d.asked(e, f.Do) || d.superseded(i, f.Do)
+	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsProcessed(e, f.Do) || d.coveredByNext(i, f.Do)
 }
 
-// recurs reports whether an exchange comes again when a system that has been running is given the same step.
-// The relays of a batch start anew, but only their first start makes a slot.
-func (d *deriver) recurs(e exchange) bool {
-	restarts := d.rec.Run.Scenario.Pace == scenario.Batch && e.link.Role == "relay" && !streams(d.all)
-	return restarts || e.label == "begin" || !setup(e.label)
+// recursInChain reports whether the exchange occurs again when a running system gets the same step.
+// The relays of a batch restart for each segment, but only their first start creates a slot.
+func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
+	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.streams
+	return restarts || e.Label == label.Begin || !e.Label.IsSetup()
 }
 
-// find returns the place of the exchange that a point names; -1 where there is none.
-func (d *deriver) find(p faults.Point) int {
-	return slices.IndexFunc(d.all, func(e exchange) bool { return *e.point(p.Moment, p.Link.Index == faults.Any) == p })
-}
-
-// Shows reports whether the run has the exchanges of all the fault's points, with an answer where a point needs one.
-func (rec Recording) Shows(f faults.Fault) bool {
-	d := newDeriver(rec, Options{})
-	for _, p := range append([]faults.Point{*f.At}, f.Drop...) {
-		if at := d.find(p); at < 0 || p.Moment == faults.Unanswered && d.all[at].shape != twoWay {
-			return false
-		}
-	}
-	return true
-}
-
-// before counts the occurrences of the exchange's name before a place of the
-// history. It is not sure when one of them was under way there.
-func (d *deriver) before(e exchange, at int) (n int, sure bool) {
-	for _, x := range d.all {
-		if x.link.Server != e.link.Server || x.label != e.label || x.link.Instance != e.link.Instance && !(d.shared(e) && x.link.Role == e.link.Role) {
-			continue
-		}
+// countBefore counts the exchanges before an index of the history that are numbered together with e.
+// The count is not certain if one of them was in progress at that index.
+func (r *parsedRun) countBefore(e traffic.Exchange, index int) (n int, certain bool) {
+	for _, x := range r.exchanges {
 		switch {
-		case x.kept < at:
+		case x.Series() != e.Series() || x.Link != e.Link && !r.sharesPoints(e):
+		case x.LastDone < index:
 			n++
-		case x.sent < at && x.done >= at:
+		case x.Sent < index && x.Done >= index:
 			return 0, false
 		}
 	}

@@ -7,93 +7,85 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Space is what random scenarios are drawn from: the exchanges that the
-// recorded runs showed, and the time that they took.
+// Space is what random scenarios are drawn from: the exchanges of the recorded runs, and the time that the runs took.
 type Space struct {
-	shape    Shape
-	replicas int // the largest number of relays that may run at once
-	points   []spot
-	last     time.Duration // since the workload began
-	kinds    []faults.Kind
-	all      []aim // every kind of point, moment and fault that may be drawn
-	fresh    []aim // those of them that were not visited
-	plain    plain
+	shape     Shape
+	maxRelays int
+	exchanges []exchangeKind
+	duration  time.Duration // from the first call to the last event on the wire
+	kinds     []faults.Kind
+	// goals has every goal once, and unvisited has those that the sweep has not visited.
+	goals, unvisited []goal
+	uniform          uniformSpace
 }
 
-// spot is an exchange of the recorded runs, without its occurrence.
-type spot struct {
+// exchangeKind is an exchange of the recorded runs, without its occurrence.
+type exchangeKind struct {
 	link    faults.Link
-	label   string
+	label   label.Label
 	moments []faults.Moment
-	// per is the most occurrences for each order that a run placed, rounded up.
-	per int
+	// perOrder is the highest number of occurrences for each placed order in any run, rounded up.
+	perOrder int
 }
 
-// NewSpace learns from recorded runs where a fault can strike. Replicas is the
-// largest number of relays that a scenario may start; kinds are the faults, of
-// which kill, cut and hang are drawn: what a hold waits for cannot be, and the others
-// take seconds each. Nil means kill and cut.
-func NewSpace(shape Shape, recordings []Recording, replicas int, kinds []faults.Kind) Space {
+// NewSpace learns from the recorded runs where a fault can fire. A scenario starts at most maxRelays
+// relays. Kinds are the wanted faults, and nil means [DefaultFaults]. Only kinds with the trait Random
+// are drawn: a draw cannot guess what a hold should wait for, and the other kinds take seconds each.
+func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults.Kind) Space {
 	if kinds == nil {
 		kinds = DefaultFaults()
 	}
-	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return k != faults.Kill && k != faults.Cut && k != faults.Hang })
-	s := Space{shape: shape, replicas: max(1, replicas), kinds: kinds}
-	index := map[string]int{}
+	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return !k.Traits().Random })
+	s := Space{shape: shape, maxRelays: max(1, maxRelays), kinds: kinds, uniform: newUniformSpace(recordings)}
+	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
-		begin := workloadBegin(rec.History)
+		t := traffic.Read(rec.History)
 		placed, _ := rec.Run.Scenario.Orders()
 		orders := max(1, len(placed))
 		for _, e := range rec.History {
 			if e.Wire != nil {
-				s.last = max(s.last, e.At-begin)
+				s.duration = max(s.duration, e.At-workloadStart(t.View))
 			}
 		}
-		for _, x := range exchanges(rec.History) {
-			occurrence := x.n
-			if x.link.Role == "relay" {
-				// A scenario with several relays names whichever comes first.
-				x.link.Index, occurrence = 0, x.among
+		for _, e := range t.Completed {
+			occurrence := e.N
+			if e.Link.Is(faults.Relay) { // with several relays, a point matches whichever comes first
+				e.Link.Index, occurrence = 0, e.SharedN
 			}
-			// The second app of an overlap is not in every scenario.
-			if x.link.Index > 0 || x.idle() && x.n > 1 {
+			if e.Link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
 				continue
 			}
-			key := fmt.Sprint(x.link, x.label, x.moments())
-			i, known := index[key]
-			if !known {
-				i = len(s.points)
-				index[key] = i
-				s.points = append(s.points, spot{link: x.link, label: x.label, moments: x.moments()})
+			key := fmt.Sprint(e.Link, e.Label, e.Moments())
+			if _, known := indexOfKind[key]; !known {
+				indexOfKind[key] = len(s.exchanges)
+				s.exchanges = append(s.exchanges, exchangeKind{link: e.Link, label: e.Label, moments: e.Moments()})
 			}
-			s.points[i].per = max(s.points[i].per, (occurrence+orders-1)/orders)
+			kind := &s.exchanges[indexOfKind[key]]
+			kind.perOrder = max(kind.perOrder, (occurrence+orders-1)/orders)
 		}
 	}
-	s.all = s.aims()
-	s.fresh = s.all
-	s.plain = newPlain(recordings)
+	s.goals = s.listGoals()
+	s.unvisited = s.goals
 	return s
 }
 
-// workloadBegin is the time at which the first order was asked for: the clock
-// of the faults starts then.
-func workloadBegin(history []properties.Event) time.Duration {
-	for _, e := range history {
-		if e.Kind == properties.KindCall {
-			return e.At
-		}
+// workloadStart returns the time of the first call. The clock of the faults starts then.
+func workloadStart(v *history.View) time.Duration {
+	if len(v.Calls) == 0 {
+		return 0
 	}
-	return 0
+	return v.Calls[0].At
 }
 
 // Empty reports whether there is nothing to draw from.
-func (s Space) Empty() bool { return len(s.points) == 0 || len(s.kinds) == 0 }
+func (s Space) Empty() bool { return len(s.exchanges) == 0 || len(s.kinds) == 0 }
 
-// Draw returns the i-th random scenario of a seed: always the same for the same
-// space. Three of four draws aim their first fault, see [Space.Visited].
+// Draw returns the i-th random scenario of a seed. The same space always gives the same scenario.
 func (s Space) Draw(seed uint64, i int) scenario.Scenario {
-	return s.scenarios(s.aimOf(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
+	return s.generator(s.goalOfDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
 }

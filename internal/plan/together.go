@@ -2,66 +2,52 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// mingled derives the cells of a run that asks one app for two orders at once: a kill at each
-// of its exchanges with Postgres while it has both. There are none where each order had its
-// transaction to itself, as the run shows: that is the overlap run's again.
-func (d *deriver) mingled() {
-	all := stretches(d.rec)
-	at := slices.IndexFunc(all, func(s stretch) bool { return len(s.workload[0].Together) > 0 })
-	if at < 1 || !d.options.wants(faults.Kill) {
+// addSharedTransactions adds a kill at each of the app's exchanges with Postgres while the app has
+// two orders at once. It adds none if each order had its own transaction, because the overlap run covers that.
+func (d *deriver) addSharedTransactions() {
+	i := slices.IndexFunc(d.run.steps, func(s stepSpan) bool { return len(s.workload[0].Together) > 0 })
+	if i < 1 || !d.options.wantsKind(faults.Kill) || !d.run.mixesWrites(d.run.steps[i]) {
 		return
 	}
-	met, parted := all[at].from, all[at].until
-	known, strange := map[string]bool{}, false
-	for _, t := range d.written() {
-		if t.begun < met {
-			known[t.writes] = true
-		} else if t.begun < parted && !known[t.writes] {
-			strange = true
+	both := d.run.steps[i]
+	for i, e := range d.run.exchanges {
+		if e.Sent >= both.from && e.Sent < both.until && e.WithPostgres(faults.App) {
+			d.addKills(i, e)
 		}
 	}
-	if !strange {
-		return
-	}
-	for i, e := range d.all {
-		if e.sent >= met && e.sent < parted && e.withPostgres("app") {
-			d.kills(i, e)
-		}
-	}
-	d.segments()
-	Likeliest(d.cells)
 }
 
-// written is what one transaction of an app wrote.
-type written struct {
-	begun  int // the place of its first write in the history
-	writes string
-}
-
-// written lists the transactions of the apps that wrote something.
-func (d *deriver) written() (list []written) {
-	open := map[int]*written{} // by connection
-	for _, e := range d.all {
-		if !e.withPostgres("app") {
+// mixesWrites reports whether a transaction of the app in the step has a sequence of writes that no
+// transaction before the step had. Then two orders have met in that transaction.
+func (r *parsedRun) mixesWrites(step stepSpan) bool {
+	type transaction struct {
+		start  int // the index of its first write in the history
+		writes label.Label
+	}
+	open, usual := map[int]*transaction{}, map[label.Label]bool{}
+	for _, e := range r.exchanges {
+		if !e.WithPostgres(faults.App) {
 			continue
 		}
-		t := open[e.conn]
-		if e.write {
-			if t == nil {
-				t = &written{begun: e.sent}
-				open[e.conn] = t
+		if e.Writes {
+			if open[e.Conn] == nil {
+				open[e.Conn] = &transaction{start: e.Sent}
 			}
-			t.writes += strings.TrimSuffix(e.label, " idle") + "; "
+			open[e.Conn].writes += e.Label.WithoutIdle() + "; "
 		}
-		if t != nil && !e.open {
-			list = append(list, *t)
-			delete(open, e.conn)
+		if tx := open[e.Conn]; tx != nil && !e.InTx {
+			delete(open, e.Conn)
+			if tx.start < step.from {
+				usual[tx.writes] = true
+			} else if tx.start < step.until && !usual[tx.writes] {
+				return true
+			}
 		}
 	}
-	return list
+	return false
 }

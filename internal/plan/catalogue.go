@@ -1,0 +1,194 @@
+package plan
+
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// All durations of the catalogue.
+const (
+	// outage is longer than five retries that are one second apart. A client that doubles its
+	// backoff at each retry may then wait as long again before its next attempt.
+	outage = 8 * time.Second
+	// streamingOutage is longer than ten seconds. By default, replication clients confirm their
+	// position to Postgres at that interval.
+	streamingOutage = 11 * time.Second
+	// pastTimeout is longer than five seconds, a common timeout for a call, a flush or a lock, and a
+	// common window in which a relay looks for late commits.
+	pastTimeout = 5500 * time.Millisecond
+	// slowEffect gives a consumer time to finish other messages while one effect is delayed.
+	slowEffect = 1500 * time.Millisecond
+	// takeover is how much longer than a lease a pause lasts. Another instance takes the work in this time.
+	takeover = 2 * time.Second
+)
+
+// ordersToShowStall is the minimum number of orders for a fault after which a role may stop working
+// for good, or be overtaken. Only the orders that follow the fault show that.
+const ordersToShowStall = 3
+
+// The names of the special runs.
+const (
+	RunOverlap  = "overlap"
+	RunCrossed  = "crossed"
+	RunRivals   = "rivals"
+	RunFirsts   = "firsts"
+	RunTogether = "together"
+)
+
+// Catalogue returns the special runs and the timed cells of a sweep. To add one, add a row here,
+// add its mutant and twin to the tests, and run "go test ./internal/plan -update".
+func Catalogue() []Row {
+	return []Row{{
+		Name:     RunOverlap,
+		Reason:   "Two transactions overlap, and the one with the lower id commits later. A relay that remembers the last id never reads that row.",
+		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), order(3)}}),
+		Cells:    AtEachExchange,
+		Mutant:   "last-id-cursor", Twin: "polling",
+	}, {
+		Name: RunCrossed,
+		Reason: "Two transactions get their transaction numbers in one order and their outbox ids in the other, and the lower id commits later. " +
+			"A relay that remembers the last id loses that event, even if it stays below the oldest running transaction.",
+		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), order(3)}, Crossed: true}),
+		Mutant:   "relay-remembers-an-id-below-the-horizon", Twin: "polling",
+	}, {
+		Name: RunRivals,
+		Reason: "Two orders of one customer overlap. An app that numbers a customer's events, or reads a row and writes it back, may use one value twice. " +
+			"An order that waits for the other's lock is kept waiting: an app that then gives up on the event must not commit the order.",
+		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), {Order: order(3).Order, Customer: order(1).Customer}}, Blocked: pastTimeout}),
+		Mutant:   "app-gives-up-on-its-event", Twin: "polling",
+	}, {
+		Name:     RunFirsts,
+		Reason:   "The first two orders of one customer overlap on empty tables. Both may have to create the same row, such as a counter.",
+		Workload: withTwoApps(scenario.Step{Overlap: []scenario.Order{order(1), order(2)}}),
+		Mutant:   "app-skips-a-locked-counter", Twin: "app-creates-its-counter",
+	}, {
+		Name: RunTogether,
+		Reason: "One app gets two orders at once. Requests that share a connection share a transaction, " +
+			"and an app that takes a pooled connection for each statement may get the connection of another transaction.",
+		Workload: concurrentRequests,
+		Cells:    InSharedTransactions,
+		Mutant:   "app-shares-a-connection", Twin: "polling",
+	}, {
+		Name:   "broker-outage",
+		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
+		Anchor: FirstPublish,
+		Faults: []Injection{
+			{Run: RunStepwise, Do: faults.Cut, For: outage, If: NotStreaming},
+			{Run: RunStepwise, Do: faults.Cut, For: streamingOutage, If: Streaming},
+		},
+		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses",
+	}, {
+		// An app that publishes gets no such outage, because it could not take any order.
+		Name: "relay-postgres-outage",
+		Reason: "A worker that counts failed polls ends, while its process looks healthy. " +
+			"If the publish fails too, the event needs the loop that schedules retries, and that loop may have ended.",
+		Anchor: FirstPublish,
+		Faults: []Injection{
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outage, If: IsRelay},
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outage, If: IsRelay, AlsoAtAnchor: faults.Cut},
+		},
+		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
+	}, {
+		Name: "consumer-outage",
+		Reason: "Without Postgres, a consumer that returns each message at once uses up its deliveries. " +
+			"Without the broker, a client that counts its attempts to connect stops, and reports nothing.",
+		Anchor: FirstEffect,
+		Faults: []Injection{
+			{Run: RunStepwise, Do: faults.Cut, For: outage},
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Broker, For: outage},
+		},
+		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each",
+	}, {
+		Name:   "claim-outage",
+		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",
+		Anchor: ClaimCommit,
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Cut, For: outage}},
+		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
+	}, {
+		Name:   "slow-publish",
+		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",
+		Anchor: FirstAckedPublish,
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Later: pastTimeout}},
+		Mutant: "flush-cut-short", Twin: "polling",
+	}, {
+		Name:   "slow-effect",
+		Reason: "A consumer that works on several messages at once, and acknowledges all up to a later one or commits its offset, loses the delayed message.",
+		Anchor: FirstEffects,
+		Faults: []Injection{{Run: RunBatch, Do: faults.Kill, Later: slowEffect, PlusAutoCommit: true}},
+		Mutant: "consumer-acknowledges-all-before", Twin: "consumer-acknowledges-each",
+	}, {
+		Name: "long-transaction",
+		Reason: "The first order's transaction has been open for long when the second order comes, and it commits last. " +
+			"A relay that looks back a few seconds for late commits, or stays that far behind the clock, skips the first order.",
+		Anchor: LateCommit,
+		Faults: []Injection{{Run: RunOverlap, Do: faults.Hold, Open: pastTimeout}},
+		Mutant: "relay-looks-back", Twin: "polling",
+	}, {
+		Name:   "lingering-session",
+		Reason: "A dead process's session may hold an advisory lock or a slot outside any transaction, which the wire does not always show. The restarted process must ask again.",
+		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Restart: faults.BackendsLinger, If: FirstOfRole}},
+		Mutant: "relay-asks-once-to-lead", Twin: "relay-asks-again-to-lead",
+	}, {
+		Name:   "pause",
+		Reason: "The instance's lease expires, and another instance takes the work. An instance without a fence then does the work a second time.",
+		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Pause, For: takeover, PlusLease: true}},
+		Mutant: "consumer-has-no-fence", Twin: "consumer-has-a-fence",
+	}, {
+		Name:   "pause-one-relay",
+		Reason: "Another relay takes the row meanwhile, or publishes the customer's next event first.",
+		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunReplicas, Do: faults.Pause, For: takeover, PlusLease: true, If: IsRelay}},
+		Mutant: "relay-leases", Twin: "relay-takes-turns",
+	}, {
+		Name: "stop",
+		Reason: "In the batch run the role holds more events than the one it works on, and its shutdown code may mark them as done. " +
+			"A relay that reads a slot handles a batch from before its start with other code, so it is also stopped in the stepwise run.",
+		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{
+			{Run: RunBatch, Do: faults.Stop},
+			{Run: RunStepwise, Do: faults.Stop, If: Streaming},
+		},
+		Mutant: "relay-marks-when-it-is-stopped", Twin: "relay-rolls-back-when-it-is-stopped",
+	}, {
+		Name:   "silence",
+		Reason: "Any call may lack a timeout. A client without one waits for ever on a connection that carries nothing.",
+		Anchor: EachCall, Broad: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{
+			{Run: RunStepwise, Do: faults.Silence},
+			{Run: RunStepwise, Do: faults.Silence, AtRest: true},
+		},
+		Mutant: "relay-has-no-timeout", Twin: "relay-counts-on-tcp",
+	}}
+}
+
+// withTwoApps returns a workload that needs two instances of the app.
+func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
+	return func(s Shape) []scenario.Step {
+		if !s.Overlaps {
+			return nil
+		}
+		return steps
+	}
+}
+
+// concurrentRequests asks one app for four pairs of orders. In the first pair the second order comes
+// at the first write of the first order. In the others it comes after the first order's first, second
+// and third request, which usually are the begin and the writes of the order and its event.
+func concurrentRequests(s Shape) []scenario.Step {
+	if !s.Together {
+		return nil
+	}
+	steps, first := []scenario.Step{place(1)}, place
+	if s.Aborts { // a rollback also undoes the other order's statements in its transaction
+		steps, first = append(steps, abort(1)), abort
+	}
+	for after := range 4 {
+		i := 2 + 2*after
+		steps = append(steps, scenario.Step{Together: []scenario.Step{first(i), place(i + 1)}, After: after})
+	}
+	return steps
+}

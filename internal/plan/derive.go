@@ -1,0 +1,186 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// maxOccurrences is how many exchanges of one series get cells for each order, besides the last one.
+const maxOccurrences = 16
+
+// deriver applies the rules that decide which faults at the exchanges of one run become cells, and
+// collects the cells and the omitted faults.
+type deriver struct {
+	run     *parsedRun
+	options Options
+
+	cells   []Cell
+	omitted []Omitted
+	// isCell and isOmitted have the text of each fault in the two lists.
+	isCell, isOmitted map[string]bool
+	// coveredBecause is the reason why another cell covers the current exchange. It is empty if none does.
+	coveredBecause string
+}
+
+func newDeriver(run *parsedRun, o Options) *deriver {
+	return &deriver{run: run, options: o, isCell: map[string]bool{}, isOmitted: map[string]bool{}}
+}
+
+// Cells returns the cells at the exchanges of one recording, likeliest first, and those that the
+// rules omit. It is the part of [New] that the tests of the rules call.
+func Cells(rec Recording, o Options) ([]Cell, []Omitted) { return exchangeCells(parse(rec), o) }
+
+func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
+	d, which := newDeriver(run, o), cellsOfRun(run.Name)
+	switch which {
+	case AtEachExchange:
+		d.addEachExchange()
+		d.addRaces()
+	case InSharedTransactions:
+		d.addSharedTransactions()
+	}
+	d.assignSegments()
+	Likeliest(d.cells)
+	if which != AtEachExchange {
+		return d.cells, nil
+	}
+	// Two exchanges may share a name. If one of them has a cell, the name is not omitted.
+	return d.cells, slices.DeleteFunc(d.omitted, func(o Omitted) bool { return d.isCell[o.Fault.String()] })
+}
+
+// addEachExchange adds the kills and the broken connections at each exchange.
+func (d *deriver) addEachExchange() {
+	overlapStart, sameState, linkFaults := d.run.overlapStart(), d.sameStates(), faults.KindsWhere(breaksLink)
+	for i, e := range d.run.exchanges {
+		switch {
+		case sameSetupAsStepwise(d.run.Name, e):
+			d.coveredBecause = ReasonStart
+		case d.run.Name == RunReplicas && !e.Link.Is(faults.Relay):
+			d.coveredBecause = ReasonRelays
+		case e.Sent < overlapStart:
+			d.coveredBecause = ReasonBeforeOverlap
+		case sameState[i]:
+			d.coveredBecause = ReasonSame
+		}
+		if d.options.wantsKind(faults.Kill) {
+			d.addKills(i, e)
+		}
+		if d.options.Alone && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
+			d.coveredBecause = ""
+		}
+		for _, kind := range linkFaults {
+			if d.options.wantsKind(kind) {
+				d.addBreaks(kind, i, e)
+			}
+		}
+		d.coveredBecause = ""
+	}
+}
+
+// add makes a cell of a fault. Holds are further faults that the cell's scenario needs.
+func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
+	// Only this kind of cell starts a relay beside the open transaction of a dead process.
+	firstLingeringKill := d.coveredBecause == ReasonSame && f.Then.Restart != "" && f.At.N == 1
+	switch key := f.String(); {
+	case !d.options.wantsPoint(f):
+	case d.coveredBecause != "" && !firstLingeringKill && !d.options.Everything:
+		d.omit(f, d.coveredBecause)
+	case !d.isCell[key]: // replicas that share a point share its cells
+		d.isCell[key] = true
+		s := d.run.Scenario
+		s.Faults = slices.Concat(holds, s.Faults, []faults.Fault{f})
+		d.cells = append(d.cells, Cell{Run: d.run.Name, Fault: f, Scenario: s, Rank: rank})
+	}
+}
+
+// omit records that a rule leaves a fault out. With [Options.Everything] the fault becomes a cell of the last rank.
+func (d *deriver) omit(f faults.Fault, reason string) {
+	switch key := f.String(); {
+	case d.options.Everything:
+		d.add(f, rankOmitted)
+	case d.options.wantsPoint(f) && !d.isOmitted[key]:
+		d.isOmitted[key] = true
+		d.omitted = append(d.omitted, Omitted{d.run.Name, f, reason})
+	}
+}
+
+// wantsProcessed reports whether the options select the fault that fires when the server has processed the exchange.
+func (d *deriver) wantsProcessed(e traffic.Exchange, kind faults.Kind) bool {
+	return d.options.wantsPoint(faults.Fault{At: d.run.point(e, e.ProcessedMoment()), Do: kind})
+}
+
+// sameSetupAsStepwise reports whether the exchange sets up a session as it does in the stepwise run, on empty tables.
+func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
+	// The relays of a batch are different: they start when the orders are already there.
+	return e.Label.IsSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
+}
+
+// sameStates returns the indexes of the exchanges at which the servers and the process are in the
+// same state as at another exchange. It returns none if the user has named the points.
+func (d *deriver) sameStates() map[int]bool {
+	same := map[int]bool{}
+	if d.options.Points != "" {
+		return same
+	}
+	var calls, placements []int // indexes into the history
+	for _, e := range d.run.traffic.View.Calls {
+		calls = append(calls, d.run.traffic.Index(e))
+		if e.Call.Op == history.OpPlace {
+			placements = append(placements, d.run.traffic.Index(e))
+		}
+	}
+	type seriesOfCall struct {
+		series traffic.Series
+		call   int
+	}
+	seen := map[seriesOfCall][]int{}
+	for i, e := range d.run.exchanges {
+		// Until its second order, a batch is the stepwise run for all roles but the relays, which start later.
+		if d.run.Name == RunBatch && !e.Link.Is(faults.Relay) {
+			same[i] = len(placements) < 2 || e.Done < placements[1] && d.run.publisher != faults.App
+		}
+		call, _ := slices.BinarySearch(calls, e.Sent)
+		key := seriesOfCall{e.Series(), call}
+		if before := seen[key]; len(before) > maxOccurrences {
+			same[before[len(before)-1]] = true
+		}
+		seen[key] = append(seen[key], i)
+	}
+	return same
+}
+
+// breaksLink reports whether a kind of fault makes a link fail and is quick enough to try at every exchange.
+func breaksLink(t faults.Traits) bool { return t.ActsOn == faults.ALink && !t.OnlyReorders && !t.Slow }
+
+// addBreaks adds the cells in which the connection of exchange i breaks. The client survives, so
+// each moment of the exchange meets another part of the client's code.
+func (d *deriver) addBreaks(kind faults.Kind, i int, e traffic.Exchange) {
+	for _, m := range e.Moments() {
+		f := faults.Fault{At: d.run.point(e, m), Do: kind}
+		switch {
+		case e.IsRepeatedPoll():
+			d.omit(f, ReasonIdle)
+		case e.Label != label.Begin && e.Label.IsSetup() && e.N > 1:
+			d.omit(f, ReasonSetup)
+		case m == faults.After && e.InTx && d.wantsNextRequest(kind, i):
+			d.omit(f, ReasonNext)
+		case m == faults.Before && kind == faults.Cut && e.Transient() && d.wantsProcessed(e, kind):
+			d.omit(f, ReasonTransient)
+		default:
+			d.add(f, rankOfBreak(e, m))
+		}
+	}
+}
+
+// wantsNextRequest reports whether the options select the fault before the next exchange on the connection of exchange i.
+func (d *deriver) wantsNextRequest(kind faults.Kind, i int) bool {
+	next := d.run.exchanges[i+1:].First(func(e traffic.Exchange) bool { return e.Conn == d.run.exchanges[i].Conn })
+	if next == nil {
+		return d.options.Points == ""
+	}
+	return d.options.wantsPoint(faults.Fault{At: d.run.point(*next, next.Moments()[0]), Do: kind})
+}

@@ -1,0 +1,84 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// generator generates whole scenarios. If first is not nil, it is the goal of the first fault.
+func (s Space) generator(first *goal) *rapid.Generator[scenario.Scenario] {
+	minRelays := 1
+	if s.shape.Partitioned {
+		minRelays = s.maxRelays
+	}
+	return rapid.Custom(func(t *rapid.T) scenario.Scenario {
+		out := scenario.Scenario{Target: s.shape.Target, Replicas: rapid.IntRange(minRelays, s.maxRelays).Draw(t, "replicas")}
+		if rapid.Bool().Draw(t, "batch") {
+			out.Pace = scenario.Batch
+		}
+		orders := 0
+		newOrder := func() scenario.Order {
+			orders++
+			return scenario.Order{Order: fmt.Sprintf("o%d", orders), Customer: fmt.Sprintf("c%d", rapid.IntRange(1, 2).Draw(t, "customer"))}
+		}
+		for range rapid.IntRange(1, 4).Draw(t, "steps") {
+			out.Workload = append(out.Workload, s.drawStep(t, newOrder))
+		}
+		for i := range rapid.IntRange(1, 3).Draw(t, "faults") {
+			if i == 0 && first != nil {
+				out.Faults = append(out.Faults, drawFaultAt(t, *first, out))
+			} else {
+				out.Faults = append(out.Faults, s.drawFault(t, out))
+			}
+		}
+		return out
+	})
+}
+
+func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
+	choice, o := rapid.IntRange(0, 5).Draw(t, "step"), newOrder()
+	switch {
+	case choice == 0 && s.shape.Aborts:
+		return scenario.Step{Abort: &o}
+	case choice == 1 && s.shape.Overlaps:
+		return scenario.Step{Overlap: []scenario.Order{o, newOrder()}, Crossed: rapid.Bool().Draw(t, "crossed")}
+	}
+	return scenario.Step{Place: &o}
+}
+
+// drawFault draws a fault at any exchange or at any time.
+func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
+	do := rapid.SampledFrom(s.kinds).Draw(t, "do")
+	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
+	if rapid.IntRange(0, 3).Draw(t, "trigger") > 0 {
+		return drawFaultAt(t, goal{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), do: do}, of)
+	}
+	f := faults.Fault{Do: do, On: e.link}
+	f.Clock = time.Duration(rapid.Int64Range(0, int64(s.duration)).Draw(t, "clock")).Round(time.Microsecond)
+	if e.link.Is(faults.Relay) {
+		f.On.Index = rapid.IntRange(0, of.Replicas-1).Draw(t, "instance")
+	}
+	if do.Traits().ActsOn == faults.AProcess {
+		f.On.Server = ""
+	}
+	return f
+}
+
+// drawFaultAt draws a fault that meets the goal, at an occurrence that the scenario's orders are likely to reach.
+func drawFaultAt(t *rapid.T, g goal, of scenario.Scenario) faults.Fault {
+	placed, _ := of.Orders()
+	n := rapid.IntRange(1, max(1, g.exchange.perOrder*len(placed))).Draw(t, "occurrence")
+	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.do}
+	if f.At.Link.Is(faults.Relay) && of.Replicas > 1 {
+		f.At.Link.Index = faults.Any
+	}
+	if g.do == faults.Kill {
+		f.Then.Restart = rapid.SampledFrom([]faults.Restart{"", faults.BackendsGone, faults.BackendsLinger}).Draw(t, "restart")
+	}
+	return f
+}

@@ -1,0 +1,60 @@
+package plan
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// Options say which cells the user wants, and what the planner must know about the target.
+type Options struct {
+	// Faults are the kinds of fault; nil means [DefaultFaults].
+	Faults []faults.Kind
+	// Points selects the cells whose point contains this text. A text that names one replica also
+	// selects the points that all replicas share.
+	Points string
+	// Alone is true if the stepwise run places only one order. A failed order may leave something
+	// in the app's memory that shows only at the next order, and then only the other runs have one.
+	Alone bool
+	// CommitEvery is how often the broker's clients acknowledge messages automatically; 0 if they never do.
+	CommitEvery time.Duration
+	// Leases says for each role how long one instance may keep work from the other instances.
+	Leases map[string]time.Duration
+	// Chained is true if the sweep visits the cells that have a segment in chains.
+	Chained bool
+	// PlayedApp is true if the harness plays the app.
+	PlayedApp bool
+	// Everything also makes cells of what the rules omit. The tests of the rules use it.
+	Everything bool
+}
+
+// DefaultFaults returns the kinds of fault that a sweep injects when the user names none.
+func DefaultFaults() []faults.Kind {
+	return faults.KindsWhere(func(t faults.Traits) bool { return t.Default })
+}
+
+func (o Options) wantsKind(k faults.Kind) bool {
+	return slices.Contains(o.Faults, k) || o.Faults == nil && k.Traits().Default
+}
+
+// wantsPoint reports whether [Options.Points] selects the fault.
+func (o Options) wantsPoint(f faults.Fault) bool {
+	text := f.At.String()
+	if f.On.Role != "" { // the point only says when the fault fires, not where
+		text = f.On.String()
+	}
+	return strings.Contains(text, o.Points) || f.At.Link.Index == faults.Any && strings.Contains(text, withAnyReplica(o.Points))
+}
+
+// withAnyReplica turns a text such as relay.0/broker into relay.*/broker.
+func withAnyReplica(point string) string {
+	instance, rest, hasServer := strings.Cut(point, "/")
+	role, index, _ := strings.Cut(instance, ".")
+	if _, err := strconv.Atoi(index); !hasServer || err != nil {
+		return point
+	}
+	return role + ".*/" + rest
+}

@@ -1,0 +1,212 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// Recording is a run and its history.
+type Recording struct {
+	Run     Run
+	History []history.Event
+}
+
+// Shows reports whether the run has an exchange for each point of the fault. A point at the moment
+// Unanswered needs an exchange with a reply.
+func (rec Recording) Shows(f faults.Fault) bool {
+	run := parse(rec)
+	return !slices.ContainsFunc(append([]faults.Point{*f.At}, f.Drop...), func(p faults.Point) bool {
+		i := run.indexOf(p)
+		return i < 0 || p.Moment == faults.Unanswered && run.exchanges[i].Shape != traffic.TwoWay
+	})
+}
+
+// Stumbled reports whether a client in a fault-free run gave up on a request and sent it again, as
+// it does when a server is slow for a moment. Only the retry would then get cells, and other
+// trials do not have that retry.
+func Stumbled(h []history.Event) bool {
+	all := traffic.Read(h).All
+	for i, e := range all {
+		isRetry := func(x traffic.Exchange) bool {
+			return x.Link == e.Link && x.Label == e.Label && x.Reached == faults.After
+		}
+		if e.Reached != faults.After && e.MayChangeServer() && slices.ContainsFunc(all[i+1:], isRetry) {
+			return true
+		}
+	}
+	return false
+}
+
+// Elsewhere reports whether another replica had the exchange that the fault was waiting for. Timing
+// decides which replica takes the work. An app that does not publish is the exception, because the
+// workload names the instance for each order.
+func Elsewhere(h []history.Event, f faults.Fault) bool {
+	t := traffic.Read(h)
+	if f.At == nil || f.At.Link.Index == faults.Any || f.At.Link.Is(faults.App) && t.View.Publisher() != faults.App {
+		return false
+	}
+	return slices.ContainsFunc(t.Completed, func(e traffic.Exchange) bool {
+		return e.Series() == traffic.SeriesOf(*f.At) && e.Link.Index != f.At.Link.Index
+	})
+}
+
+// cell returns the cell that injects exactly these faults into the run. The last fault names the cell.
+func (r Run) cell(list ...faults.Fault) Cell {
+	r.Scenario.Faults = list
+	if len(list) > 1 {
+		r.Name = r.nameAfterFirstFault()
+	}
+	return Cell{Run: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankBetweenEffects}
+}
+
+// nameAfterFirstFault returns the name of the run for the cells of second faults.
+func (r Run) nameAfterFirstFault() string {
+	return fmt.Sprintf("%s, after %s", r.Name, r.Scenario.Faults[0])
+}
+
+// parsedRun is a recording as the planner reads it. Its methods answer questions about what
+// happened in the run, and decide nothing.
+type parsedRun struct {
+	Run
+	traffic   *traffic.Traffic
+	exchanges traffic.List // the completed ones
+	steps     []stepSpan
+	publisher faults.Role
+	// replicated has the roles of which several instances ran.
+	replicated map[faults.Role]bool
+	// streams is true if a role reads a replication stream.
+	streams bool
+}
+
+// stepSpan is the part of a history that belongs to one step of the workload: from its call to the
+// call of the next step. A batch has one span for all its steps.
+type stepSpan struct {
+	from, until int // indexes into the history
+	workload    []scenario.Step
+	// fresh is true if the step meets new processes and empty tables.
+	fresh bool
+}
+
+func parse(rec Recording) *parsedRun {
+	t := traffic.Read(rec.History)
+	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisher: t.View.Publisher(), replicated: map[faults.Role]bool{}}
+	for _, e := range r.exchanges {
+		r.replicated[e.Role()] = r.replicated[e.Role()] || e.Link.Index > 0
+		r.streams = r.streams || e.Label == label.XLogData
+	}
+	return r
+}
+
+// stepSpans splits a history at the first call of each step. It returns nil if a step has no call.
+func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
+	for _, step := range s.Workload {
+		i := slices.IndexFunc(t.View.Calls, func(e *history.Event) bool { return e.Call.Order == firstOrder(step) })
+		if i < 0 {
+			return nil
+		}
+		from := t.Index(t.View.Calls[i])
+		if len(spans) > 0 {
+			spans[len(spans)-1].until = from
+		}
+		spans = append(spans, stepSpan{from: from, until: len(t.View.Events), workload: []scenario.Step{step}})
+	}
+	if len(spans) > 0 && s.Pace == scenario.Batch {
+		return []stepSpan{{from: spans[0].from, until: len(t.View.Events), workload: s.Workload}}
+	}
+	if len(spans) > 0 {
+		// The cells of the first step keep the later orders. These come at once when a fault hits a relay.
+		spans[0].fresh, spans[0].workload = true, s.Workload
+	}
+	return spans
+}
+
+func firstOrder(step scenario.Step) string {
+	switch {
+	case step.Place != nil:
+		return step.Place.Order
+	case step.Abort != nil:
+		return step.Abort.Order
+	}
+	return firstOrder(step.Apart()[0])
+}
+
+// sharesPoints reports whether the exchange belongs to one of several relays, which share their points.
+func (r *parsedRun) sharesPoints(e traffic.Exchange) bool {
+	return e.Link.Is(faults.Relay) && r.replicated[faults.Relay]
+}
+
+// point returns the point for a moment of the exchange, as most cells name it.
+func (r *parsedRun) point(e traffic.Exchange, m faults.Moment) *faults.Point {
+	return e.Point(m, r.sharesPoints(e))
+}
+
+// indexOf returns the index of the exchange that a point names, or -1.
+func (r *parsedRun) indexOf(p faults.Point) int {
+	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
+}
+
+// kindOf returns the label of exchange i. For a commit it adds the label of the statement before,
+// so that commits of different work are different kinds.
+func (r *parsedRun) kindOf(i int) label.Label {
+	e := r.exchanges[i]
+	if e.Label != label.Commit {
+		return e.Label
+	}
+	if before := r.exchanges[:i].Last(func(x traffic.Exchange) bool { return x.Link == e.Link && x.Conn == e.Conn }); before != nil {
+		return "commit " + before.Label
+	}
+	return "commit "
+}
+
+// overlapStart returns the index of the history at which the transactions of the overlap run begin
+// to overlap. It returns 0 for any other run.
+func (r *parsedRun) overlapStart() int {
+	i := slices.IndexFunc(r.Scenario.Workload, func(s scenario.Step) bool { return len(s.Overlap) > 0 })
+	if r.Name != RunOverlap || i < 0 || i >= len(r.steps) {
+		return 0
+	}
+	return r.steps[i].from
+}
+
+// overlapCommits returns the commits of the two orders of the overlap run. The late one belongs to
+// the order that began first. A commit is nil in any other run, and if the app does not end its
+// transaction itself.
+func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
+	start, view := r.overlapStart(), r.traffic.View
+	if start == 0 {
+		return nil, nil
+	}
+	lateApp := view.Events[start].Call.Instance
+	late = r.traffic.NextCommit(start, lateApp)
+	for _, e := range view.Calls {
+		if i := r.traffic.Index(e); i > start && e.Call.Instance != lateApp {
+			return late, r.traffic.NextCommit(i, e.Call.Instance)
+		}
+	}
+	return late, nil
+}
+
+// secondCommit returns the commit of the second step of the workload, or nil.
+func (r *parsedRun) secondCommit() *traffic.Commit {
+	if len(r.steps) < 2 {
+		return nil
+	}
+	return r.traffic.NextCommit(r.steps[1].from, "")
+}
+
+// firstFault returns where the first fault fired and its index in the history. For a fault on a
+// process the link has no server.
+func (r *parsedRun) firstFault() (on faults.Link, index int, fired bool) {
+	if len(r.traffic.View.Fired) == 0 {
+		return on, 0, false
+	}
+	e := r.traffic.View.Fired[0]
+	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
+	return instance.To(history.TypedServerOf(e.Fault.On)), r.traffic.Index(e), err == nil
+}

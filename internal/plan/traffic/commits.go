@@ -1,0 +1,84 @@
+package traffic
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// Commit is the exchange with which an app commits an order.
+type Commit struct {
+	// Before and After are its points. They may have different names, because the reply may change the label.
+	Before, After *faults.Point
+	// Index is the last index of the history before the server committed.
+	Index int
+}
+
+// Between returns the holds that put the commit between a read and an action of another instance,
+// so that the instance acts on an outdated read. The read is nil if the workload itself makes the
+// commit come late enough.
+func (c *Commit) Between(read, action *faults.Point) (holds []faults.Fault) {
+	if read != nil {
+		holds = append(holds, Hold(c.Before, read))
+	}
+	return append(holds, Hold(action, c.After))
+}
+
+// NextCommit returns the first commit that an instance of the app requests at or after an index of
+// the history, or nil. An empty instance means any. If the server's log names no order at all,
+// every COMMIT counts as the commit of an order.
+func (t *Traffic) NextCommit(from int, instance string) *Commit {
+	ofOrder := map[*history.Event]history.Transaction{} // by request
+	for _, tx := range t.View.Commits() {
+		if tx.By.ArrivedFrom(faults.App) && len(tx.Rows) > 0 {
+			ofOrder[tx.By.Request] = tx
+		}
+	}
+	h := t.View.Events
+	for i := from; i < len(h); i++ {
+		w := h[i].Wire
+		tx, logged := ofOrder[&h[i]]
+		if w == nil || w.What != history.WireRequest || !logged && (len(ofOrder) > 0 || !history.OnlyCommits(w.Label)) {
+			continue
+		}
+		link, err := faults.ParseLink(w.Link)
+		if err != nil || !link.Is(faults.App) || link.Server != faults.Postgres || instance != "" && link.Instance.String() != instance {
+			continue
+		}
+		answer := w
+		if logged && tx.By.Answer != nil {
+			answer = tx.By.Answer.Wire
+			i += max(0, slices.IndexFunc(h[i+1:], func(e history.Event) bool { return e.At >= tx.At }))
+		}
+		return &Commit{
+			Before: &faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before},
+			After:  &faults.Point{Link: link, Label: answer.Label, N: answer.N, Moment: faults.After},
+			Index:  i,
+		}
+	}
+	return nil
+}
+
+// committingExchanges returns the exchanges that committed work according to the server's log,
+// whatever their replies say. A poll that only writes a heartbeat does not count: it names no
+// order, and it occurs more often than orders do.
+func committingExchanges(v *history.View) map[history.Key]bool {
+	replies := map[[2]string]int{} // by link and label
+	for _, e := range v.Events {
+		if w := e.Wire; w != nil && w.What == history.WireReply {
+			replies[[2]string{w.Link, w.Label}]++
+		}
+	}
+	appNeverPolls := v.Publisher() == faults.Relay
+	found := map[history.Key]bool{}
+	for _, tx := range v.Commits() {
+		if tx.By.Answer == nil {
+			continue
+		}
+		if w := tx.By.Answer.Wire; len(tx.Rows) > 0 || replies[[2]string{w.Link, w.Label}] <= len(v.Calls) || tx.By.ArrivedFrom(faults.App) && appNeverPolls {
+			found[history.KeyOf(w)] = true
+		}
+	}
+	return found
+}

@@ -1,0 +1,173 @@
+package traffic
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Shape tells how an exchange goes over the wire. The shape decides which moments the exchange has.
+type Shape uint8
+
+// The shapes of an exchange.
+const (
+	TwoWay Shape = iota // a request and its reply
+	OneWay              // a client's message that gets no reply
+	Push                // a message that the server sends without a request
+)
+
+// Exchange is one exchange of a history, with the name by which a point finds it in another trial.
+type Exchange struct {
+	Link  faults.Link
+	Label label.Label
+	// N counts the exchanges with this label on the link. SharedN counts them over all replicas of the role.
+	N, SharedN int
+	Shape      Shape
+	Conn       int
+
+	// Seen, Sent and Done are indexes into the history. At Seen the message came to the proxy, and
+	// at Sent it passed; the two differ only if the message was held. At Done the reply passed.
+	// Done equals Sent for a one-way message and for a push, and is -1 if no reply came.
+	Seen, Sent, Done int
+	// LastDone is the Done of the last exchange with the same name. An idle transaction gives its
+	// number back, so a later exchange may have the same name.
+	LastDone int
+	// Reached is the last moment that the exchange reached: After if it completed, Unanswered if
+	// the proxy withheld the reply, and empty if the server did not reply.
+	Reached faults.Moment
+
+	// NamedByReply is true if only the reply tells the label. Such an exchange has no moment Before.
+	NamedByReply bool
+	// InTx is true if the connection has an open transaction after the exchange. InstanceInTx is
+	// true if any Postgres connection of the instance has one.
+	InTx, InstanceInTx bool
+	Writes, EndsTx     bool
+	// Committed is true if the server's log shows that the exchange committed work, whatever its label is.
+	Committed bool
+}
+
+// List is a list of exchanges.
+type List []Exchange
+
+// First returns the first exchange that matches, or nil.
+func (l List) First(match func(Exchange) bool) *Exchange {
+	if i := slices.IndexFunc(l, match); i >= 0 {
+		return &l[i]
+	}
+	return nil
+}
+
+// Last returns the last exchange that matches, or nil.
+func (l List) Last(match func(Exchange) bool) *Exchange {
+	for i, e := range slices.Backward(l) {
+		if match(e) {
+			return &l[i]
+		}
+	}
+	return nil
+}
+
+// BySent compares two exchanges for a sort in the order in which they were sent.
+func BySent(a, b Exchange) int { return a.Sent - b.Sent }
+
+// Series identifies the exchanges that replicas count together: those with one label between one role and one server.
+type Series struct {
+	Role   faults.Role
+	Server faults.Server
+	Label  label.Label
+}
+
+// SeriesOf returns the series of the exchange that a point names.
+func SeriesOf(p faults.Point) Series {
+	return Series{faults.Role(p.Link.Role), p.Link.Server, label.Of(p.Label)}
+}
+
+// Series returns the series to which the exchange belongs.
+func (e Exchange) Series() Series { return Series{e.Role(), e.Link.Server, e.Label} }
+
+// Role returns the role of the client.
+func (e Exchange) Role() faults.Role { return faults.Role(e.Link.Role) }
+
+// WithPostgres reports whether the exchange is between an instance of the role and Postgres.
+func (e Exchange) WithPostgres(role faults.Role) bool {
+	return e.Link.Is(role) && e.Link.Server == faults.Postgres
+}
+
+// Idle reports whether the exchange touched nothing, like a poll that found no row.
+func (e Exchange) Idle() bool { return !e.Committed && e.Label.Idle() }
+
+// IsRepeatedPoll reports whether the exchange is idle and is not the first with its label.
+func (e Exchange) IsRepeatedPoll() bool { return e.Idle() && e.N > 1 }
+
+// IsWork reports whether the exchange is neither idle nor part of the setup of a session.
+func (e Exchange) IsWork() bool { return !e.Idle() && !e.Label.IsSetup() }
+
+// MayChangeServer reports whether a server may be in another state after the exchange. WAL data
+// that Postgres streams to a client changes nothing in Postgres.
+func (e Exchange) MayChangeServer() bool { return e.IsWork() && e.Label != label.XLogData }
+
+// HasEffect reports whether the exchange changes something that other clients can see.
+func (e Exchange) HasEffect() bool {
+	if e.Link.Server == faults.Broker {
+		return e.IsWork() && e.Shape != Push
+	}
+	// A one-way message to Postgres moves a replication slot.
+	return e.IsWork() && (e.Writes || e.EndsTx || e.Shape == OneWay)
+}
+
+// Transient reports whether Postgres forgets the exchange when the connection ends. That is true of
+// a statement in an open transaction, a setting, and a read of the catalog. It is not true of a
+// function call or a command on a slot, because their effects may survive a rollback.
+func (e Exchange) Transient() bool {
+	if e.Link.Server != faults.Postgres || e.EndsTx || strings.ContainsAny(string(e.Label), ";(") || strings.Contains(string(e.Label), "slot") {
+		return false
+	}
+	undone := []label.Label{label.Select, label.Insert, label.Update, label.Delete, "savepoint", "release"}
+	return e.TakesNoLock() || e.InTx && slices.Contains(undone, e.Label.Verb())
+}
+
+// TakesNoLock reports whether an exchange with Postgres touches none of the target's tables.
+func (e Exchange) TakesNoLock() bool {
+	return slices.Contains([]label.Label{label.Begin, "set", "show", "empty"}, e.Label) || !e.Writes && strings.HasPrefix(string(e.Label), "select pg_")
+}
+
+// Holdable reports whether a hold can delay the exchange. A hold needs a request whose label is known.
+func (e Exchange) Holdable() bool { return e.Shape != Push && !e.NamedByReply }
+
+// Moments lists the moments of the exchange in their order.
+func (e Exchange) Moments() (moments []faults.Moment) {
+	if !e.NamedByReply {
+		moments = append(moments, faults.Before)
+	}
+	if e.Shape == TwoWay {
+		moments = append(moments, faults.Unanswered)
+	}
+	return append(moments, faults.After)
+}
+
+// ProcessedMoment returns the moment at which the server has processed the message and the client
+// does not know it yet. A kill at any moment from there to the instance's next request leaves the same state.
+func (e Exchange) ProcessedMoment() faults.Moment {
+	if e.Shape == TwoWay {
+		return faults.Unanswered
+	}
+	return faults.After
+}
+
+// Point returns the point for one moment of the exchange. If anyReplica is true, the point matches
+// whichever replica of the role gets there first.
+func (e Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
+	link, n := e.Link, e.N
+	if anyReplica {
+		link.Index, n = faults.Any, e.SharedN
+	}
+	return &faults.Point{Link: link, Label: string(e.Label), N: n, Moment: m}
+}
+
+// Hold returns the fault that delays the request at one point until another point has passed.
+// Every race that the planner or the shrinker forces is made of such faults.
+func Hold(request, until *faults.Point) faults.Fault {
+	return faults.Fault{At: request, Do: faults.Hold, Until: until}
+}

@@ -1,0 +1,109 @@
+// Package traffic names the exchanges of a history as points name them, so that a fault can find
+// the same exchange in another trial. It builds on [history.View]. The planner and the shrinker
+// both choose their points from it.
+package traffic
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Traffic is what went over the connections of the target's own roles in one trial.
+type Traffic struct {
+	View *history.View
+	// All has every exchange, in the order in which they came to the proxies.
+	All List
+	// Completed has the exchanges that reached the moment After, in that order. It has each name once.
+	Completed List
+
+	indexes map[*history.Event]int
+}
+
+// Read returns the traffic of a history. It ignores what comes after the trial has begun to wait for
+// the replication slots, because no fault can fire then.
+func Read(h []history.Event) *Traffic {
+	t := &Traffic{View: history.NewView(h), indexes: make(map[*history.Event]int, len(h))}
+	for i := range h {
+		t.indexes[&h[i]] = i
+	}
+	armed := t.View
+	if slots := t.View.Readings(history.LedgerSlots); len(slots) > 0 {
+		armed = history.NewView(h[:t.Index(slots[0])])
+	}
+	t.All = t.convert(armed)
+	t.Completed = completed(t.All)
+	return t
+}
+
+// Index returns the index of an event of [Traffic.View] in the history.
+func (t *Traffic) Index(e *history.Event) int { return t.indexes[e] }
+
+// Wire returns the wire event at an index of the history.
+func (t *Traffic) Wire(index int) *history.Wire { return t.View.Events[index].Wire }
+
+// convert returns the exchanges of the target's own roles in the part of the history where faults are armed.
+func (t *Traffic) convert(armed *history.View) (list List) {
+	shared, committed := sharedNumbers(armed.Events), committingExchanges(t.View)
+	for _, x := range armed.Exchanges() {
+		link, err := faults.ParseLink(x.Link)
+		if err != nil || !t.View.HasRole(faults.Role(link.Role)) || x.Label == "" || x.N == 0 {
+			continue
+		}
+		first := x.First.Wire
+		key := history.KeyOf(first)
+		e := Exchange{Link: link, Label: label.Label(x.Label), N: x.N, SharedN: shared[key].n, Conn: x.Conn, Seen: t.Index(x.First), Sent: t.Index(x.Sent()), Done: -1}
+		switch {
+		case x.OneWay != nil:
+			e.Shape, e.Done, e.Reached = OneWay, e.Sent, faults.After
+		case x.Push != nil:
+			e.Shape, e.Done, e.Reached = Push, e.Sent, faults.After
+		case x.Reply != nil:
+			e.Done, e.Reached = t.Index(x.Reply), faults.After
+		case x.Answer != nil:
+			e.Done, e.Reached = t.Index(x.Answer), faults.Unanswered
+		}
+		if x.Answer != nil {
+			e.NamedByReply = label.Of(first.Label) != e.Label || first.N != x.N
+			e.Writes, e.EndsTx, e.Committed = x.Answer.Wire.Write, x.Answer.Wire.Ended != "", committed[key]
+		}
+		list = append(list, e)
+	}
+	return list
+}
+
+// completed builds [Traffic.Completed], and fills in the fields that depend on the exchanges before.
+func completed(all List) (list List) {
+	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.Reached != faults.After })
+	slices.SortFunc(done, func(a, b Exchange) int { return a.Done - b.Done })
+	indexOfName := map[faults.Point]int{}
+	polls := map[Series]bool{} // a statement that is a poll for one replica is a poll for all
+	openTxs := map[faults.Instance]map[int]bool{}
+	for _, e := range done {
+		if e.NamedByReply && e.Label.Idle() {
+			polls[Series{e.Role(), e.Link.Server, e.Label.WithoutIdle()}] = true
+		}
+		if openTxs[e.Link.Instance] == nil {
+			openTxs[e.Link.Instance] = map[int]bool{}
+		}
+		open := openTxs[e.Link.Instance]
+		if e.EndsTx {
+			delete(open, e.Conn)
+		} else if e.Label == label.Begin {
+			open[e.Conn] = true
+		}
+		e.InstanceInTx, e.InTx, e.EndsTx = len(open) > 0, open[e.Conn], e.EndsTx || e.Committed
+		// The name of a begin is used again if its transaction was idle. A point fires at the first use.
+		name := *e.Point(faults.After, false)
+		if _, known := indexOfName[name]; !known {
+			indexOfName[name], list = len(list), append(list, e)
+		}
+		list[indexOfName[name]].LastDone = e.Done
+	}
+	for i, e := range list {
+		list[i].NamedByReply = e.NamedByReply || polls[e.Series()]
+	}
+	return list
+}

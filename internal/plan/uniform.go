@@ -1,0 +1,84 @@
+package plan
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// uniformSpace is the stepwise run without any knowledge of where bugs are likely. The benchmarks
+// compare a sweep with uniform random searches in it.
+type uniformSpace struct {
+	scenario    scenario.Scenario
+	points      []faults.Point
+	instances   []faults.Instance
+	links       []faults.Link
+	first, last time.Duration // of the exchanges, since the workload began
+}
+
+func newUniformSpace(recordings []Recording) (u uniformSpace) {
+	if len(recordings) == 0 {
+		return u
+	}
+	rec := recordings[max(0, slices.IndexFunc(recordings, func(r Recording) bool { return r.Run.Name == RunStepwise }))]
+	run := parse(rec)
+	u.scenario = run.Scenario
+	start := workloadStart(run.traffic.View)
+	for i, e := range run.exchanges {
+		if i == 0 {
+			u.first = max(0, rec.History[e.Sent].At-start)
+		}
+		u.last = max(u.last, rec.History[e.Done].At-start)
+		u.links, u.instances = appendUnique(u.links, e.Link), appendUnique(u.instances, e.Link.Instance)
+		if e.IsRepeatedPoll() { // a relay polls a different number of times in every run
+			continue
+		}
+		for _, m := range e.Moments() {
+			u.points = appendUnique(u.points, *run.point(e, m))
+		}
+	}
+	return u
+}
+
+// RandomMoment returns the i-th scenario of a seed that has one fault at a random point of the
+// stepwise run. All occurrences, moments and kinds of fault are equally likely.
+func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
+	out := s.uniform.scenario
+	if len(s.uniform.points) == 0 || len(s.kinds) == 0 {
+		return out
+	}
+	r := randOfDraw(seed, i)
+	p := pick(r, s.uniform.points)
+	out.Faults = []faults.Fault{{At: &p, Do: pick(r, s.kinds)}}
+	return out
+}
+
+// RandomClock returns the i-th scenario of a seed that has one fault at a random time, as chaos tools
+// inject them. The fault hits any instance or link, after the workload has begun and between the
+// first and the last exchange of the stepwise run.
+func (s Space) RandomClock(seed uint64, i int) scenario.Scenario {
+	u, out := s.uniform, s.uniform.scenario
+	if len(u.links) == 0 || len(s.kinds) == 0 {
+		return out
+	}
+	r := randOfDraw(seed, i)
+	f := faults.Fault{Do: pick(r, s.kinds)}
+	if f.Do.Traits().ActsOn == faults.AProcess {
+		f.On.Instance = pick(r, u.instances)
+	} else {
+		f.On = pick(r, u.links)
+	}
+	f.Clock = (u.first + time.Duration(r.Int64N(int64(u.last-u.first)+1))).Round(time.Microsecond)
+	out.Faults = []faults.Fault{f}
+	return out
+}
+
+// randOfDraw returns the source of randomness for the i-th draw of a seed.
+func randOfDraw(seed uint64, i int) *rand.Rand {
+	return rand.New(rand.NewPCG(splitMix64(seed), splitMix64(uint64(i))))
+}
+
+func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }

@@ -1,0 +1,138 @@
+package shrink
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// maxProposals is the largest number of scenarios that [Holds] returns.
+	maxProposals = 32
+	// maxPinned is how many of them may come from [pinnedScenarios].
+	maxPinned = 18
+	// pinnedFirst is how many pinned scenarios come before those with a late reply.
+	pinnedFirst = 2
+	// maxExchanges is how many exchanges near the violation [Holds] searches for races.
+	maxExchanges = 1000
+)
+
+// Holds proposes scenarios that repeat the timing of a failing trial. Each is the trial's scenario
+// with faults that keep the order of its exchanges. The proposals are valid, and the likeliest comes
+// first. A scenario with segments has none, because each segment counts its occurrences from 1.
+//
+// The first proposals keep the other connections where they were when a fault fired. The later ones
+// keep the order in which the exchanges of two instances passed.
+func Holds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
+	if len(s.Segments) > 0 {
+		return nil
+	}
+	t := traffic.Read(h)
+	work := workExchanges(t)
+	focus := violationIndexes(h, work)
+	pinned := pinnedScenarios(t, s)
+	first := min(len(pinned), pinnedFirst)
+	list := slices.Concat(lateRelayStarts(t, s), pinned[:first], lateReplies(t, s, focus), pinned[first:min(len(pinned), maxPinned)])
+	if !slices.ContainsFunc(s.Faults, isOnClock) {
+		list = append(list, forceOrderings(s, orderings(nearestExchanges(work, focus, maxExchanges), focus))...)
+	}
+	return validProposals(list, s)
+}
+
+// addFaults returns the scenario with more faults.
+func addFaults(s scenario.Scenario, more ...faults.Fault) scenario.Scenario {
+	return withFaults(s, s.Faults, more)
+}
+
+// validProposals returns the first [maxProposals] proposals that can be executed, without duplicates
+// and without the original scenario, which is known not to fail every time.
+func validProposals(proposals []scenario.Scenario, original scenario.Scenario) (list []scenario.Scenario) {
+	seen := scenarioSet{}
+	_, _ = seen.add(original) // if it cannot be formatted, no valid proposal equals it
+	for _, s := range proposals {
+		if len(list) == maxProposals || hasClashingHold(s.Faults) || s.Validate() != nil {
+			continue
+		}
+		if isNew, _ := seen.add(s); isNew {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// hasClashingHold reports whether a hold is at the point of another kind of fault, or is in the list twice.
+func hasClashingHold(list []faults.Fault) bool {
+	for i, f := range list {
+		for j, g := range list {
+			if f.Do == faults.Hold && i != j && g.At != nil && *g.At == *f.At && (g.Do != faults.Hold || *g.Until == *f.Until) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// workExchanges lists the exchanges that change or find something, in the order in which they were
+// sent. It includes those whose reply never reached the client.
+func workExchanges(t *traffic.Traffic) traffic.List {
+	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.Reached != faults.Unanswered })
+	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e traffic.Exchange) bool { return !e.IsWork() })
+	slices.SortFunc(list, traffic.BySent)
+	return list
+}
+
+// violationIndexes returns the indexes of the history at which the orders of its violations were
+// placed, published and delivered. If there are none, it returns the index of the last exchange.
+func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
+	violated := map[string]bool{}
+	for _, r := range properties.Judge(h).Results {
+		for _, v := range r.Violations {
+			violated[v.Order] = v.Order != ""
+		}
+	}
+	for i, e := range h {
+		carries := e.Wire != nil && slices.ContainsFunc(e.Wire.Carried(), func(c history.Carried) bool { return violated[c.Order] })
+		if e.Call != nil && violated[e.Call.Order] || carries {
+			indexes = append(indexes, i)
+		}
+	}
+	if len(indexes) == 0 && len(work) > 0 {
+		return []int{work[len(work)-1].Done}
+	}
+	return indexes
+}
+
+// nearestExchanges keeps the n exchanges that are nearest to the focus, in their order.
+func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
+	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
+		return cmp.Compare(distance(focus, a.Sent), distance(focus, b.Sent))
+	})
+	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.BySent)
+}
+
+// distance returns how far an index is from the nearest index of the focus, or -1 if the focus is empty.
+func distance(focus []int, index int) int {
+	nearest := -1
+	for _, i := range focus {
+		if d := max(i-index, index-i); nearest < 0 || d < nearest {
+			nearest = d
+		}
+	}
+	return nearest
+}
+
+// trueFirst compares two booleans for a sort in which true comes before false.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}

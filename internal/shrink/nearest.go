@@ -1,0 +1,105 @@
+package shrink
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// pointsForClocks replaces a fault on the clock by the same fault at a nearby point.
+func pointsForClocks(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
+	for i, f := range s.Faults {
+		for _, near := range atNearestPoints(v, f) {
+			list = append(list, replaceFault(s, i, near))
+		}
+	}
+	return list
+}
+
+func isOnClock(f faults.Fault) bool { return f.At == nil }
+
+// atNearestPoints moves a fault on the clock to each of the points that were nearest when it fired,
+// on the connections that it hit. The points just before the fault come first, nearest first, and
+// after every two of them comes a point from just after the fault.
+func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
+	const maxBefore, maxAfter = 4, 2
+	fired := firedAt(v, f)
+	if !isOnClock(f) || fired < 0 {
+		return nil
+	}
+	before, after := passedPoints(v.Events[:fired], f.On), passedPoints(v.Events[fired:], f.On)
+	slices.Reverse(before)
+	before, after = before[:min(maxBefore, len(before))], after[:min(maxAfter, len(after))]
+	var points []faults.Point
+	for i, p := range before {
+		points = appendUnique(points, p)
+		if i%2 == 1 && i/2 < len(after) {
+			points = appendUnique(points, after[i/2])
+		}
+	}
+	for _, p := range appendUnique(points, after...) {
+		list = append(list, faults.Fault{At: &p, Do: f.Do, Then: f.Then})
+	}
+	return list
+}
+
+// firedAt returns the index of the history at which the fault fired, or -1.
+func firedAt(v *history.View, f faults.Fault) int {
+	text := f.String()
+	return slices.IndexFunc(v.Events, func(e history.Event) bool {
+		return e.Fault != nil && e.Fault.What == history.FaultFired && e.Fault.Text == text
+	})
+}
+
+// passedPoints lists the points that passed on a link or an instance, in their order. The server may
+// have processed a request that has no answer, so the moments Unanswered of such requests come last.
+func passedPoints(h []history.Event, on faults.Link) (points []faults.Point) {
+	unanswered := map[history.Key]faults.Point{}
+	var requests []history.Key
+	for _, e := range h {
+		w := e.Wire
+		if w == nil || w.Exchange == 0 || w.Label == "" || w.N == 0 {
+			continue
+		}
+		link, err := faults.ParseLink(w.Link)
+		if err != nil || !on.Instance.Matches(link.Instance) || on.Server != "" && on.Server != link.Server {
+			continue
+		}
+		key := history.KeyOf(w)
+		at := func(m faults.Moment) faults.Point { return faults.Point{Link: link, Label: w.Label, N: w.N, Moment: m} }
+		switch w.What {
+		case history.WireRequest:
+			points = append(points, at(faults.Before))
+			unanswered[key], requests = at(faults.Unanswered), append(requests, key)
+		case history.WireAnswered:
+			points = append(points, at(faults.Unanswered))
+			delete(unanswered, key)
+		case history.WireReply:
+			if _, ok := unanswered[key]; ok {
+				points = append(points, at(faults.Unanswered))
+			}
+			points = append(points, at(faults.After))
+			delete(unanswered, key)
+		case history.WireOneWay, history.WirePush:
+			points = append(points, at(faults.Before), at(faults.After))
+		}
+	}
+	for _, key := range requests {
+		if p, ok := unanswered[key]; ok {
+			points = append(points, p)
+		}
+	}
+	return points
+}
+
+// appendUnique appends the points that the list does not have yet.
+func appendUnique(list []faults.Point, points ...faults.Point) []faults.Point {
+	for _, p := range points {
+		if !slices.Contains(list, p) {
+			list = append(list, p)
+		}
+	}
+	return list
+}

@@ -1,0 +1,218 @@
+package shrink
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// maxHoldsPerPin limits the holds that one pin adds.
+const maxHoldsPerPin = 6
+
+// pin keeps the other connections where they were when one fault fired. A fault names a moment on
+// only one connection, and timing decides how far the others have come. This is true even for two
+// connections of one process to one server.
+type pin struct {
+	fault int // the index in the scenario
+	// holds delay the fault until the exchanges before it have passed, and delay the exchanges after it until it has fired.
+	holds []faults.Fault
+	// drop lists the requests of the same instance that were not finished or not yet sent. The fault drops them.
+	drop []faults.Point
+}
+
+// scope says which connections a pin keeps in place.
+type scope uint8
+
+const (
+	sameServer   scope = iota // the instance's other connections to the same server
+	sameInstance              // all other connections of the instance
+	allInstances              // the connections of the other instances too
+)
+
+// pinnedScenarios proposes the scenario with its faults pinned as they fired in a failing trial. The
+// narrowest scope comes first. Within a scope all faults are pinned first, and then each fault alone.
+func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
+	for _, base := range withoutClocks(t, s) {
+		for _, within := range []scope{sameServer, sameInstance, allInstances} {
+			for _, inFlightArrived := range []bool{false, true} {
+				var pins []pin
+				for i, f := range base.Faults {
+					own, index := locateFault(t, s, f)
+					if own == nil {
+						continue
+					}
+					if p := (firing{t.All, f, *own, index}).pin(within, inFlightArrived); len(p.holds)+len(p.drop) > 0 {
+						p.fault = i
+						pins = append(pins, p)
+					}
+				}
+				list = append(list, withPins(base, pins))
+				for i := len(pins) - 1; i >= 0 && len(pins) > 1; i-- {
+					list = append(list, withPins(base, pins[i:i+1]))
+				}
+			}
+		}
+	}
+	return list
+}
+
+// withoutClocks removes the faults on the clock, which fire at another point each time. It returns
+// one scenario without them, and one with each of them at its nearest point.
+func withoutClocks(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
+	if !slices.ContainsFunc(s.Faults, isOnClock) {
+		return []scenario.Scenario{s}
+	}
+	removed, moved := s, s
+	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), isOnClock)
+	for i, f := range s.Faults {
+		if near := atNearestPoints(t.View, f); len(near) > 0 {
+			moved = replaceFault(moved, i, near[0])
+		}
+	}
+	return []scenario.Scenario{removed, moved}
+}
+
+// withPins returns the scenario with the holds and the drops of the pins.
+func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
+	s.Faults = slices.Clone(s.Faults)
+	for _, p := range pins {
+		f := &s.Faults[p.fault]
+		f.Drop = appendUnique(slices.Clone(f.Drop), p.drop...)
+		s.Faults = append(s.Faults, p.holds...)
+	}
+	return s
+}
+
+// locateFault returns the exchange at which a fault fired and the index of the history, or nil. A
+// fault that the trial's scenario does not have stands for one on the clock. It counts as fired
+// where its point passed.
+func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
+	if isOnClock(f) || f.Do.Traits().OnlyReorders {
+		return nil, 0
+	}
+	own = t.All.First(func(e traffic.Exchange) bool {
+		p := e.Point(f.At.Moment, f.At.Link.Index == faults.Any)
+		return f.At.Link.Matches(e.Link) && p.Label == f.At.Label && p.N == max(1, f.At.N)
+	})
+	switch index = firedAt(t.View, f); {
+	case own == nil || index >= 0:
+		return own, index
+	case slices.ContainsFunc(ofTrial.Faults, func(g faults.Fault) bool { return g.String() == f.String() }):
+		return nil, 0
+	case f.At.Moment == faults.Before || own.Done < 0:
+		return own, own.Seen
+	}
+	return own, own.Done
+}
+
+// firing is a fault at the moment when it fired, with all exchanges of its trial.
+type firing struct {
+	all   traffic.List
+	fault faults.Fault
+	own   traffic.Exchange // at which the fault fired
+	index int              // of the history
+}
+
+// pin returns the pin of the fault. InFlightArrived says whether a request that was in flight on
+// another connection of the instance counts as having arrived.
+func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
+	// To delay the fault, a hold delays the fault's own request or the one before it on its connection.
+	delayed := f.all.Last(func(e traffic.Exchange) bool {
+		return e.Conn == f.own.Conn && e.Holdable() && (e.Seen < f.own.Seen || e.Seen == f.own.Seen && f.fault.At.Moment != faults.Before)
+	})
+	anyReplica := f.fault.At.Link.Index == faults.Any
+	for _, last := range f.lastOfOthers(within) {
+		ownInstance := last.Link.Instance == f.own.Link.Instance
+		shared := anyReplica && last.Role() == f.own.Role()
+		passed, next := last.Done < f.index, f.nextAfter(last)
+		if ownInstance && next != nil && inFlightArrived && next.Seen < f.index {
+			last, passed, next = *next, true, f.predictNext(*next)
+			last.Reached = faults.Unanswered
+		}
+		if passed && delayed != nil && !last.Label.IsSetup() && len(p.holds) < maxHoldsPerPin {
+			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.Reached, shared)))
+		}
+		switch {
+		case next == nil || !next.Holdable():
+		case ownInstance && f.fault.Do.Traits().BreaksConnections:
+			p.drop = append(p.drop, *next.Point(faults.Before, shared))
+		case !ownInstance && len(p.holds) < maxHoldsPerPin:
+			p.holds = append(p.holds, traffic.Hold(next.Point(faults.Before, shared), f.fault.At))
+		}
+	}
+	return p
+}
+
+// lastOfOthers returns the last finished exchange of each other connection in the scope, without idle
+// polls. All connections of another instance count as one. The fault's own instance comes first,
+// and then the latest exchange.
+func (f firing) lastOfOthers(within scope) traffic.List {
+	type party struct {
+		instance faults.Instance
+		conn     int
+	}
+	isOwn := func(e traffic.Exchange) bool { return e.Link.Instance == f.own.Link.Instance }
+	last := map[party]traffic.Exchange{}
+	for _, e := range f.all {
+		inScope := within == allInstances || isOwn(e) && (within == sameInstance || e.Link.Server == f.own.Link.Server)
+		finished := e.Seen < f.index && e.Done >= 0 && e.Done <= f.index
+		if !inScope || !finished || e.Conn == f.own.Conn || e.NamedByReply && e.Idle() {
+			continue
+		}
+		key := party{instance: e.Link.Instance}
+		if isOwn(e) {
+			key.conn = e.Conn
+		}
+		if old, known := last[key]; !known || e.Done > old.Done {
+			last[key] = e
+		}
+	}
+	return slices.SortedFunc(maps.Values(last), func(a, b traffic.Exchange) int {
+		return cmp.Or(trueFirst(isOwn(a), isOwn(b)), b.Done-a.Done)
+	})
+}
+
+// nextAfter returns the first request on the connection of an exchange that was not finished when the
+// fault fired. If the history has none, the result is a prediction.
+func (f firing) nextAfter(last traffic.Exchange) *traffic.Exchange {
+	if next := f.all.First(func(e traffic.Exchange) bool { return isLaterRequest(e, last) && (e.Done < 0 || e.Done > f.index) }); next != nil {
+		return next
+	}
+	return f.predictNext(last)
+}
+
+// isLaterRequest reports whether e is a request that came after another exchange on the same connection.
+func isLaterRequest(e, other traffic.Exchange) bool {
+	return e.Conn == other.Conn && e.Seen > other.Seen && e.Shape != traffic.Push
+}
+
+// predictNext returns the request that would have followed an exchange if the fault had not broken its
+// connection, or nil. That is the request which another connection sent after the same kind of
+// exchange, with the next free number.
+func (f firing) predictNext(last traffic.Exchange) *traffic.Exchange {
+	for _, similar := range f.all {
+		if similar.Conn == last.Conn || similar.Series() != last.Series() {
+			continue
+		}
+		next := f.all.First(func(e traffic.Exchange) bool { return isLaterRequest(e, similar) })
+		if next == nil || !next.Holdable() {
+			continue
+		}
+		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, N: 1, SharedN: 1, Conn: last.Conn, Seen: f.index, Done: -1}
+		for _, e := range f.all {
+			if e.Seen > f.index || e.Series() != predicted.Series() {
+				continue
+			}
+			predicted.SharedN = max(predicted.SharedN, e.SharedN+1)
+			if e.Link == last.Link {
+				predicted.N = max(predicted.N, e.N+1)
+			}
+		}
+		return &predicted
+	}
+	return nil
+}

@@ -1,0 +1,237 @@
+package shrink
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// simplification lists scenarios that are simpler than the given one in one respect. It never undoes
+// an earlier entry of [simplifications], so shrinking always ends. It copies what it changes.
+type simplification func(s scenario.Scenario) []scenario.Scenario
+
+// simplifications returns what [Shrink] tries, in order. Those that remove the most come first.
+// Occurrences come before orders, because a fault at a first occurrence needs no earlier orders.
+func simplifications(v *history.View) []simplification {
+	return []simplification{
+		fewerSegments,
+		fewerFaults,
+		func(s scenario.Scenario) []scenario.Scenario { return pointsForClocks(s, v) },
+		earlierOccurrences,
+		fewerOrders,
+		separateOrders,
+		func(s scenario.Scenario) []scenario.Scenario { return fewerReplicas(s, v) },
+		stepwisePace,
+		fewerDelays,
+		fewerDrops,
+		cutsForHangs,
+	}
+}
+
+// withFaults returns the scenario with other faults.
+func withFaults(s scenario.Scenario, lists ...[]faults.Fault) scenario.Scenario {
+	s.Faults = slices.Concat(lists...)
+	return s
+}
+
+// replaceFault returns the scenario with another fault in place of fault i.
+func replaceFault(s scenario.Scenario, i int, f faults.Fault) scenario.Scenario {
+	return withFaults(s, s.Faults[:i], []faults.Fault{f}, s.Faults[i+1:])
+}
+
+// replaceStep returns the scenario with other steps in place of step i.
+func replaceStep(s scenario.Scenario, i int, steps ...scenario.Step) scenario.Scenario {
+	s.Workload = slices.Replace(slices.Clone(s.Workload), i, i+1, steps...)
+	return s
+}
+
+// without returns a copy of the list without element i.
+func without[T any](list []T, i int) []T { return slices.Delete(slices.Clone(list), i, i+1) }
+
+// fewerSegments keeps only one segment, starting with the last. Then it removes one segment.
+func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
+	all := s.All()
+	if len(all) == 1 {
+		return nil
+	}
+	for i := range slices.Backward(all) {
+		list = append(list, s.Made(all[i:i+1]))
+	}
+	for i := range all {
+		list = append(list, s.Made(without(all, i)))
+	}
+	return list
+}
+
+// fewerFaults keeps only one fault, and then removes one fault. Two holds that mirror each other
+// count as one. With both, it does not matter which instance comes first. With only one, the failure
+// depends on timing, and a machine can have the same timing many times in a row.
+func fewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
+	var groups [][]faults.Fault
+	for _, f := range s.Faults {
+		if i := slices.IndexFunc(groups, func(g []faults.Fault) bool { return areMirrorHolds(g[0], f) }); i >= 0 {
+			groups[i] = append(groups[i], f)
+		} else {
+			groups = append(groups, []faults.Fault{f})
+		}
+	}
+	if len(groups) > 1 {
+		for _, g := range groups {
+			list = append(list, withFaults(s, g))
+		}
+	}
+	for i := range groups {
+		list = append(list, withFaults(s, without(groups, i)...))
+	}
+	return list
+}
+
+// areMirrorHolds reports whether two holds are the same except that their instances are swapped.
+func areMirrorHolds(a, b faults.Fault) bool {
+	if a.Do != faults.Hold || b.Do != faults.Hold || a.At == nil || b.At == nil {
+		return false
+	}
+	same := func(p, q faults.Point) bool {
+		return traffic.SeriesOf(p) == traffic.SeriesOf(q) && p.Moment == q.Moment
+	}
+	return a.At.Link.Instance != b.At.Link.Instance && a.At.Link.Instance == b.Until.Link.Instance &&
+		b.At.Link.Instance == a.Until.Link.Instance && same(*a.At, *b.At) && same(*a.Until, *b.Until)
+}
+
+// separateOrders makes two concurrent orders follow each other. It also turns a crossed, blocked or
+// long overlap into a plain one.
+func separateOrders(s scenario.Scenario) (list []scenario.Scenario) {
+	for i, step := range s.Workload {
+		if two := step.Apart(); len(two) > 0 {
+			list = append(list, replaceStep(s, i, two...))
+		}
+		if plain := step; step.Crossed {
+			plain.Crossed = false
+			list = append(list, replaceStep(s, i, plain))
+		}
+		if step.Blocked > 0 || step.Open > 0 {
+			step.Blocked, step.Open = 0, 0
+			list = append(list, replaceStep(s, i, step))
+		}
+	}
+	return list
+}
+
+// fewerReplicas starts fewer relays. A fault on a relay that no longer exists moves to the first relay.
+func fewerReplicas(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
+	relays := s.Replicas
+	if relays == 0 {
+		relays = countRelays(s, v)
+	}
+	for n := 1; n < relays; n++ {
+		move := func(i *faults.Instance) {
+			if i.Is(faults.Relay) && (i.Index >= n || i.Index == faults.Any && n == 1) {
+				i.Index = 0
+			}
+		}
+		fewer := s
+		fewer.Replicas, fewer.Faults = n, nil
+		for _, f := range s.Faults {
+			move(&f.On.Instance)
+			fewer.Faults = append(fewer.Faults, editPoints(f, func(p *faults.Point) { move(&p.Link.Instance) }))
+		}
+		list = append(list, fewer)
+	}
+	return list
+}
+
+// countRelays returns how many relays take part in a scenario that leaves their number to the
+// manifest, as far as its faults and its history show.
+func countRelays(s scenario.Scenario, v *history.View) (n int) {
+	count := func(i faults.Instance) {
+		if i.Is(faults.Relay) && i.Index == faults.Any {
+			n = max(n, 2)
+		} else if i.Is(faults.Relay) {
+			n = max(n, i.Index+1)
+		}
+	}
+	for _, f := range s.Faults {
+		count(f.On.Instance)
+		editPoints(f, func(p *faults.Point) { count(p.Link.Instance) })
+	}
+	for _, e := range v.Processes {
+		if i, err := faults.ParseInstance(e.Process.Instance); err == nil {
+			count(i)
+		}
+	}
+	return n
+}
+
+// editPoints returns a copy of the fault in which edit has been applied to each point.
+func editPoints(f faults.Fault, edit func(*faults.Point)) faults.Fault {
+	for _, field := range []**faults.Point{&f.At, &f.Until} {
+		if *field != nil {
+			p := **field
+			edit(&p)
+			*field = &p
+		}
+	}
+	f.Drop = slices.Clone(f.Drop)
+	for i := range f.Drop {
+		edit(&f.Drop[i])
+	}
+	return f
+}
+
+func stepwisePace(s scenario.Scenario) []scenario.Scenario {
+	if s.Pace != scenario.Batch {
+		return nil
+	}
+	s.Pace = ""
+	return []scenario.Scenario{s}
+}
+
+// fewerDelays removes the delay of a kill, the outage after a cut, or the condition for a restart.
+func fewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
+	for i, f := range s.Faults {
+		if now := f; f.Later != 0 {
+			now.Later = 0
+			list = append(list, replaceFault(s, i, now))
+		}
+		if now := f; f.For != 0 && f.Do.Traits().For == faults.Optional {
+			now.For = 0
+			list = append(list, replaceFault(s, i, now))
+		}
+		if f.Then.Restart != "" {
+			f.Then.Restart = ""
+			list = append(list, replaceFault(s, i, f))
+		}
+	}
+	return list
+}
+
+// fewerDrops makes a fault drop no message, and then one message fewer.
+func fewerDrops(s scenario.Scenario) (list []scenario.Scenario) {
+	for i, f := range s.Faults {
+		drops := f.Drop
+		if len(drops) == 0 {
+			continue
+		}
+		f.Drop = nil
+		list = append(list, replaceFault(s, i, f))
+		for j := range drops {
+			if f.Drop = without(drops, j); len(f.Drop) > 0 {
+				list = append(list, replaceFault(s, i, f))
+			}
+		}
+	}
+	return list
+}
+
+func cutsForHangs(s scenario.Scenario) (list []scenario.Scenario) {
+	for i, f := range s.Faults {
+		if f.Do == faults.Hang {
+			f.Do = faults.Cut
+			list = append(list, replaceFault(s, i, f))
+		}
+	}
+	return list
+}

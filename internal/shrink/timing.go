@@ -1,0 +1,91 @@
+package shrink
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// The proposals in this file repeat what the clock decided in a failing trial: how soon a relay had
+// started, and how late a reply came.
+
+// lateRelayStarts proposes the scenario with the relay's start held until after the commit that it
+// followed in the trial. The last start comes first. A relay starts when it creates a slot or, for a
+// fault at an idle poll, with its first poll.
+func lateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
+	var last *traffic.Commit
+	next := t.NextCommit(0, "")
+	for _, e := range t.All {
+		firstPoll := e.N == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
+			return f.At != nil && f.At.Link.Matches(e.Link) && label.Of(f.At.Label) == e.Label.WithIdle()
+		})
+		if e.NamedByReply || !firstPoll && !e.Label.CreatesSlot() {
+			continue
+		}
+		for next != nil && next.Index < e.Done {
+			last, next = next, t.NextCommit(next.Index+1, "")
+		}
+		if last == nil {
+			continue
+		}
+		fault := lastFaultBefore(t, s, last.Index)
+		if fault != nil && fault.Link.Instance == last.Before.Link.Instance {
+			fault = nil
+		}
+		list = slices.Insert(list, 0, addFaults(s, last.Between(fault, e.Point(faults.Before, false))...))
+	}
+	return list
+}
+
+// lastFaultBefore returns the point of the last fault that fired before an index of the history. It
+// returns nil if no fault fired, or if that fault is on the clock.
+func lastFaultBefore(t *traffic.Traffic, s scenario.Scenario, index int) *faults.Point {
+	for _, e := range slices.Backward(t.View.Fired) {
+		if t.Index(e) < index && e.Fault.Index < len(s.Faults) {
+			return s.Faults[e.Fault.Index].At
+		}
+	}
+	return nil
+}
+
+// maxLateReplies limits the proposals of [lateReplies].
+const maxLateReplies = 4
+
+// lateReplies proposes the scenario with a reply that comes too late, nearest to the violation first.
+// On a busy machine an instance may time out on a reply that has arrived or is about to, and no hold
+// can order a message and a timer. The history then shows a rollback beside another exchange of the
+// instance. A hang at that exchange causes the timeout every time.
+func lateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (list []scenario.Scenario) {
+	var timedOut traffic.List
+	for _, rollback := range t.All {
+		if rollback.Label != label.Rollback {
+			continue
+		}
+		txStart := 0
+		if begin := t.All.Last(func(e traffic.Exchange) bool {
+			return e.Conn == rollback.Conn && e.Seen < rollback.Seen && e.Label == label.Begin
+		}); begin != nil {
+			txStart = begin.Seen
+		}
+		if last := t.All.Last(func(e traffic.Exchange) bool {
+			otherServer := e.Link.Instance == rollback.Link.Instance && e.Link != rollback.Link
+			duringTx := e.Seen > txStart && e.Seen < max(rollback.Seen, rollback.Done)
+			return otherServer && duringTx && e.Shape == traffic.TwoWay && e.Done >= 0 && !e.Label.IsSetup()
+		}); last != nil {
+			timedOut = append(timedOut, *last)
+		}
+	}
+	slices.SortStableFunc(timedOut, func(a, b traffic.Exchange) int {
+		return cmp.Compare(distance(focus, a.Seen), distance(focus, b.Seen))
+	})
+	// A fault that did not fire had no part in the failure.
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return firedAt(t.View, f) < 0 })
+	for _, e := range timedOut[:min(len(timedOut), maxLateReplies)] {
+		list = append(list, addFaults(s, faults.Fault{At: e.Point(faults.Unanswered, false), Do: faults.Hang}))
+	}
+	return list
+}
