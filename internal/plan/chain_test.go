@@ -95,7 +95,7 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 		cell := links.Cells[i]
 		if cell < 0 {
 			if len(s.Faults) > 0 {
-				t.Errorf("segment %d is in peace and has %v", i+1, s.Faults)
+				t.Errorf("segment %d should be fault-free and has %v", i+1, s.Faults)
 			}
 			continue
 		}
@@ -182,7 +182,7 @@ func TestNoRunChainsItsFirstOrder(t *testing.T) {
 	}
 }
 
-func TestOnePollBeforeTheFirstOrderIsStruckOnEmptyTables(t *testing.T) {
+func TestOnePollBeforeTheFirstOrderGetsAFaultOnEmptyTables(t *testing.T) {
 	idle := newTape("app", "relay")
 	idle.exchange("relay.0/postgres", 4, 1, "select outbox idle", 1, "", false)
 	idle.exchange("relay.0/postgres", 4, 2, "update leases idle", 1, "", false)
@@ -197,7 +197,7 @@ func TestOnePollBeforeTheFirstOrderIsStruckOnEmptyTables(t *testing.T) {
 }
 
 // A relay without a checkpoint may send what it finds at its first start by other code, as a snapshot.
-func TestTheFirstPublishOfABatchIsStruckOnEmptyTables(t *testing.T) {
+func TestTheFirstPublishOfABatchGetsAFaultOnEmptyTables(t *testing.T) {
 	rec := twoSteps()
 	rec.Run.Name, rec.Run.Scenario.Pace = RunBatch, scenario.Batch
 	wantChained(t, rec, map[string]bool{

@@ -97,7 +97,7 @@ func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
 	}
 }
 
-// omit records that a rule leaves a fault out. With [Options.Everything] the fault becomes a cell of the last rank.
+// omit records that a rule leaves a fault out. With [Options.IncludeOmitted] the fault becomes a cell of the last rank.
 func (d *deriver) omit(f faults.Fault, reason string) {
 	switch key := f.String(); {
 	case d.options.Everything:

@@ -125,7 +125,7 @@ func TestNamedPointsStandForThemselves(t *testing.T) {
 	}
 }
 
-// TestANamedReplicaStandsForSharedPoints: who asks for relay.0 gets what is relay.* with two.
+// TestANamedReplicaStandsForSharedPoints: with two relays, a user who asks for relay.0 gets the cells of relay.*.
 func TestANamedReplicaStandsForSharedPoints(t *testing.T) {
 	both := relay("")
 	both.exchange("relay.1/broker", 3, 1, "publish", 1, "", true)

@@ -60,11 +60,11 @@ func TestAnOccurrenceIsOneThatTheOrdersCanReach(t *testing.T) {
 			}
 			reached++
 			if f.At.N > len(placed) {
-				t.Fatalf("draw %d strikes %s of %d orders", i, f.At, len(placed))
+				t.Fatalf("draw %d hits %s of %d orders", i, f.At, len(placed))
 			}
 		}
 	}
 	if reached == 0 {
-		t.Error("no draw strikes what three orders showed three times")
+		t.Error("no draw hits what three orders showed three times")
 	}
 }

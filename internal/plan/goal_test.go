@@ -27,12 +27,12 @@ func TestDrawsVisitEveryMomentBeforeTheyComeBack(t *testing.T) {
 	aimed := space(faults.Kill, faults.Cut, faults.Hang)
 	all := len(aimed.goals)
 	if all < 50 {
-		t.Fatalf("the recording gives only %d aims", all)
+		t.Fatalf("the recording gives only %d goals", all)
 	}
 	if found := firstFaultKinds(aimed, 4*all/3+4); len(found) != all {
-		t.Errorf("of %d kinds of faults %d draws strike %d", all, 4*all/3+4, len(found))
+		t.Errorf("of %d kinds of faults %d draws hit %d", all, 4*all/3+4, len(found))
 	}
-	// What the draws would be without an aim.
+	// What the draws would be without a goal.
 	blind := aimed
 	blind.goals, blind.unvisited = nil, nil
 	if one, two := firstFaultKinds(aimed, all), firstFaultKinds(blind, all); len(one)*10 < len(two)*13 {
@@ -48,7 +48,7 @@ func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
 	}
 	s := space().Visited(visited)
 	if len(s.unvisited) == 0 || len(s.unvisited) >= len(s.goals) {
-		t.Fatalf("of %d aims %d are not visited", len(s.goals), len(s.unvisited))
+		t.Fatalf("of %d goals %d are not visited", len(s.goals), len(s.unvisited))
 	}
 	unvisited := map[string]bool{}
 	for _, a := range s.unvisited {
@@ -67,12 +67,12 @@ func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
 	found := firstFaultKinds(s, 4*len(s.unvisited)/3+4)
 	for name := range unvisited {
 		if !found[name] {
-			t.Errorf("never struck: %s", name)
+			t.Errorf("never hit: %s", name)
 		}
 	}
 }
 
-func TestEveryShardOfTheDrawsHasItsAims(t *testing.T) {
+func TestEveryShardOfTheDrawsHasGoals(t *testing.T) {
 	s := space()
 	for n := 2; n <= 6; n++ {
 		for shard := range n {
@@ -102,6 +102,6 @@ func TestAimedDrawsAreTheSameForTheSameSeed(t *testing.T) {
 		}
 	}
 	if len(s.goals)-len(s.unvisited) != 1 {
-		t.Errorf("one fault was visited, and %d aims of %d are left", len(s.unvisited), len(s.goals))
+		t.Errorf("one fault was visited, and %d goals of %d are left", len(s.unvisited), len(s.goals))
 	}
 }

@@ -35,7 +35,7 @@ type RunPlan struct {
 }
 
 // New derives the cells of the recorded runs and orders them. The quick cells are sorted by rank.
-// The slow cells of the catalogue follow the first [BeforeSlow], and the postponed ones come halfway through.
+// The slow cells of the catalogue follow the first [CellsBeforeSlow], and the postponed ones come halfway through.
 func New(recordings []Recording, o Options) (p Plan) {
 	var quick, slow, postponed []Cell
 	for _, rec := range recordings {

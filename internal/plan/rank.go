@@ -18,7 +18,7 @@ const (
 	rankOtherKill
 	rankOtherBreak
 	rankLingeringKill // a kill whose backends linger
-	rankOmitted       // a cell that exists only with [Options.Everything]
+	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
 // Likeliest sorts cells by rank, and keeps the order of cells with the same rank.

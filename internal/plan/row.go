@@ -53,7 +53,7 @@ type Injection struct {
 	Do         faults.Kind
 	For, Later time.Duration
 	Restart    faults.Restart
-	// PlusLease adds the role's lease to For. PlusAutoCommit adds [Options.CommitEvery] to Later.
+	// PlusLease adds the role's lease to For. PlusAutoCommit adds [Options.AutoCommitInterval] to Later.
 	PlusLease, PlusAutoCommit bool
 
 	// Server moves the fault to the instance's link to this server. If it is empty, the fault hits the anchor's link.

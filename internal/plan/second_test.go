@@ -19,7 +19,7 @@ func point(t *testing.T, text string) *faults.Point {
 	return &p
 }
 
-// fired says that a trial's first fault struck.
+// fired adds the event in which a trial's first fault fired.
 func (t *tape) fired(f faults.Fault, on string) {
 	t.add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: "fired", On: on, Do: string(f.Do), Text: f.String()}})
 }
@@ -30,7 +30,7 @@ func after(h *tape, f faults.Fault) Recording {
 	return rec
 }
 
-func TestRecoveryStrikesAfterTheFirstFault(t *testing.T) {
+func TestRecoveryInjectsAfterTheFirstFault(t *testing.T) {
 	h := relay("")
 	f := faults.Fault{At: point(t, `relay.0/broker "publish" #1 before`), Do: faults.Cut}
 	h.fired(f, "relay.0/broker")
@@ -53,7 +53,7 @@ func TestRecoveryStrikesAfterTheFirstFault(t *testing.T) {
 }
 
 // The write that puts a row off and the claim for its retry have one name, and another order may pass between them. What comes behind the retry is the usual work.
-func TestEveryWriteBeforeTheRetryIsStruck(t *testing.T) {
+func TestEveryWriteBeforeTheRetryGetsAFault(t *testing.T) {
 	h := relay("")
 	publish := func(what string, n int, order string) {
 		h.add(properties.Event{Kind: properties.KindWire, Wire: &properties.Wire{Link: "relay.0/broker", Conn: 5, Exchange: uint64(n), What: what, Label: "publish", N: n, Order: order}})
@@ -115,7 +115,7 @@ func TestABrokenConnectionIsBrokenAgain(t *testing.T) {
 
 // Later messages of the same recovery repeat what the first has shown. A commit is of the
 // kind of what it commits.
-func TestARecoveryIsStruckOnceAtEveryKindOfExchange(t *testing.T) {
+func TestARecoveryGetsAFaultOnceAtEveryKindOfExchange(t *testing.T) {
 	h := relay("")
 	f := faults.Fault{At: point(t, `relay.0/broker "publish" #1 before`), Do: faults.Cut}
 	h.fired(f, "relay.0/broker")

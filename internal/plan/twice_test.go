@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// An event that two instances of a consumer have at hand at once is applied twice by who looks
-// first and writes then.
+// An event that two instances of a consumer have at hand at once is applied twice by a consumer that checks
+// first and writes afterwards.
 func TestAnEventIsAtHandTwiceAtOnce(t *testing.T) {
 	deliver := func(instance string, n int) func(*tape) {
 		return func(h *tape) {

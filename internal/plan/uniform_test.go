@@ -50,7 +50,7 @@ func TestRandomMomentsAreAllMomentsOfTheStepwiseRun(t *testing.T) {
 	}
 	// Five exchanges, three moments, two kinds: twenty of each are expected.
 	if len(found) != 30 {
-		t.Errorf("600 draws strike %d of 30 cells", len(found))
+		t.Errorf("600 draws hit %d of 30 cells", len(found))
 	}
 	for text, n := range found {
 		if n < 5 || n > 45 {
@@ -88,7 +88,7 @@ func TestRandomTimesLieBetweenTheExchanges(t *testing.T) {
 	}
 	// Three instances, and twice three links.
 	if len(on) != 9 {
-		t.Errorf("struck are %v", on)
+		t.Errorf("the faults are %v", on)
 	}
 	for text, n := range on {
 		if n < 30 || n > 110 {

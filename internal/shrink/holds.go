@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// maxProposals is the largest number of scenarios that [Holds] returns.
+	// maxProposals is the largest number of scenarios that [ProposeHolds] returns.
 	maxProposals = 32
 	// maxPinned is how many of them may come from [pinnedScenarios].
 	maxPinned = 18
 	// pinnedFirst is how many pinned scenarios come before those with a late reply.
 	pinnedFirst = 2
-	// maxExchanges is how many exchanges near the violation [Holds] searches for races.
+	// maxExchanges is how many exchanges near the violation [ProposeHolds] searches for races.
 	maxExchanges = 1000
 )
 

@@ -85,7 +85,7 @@ func TestPinsReachOtherInstances(t *testing.T) {
 	}
 }
 
-// A time on the clock strikes elsewhere every time: no proposal has one.
+// A fault on the clock fires at another point each time, so no proposal has one.
 func TestPinsLeaveTheClockOut(t *testing.T) {
 	h, s := twoConsumers(t)
 	clock := faults.Fault{Clock: 2, Do: faults.Cut, On: faults.Link{Instance: faults.Instance{Role: "consumer"}, Server: faults.Postgres}}

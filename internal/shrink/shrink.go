@@ -1,5 +1,5 @@
 // Package shrink proposes better versions of a failing scenario. [Shrink] makes the scenario
-// smaller, and [Holds] adds faults that make a race repeat. The package is pure: the caller executes
+// smaller, and [ProposeHolds] adds faults that make a race repeat. The package is pure: the caller executes
 // the scenarios.
 package shrink
 

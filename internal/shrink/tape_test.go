@@ -41,7 +41,7 @@ func (t *tape) exchange(link string, conn, id int, label string, n int, ended st
 	t.wire(link, conn, properties.WireReply, id, label, n, ended, write)
 }
 
-// fired says that a trial's first fault struck.
+// fired adds the event in which a trial's first fault fired.
 func (t *tape) fired(f faults.Fault, on string) {
 	t.add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: "fired", On: on, Do: string(f.Do), Text: f.String()}})
 }

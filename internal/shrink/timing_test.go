@@ -22,11 +22,11 @@ func TestASlotIsMadeBehindTheCommitThatItMissed(t *testing.T) {
 		again bool
 		want  []string
 	}{
-		"struck before the commit": {`relay.0/postgres "start_replication" #1 after`, true,
+		"a fault before the commit": {`relay.0/postgres "start_replication" #1 after`, true,
 			[]string{`hold at app.0/postgres "commit" #1 before until relay.0/postgres "start_replication" #1 after; ` + behind}},
-		"of the app":     {`app.0/postgres "insert outbox" #1 after`, true, []string{behind}},
-		"nothing struck": {"", true, []string{behind}},
-		"one slot":       {`relay.0/postgres "start_replication" #1 after`, false, nil},
+		"of the app": {`app.0/postgres "insert outbox" #1 after`, true, []string{behind}},
+		"no fault":   {"", true, []string{behind}},
+		"one slot":   {`relay.0/postgres "start_replication" #1 after`, false, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newTape("app", "relay")
