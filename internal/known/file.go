@@ -1,4 +1,5 @@
-// Package known is a team's list of the failures that it has seen and not mended yet.
+// Package known reads and writes a team's list of known failures, which the team has seen and has not fixed yet.
+// It also matches the list against a result.
 package known
 
 import (
@@ -20,9 +21,8 @@ import (
 )
 
 const (
-	version = 1
-	// longest bounds the file, in bytes.
-	longest = 1 << 20
+	version      = 1
+	maxFileBytes = 1 << 20
 )
 
 // List is the file of known failures.
@@ -32,7 +32,8 @@ type List struct {
 	comments yaml.CommentMap
 }
 
-// Entry accepts the violations of a property that have its cause, or no other one and one of its faults.
+// Entry accepts violations of one property. If both the entry and the violation name a cause, the causes must be
+// equal. Otherwise the violation's fault must be among Faults.
 type Entry struct {
 	Property string   `yaml:"property"`
 	Cause    string   `yaml:"cause,omitempty"`
@@ -40,14 +41,14 @@ type Entry struct {
 	Faults   []string `yaml:"faults"`
 }
 
-// Load reads the list of a file.
+// Load reads the list from a file.
 func Load(path string) (*List, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, longest+1))
+	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err != nil {
 		return nil, err
 	}
@@ -55,8 +56,8 @@ func Load(path string) (*List, error) {
 }
 
 func parse(text []byte) (*List, error) {
-	if len(text) > longest {
-		return nil, fmt.Errorf("it is longer than %d MiB, which no list of known failures is", longest>>20)
+	if len(text) > maxFileBytes {
+		return nil, fmt.Errorf("it is longer than %d MiB, which no list of known failures is", maxFileBytes>>20)
 	}
 	text = bytes.ReplaceAll(manifest.UTF8(text), []byte("\r\n"), []byte("\n"))
 	l, comments := &List{}, yaml.CommentMap{}
@@ -94,7 +95,8 @@ func (l *List) format() ([]byte, error) {
 	return yaml.MarshalWithOptions(l, yaml.WithComment(l.comments), yaml.IndentSequence(true))
 }
 
-// Save writes the list with the comments that it had. The file stays as it was unless the new text reads back the same.
+// Save writes the list and keeps its comments. It leaves the file unchanged unless the new text parses to the same
+// entries.
 func (l *List) Save(path string) error {
 	text, err := l.format()
 	if err != nil {

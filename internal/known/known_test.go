@@ -93,7 +93,7 @@ func TestAWrongListIsRefused(t *testing.T) {
 	for _, c := range [][3]string{
 		{"version: 1", "version: 2", "version 2"}, {"applied-once", "once", `entry 1: there is no property "once"`}, {"old", `""`, "no reason"},
 		{"no fault", "", "no faults"}, {"reason:", "why:", `[5:3] unknown field "why"`}, {"reason:", "cause: x\n  reason:", `no cause "x"`},
-		{"known:", "---\nknown:", "second document"}, {"old", strings.Repeat("x", longest), "longer than"},
+		{"known:", "---\nknown:", "second document"}, {"old", strings.Repeat("x", maxFileBytes), "longer than"},
 	} {
 		if _, err := parse([]byte(strings.Replace(byHand, c[0], c[1], 1))); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("got %v, want %q", err, c[2])

@@ -8,7 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// accepts: one bug shows at dozens of points, and not at the same ones in every run, so its cause counts where it has a name.
+// accepts reports whether the entry covers a violation. It prefers to compare causes, because one bug shows at
+// dozens of points, and at different points in each run.
 func (e Entry) accepts(property string, s report.Sighting) bool {
 	if e.Cause != "" && s.Cause != "" {
 		return e.Property == property && e.Cause == s.Cause
@@ -16,7 +17,8 @@ func (e Entry) accepts(property string, s report.Sighting) bool {
 	return e.Property == property && slices.Contains(e.Faults, s.Fault)
 }
 
-// Accept adds the violations of claimed properties that are not on the list, and returns how many entries that took.
+// Accept adds the violations of claimed properties that are not on the list yet, and returns the number of new
+// entries.
 func (l *List) Accept(r report.Result, reason string) int {
 	var added []Entry
 	for _, p := range r.Properties {
@@ -36,7 +38,8 @@ func (l *List) Accept(r report.Result, reason string) int {
 	return len(added)
 }
 
-// Mark gives each known violation of a result its reason, and names the entries that are gone.
+// Mark copies each entry's reason to the violations that it accepts, and records the entries that no longer occur
+// in r.Gone.
 func (l *List) Mark(r *report.Result) {
 	for n, e := range l.Known {
 		seen := false
@@ -47,14 +50,14 @@ func (l *List) Mark(r *report.Result) {
 				}
 			}
 		}
-		if !seen && e.lookedFor(*r) {
+		if !seen && e.wasSweptFor(*r) {
 			r.Gone = append(r.Gone, fmt.Sprintf("entry %d, %s (%s)", n+1, strings.TrimSpace(e.Property+" "+e.Cause), e.Reason))
 		}
 	}
 }
 
-// lookedFor reports whether the run swept everything, with every kind of fault of the entry.
-func (e Entry) lookedFor(r report.Result) bool {
+// wasSweptFor reports whether the run was a complete sweep that included every kind of fault that the entry names.
+func (e Entry) wasSweptFor(r report.Result) bool {
 	kind := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
 	swept := map[string]bool{kind(report.Sight("", "").Fault): true}
 	for _, row := range r.Matrix {
@@ -62,6 +65,6 @@ func (e Entry) lookedFor(r report.Result) bool {
 			swept[kind(c.Fault)] = true
 		}
 	}
-	whole := r.Only == "" && r.Points.Exercised > 0 && len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
-	return whole && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kind(fault)] })
+	complete := r.Only == "" && r.Points.Exercised > 0 && len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
+	return complete && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kind(fault)] })
 }
