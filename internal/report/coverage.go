@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/faults"
 )
 
-// The characters of the matrix. A cell that is not applicable has the digit of
-// its reason.
+// The characters that show a cell's status in the matrix. A cell that is not applicable shows the digit of its
+// reason.
 const (
 	charExercised = "+"
 	charViolated  = "!"
@@ -19,74 +21,73 @@ const (
 	charNotTried  = "."
 )
 
-// WriteCoverage writes the crash matrix of a result for people: a row for each
-// exchange in the order in which the recorded run had them, a column for each
-// fault, in it a character for each moment; below it the cells that need words.
-// An error is that of w.
+// WriteCoverage writes the crash matrix of a result as text. The matrix has a row for each exchange, in the order
+// of the recorded run, a column for each fault, and a character for each moment. Below it come the cells that need
+// an explanation. Only w can cause an error.
 func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
-	t := newTable(r)
-	put(&b, Fold("", fmt.Sprintf("%s: what became of every cell: %s", r.Target, cells(r))))
+	t := newMatrixTable(r)
+	writeLines(&b, Fold("", fmt.Sprintf("%s: what became of every cell: %s", r.Target, cellsText(r))))
 	if r.Recovery != nil {
-		put(&b, Fold("", recovered(*r.Recovery)))
+		writeLines(&b, Fold("", recoveryText(*r.Recovery)))
 	}
 	if len(r.Matrix) == 0 {
 		b.WriteString("No cell is known: the fault-free runs were not swept.\n")
 	} else {
 		b.WriteString("\n")
-		put(&b, t.legend())
-		put(&b, t.lines())
+		writeLines(&b, t.legend())
+		writeLines(&b, t.lines())
 	}
-	t.words(&b)
+	t.writeNotes(&b)
 	_, err := w.Write(b.Bytes())
 	return err
 }
 
-// table lays the matrix out.
-type table struct {
+// matrixTable lays out the crash matrix as text.
+type matrixTable struct {
 	result  Result
 	columns []*column
-	reasons []string // of the cells that are not applicable, by digit
+	reasons []string // why cells are not applicable, in the order of their digits
 }
 
-// column is a kind of fault, or the variants of one.
+// column holds one kind of fault, or one group of its variants.
 type column struct {
-	name    string
-	variant bool
-	width   int
+	name      string
+	isVariant bool
+	width     int
 }
 
-func newTable(r Result) *table {
-	t := &table{result: r}
+func newMatrixTable(r Result) *matrixTable {
+	t := &matrixTable{result: r}
 	for _, l := range r.LeftOut {
 		t.reasons = append(t.reasons, l.Reason)
 	}
 	for _, row := range r.Matrix {
-		wide := map[*column]int{}
+		cellsInColumn := map[*column]int{}
 		for _, c := range row.Cells {
 			col := t.column(c)
-			wide[col]++
-			if col.variant {
-				col.width = max(col.width, wide[col])
+			cellsInColumn[col]++
+			if col.isVariant {
+				col.width = max(col.width, cellsInColumn[col])
 			}
 		}
 	}
-	slices.SortFunc(t.columns, func(a, b *column) int { return strings.Compare(columnOrder(a.name), columnOrder(b.name)) })
+	slices.SortFunc(t.columns, func(a, b *column) int { return strings.Compare(columnSortKey(a.name), columnSortKey(b.name)) })
 	return t
 }
 
-// columnOrder has kill first, each fault's variants behind it.
-func columnOrder(name string) string { return strings.Replace(name, "kill", "", 1) }
+// columnSortKey puts kill first, and the variants of each fault after that fault.
+func columnSortKey(name string) string { return strings.Replace(name, string(faults.Kill), "", 1) }
 
-// column is where a cell belongs: "kill", or "kill dropping".
-func (t *table) column(c Cell) *column {
+// column returns the column of a cell, such as "kill" or "kill dropping", and adds that column if it is new.
+func (t *matrixTable) column(c Cell) *column {
 	text, _, _ := strings.Cut(c.Fault, " until ")
 	kind, variant, varies := strings.Cut(text, ", ")
 	word, _, _ := strings.Cut(variant, " ")
-	switch { // a column for each link would be wider than a screen
-	case strings.HasPrefix(kind, "silence "):
+	switch { // any other kind of fault gets a column with its own name
+	case strings.HasPrefix(kind, string(faults.Silence)+" "): // a column for each link would be wider than a screen
 		kind, varies = "silence at rest", true
-	case strings.HasPrefix(kind, "cut") && word == "for":
+	case strings.HasPrefix(kind, string(faults.Cut)) && word == "for":
 		kind = "outage"
 	case strings.HasSuffix(variant, " linger"):
 		kind += " lingers"
@@ -98,18 +99,20 @@ func (t *table) column(c Cell) *column {
 			return col
 		}
 	}
-	col := &column{name: kind, variant: varies, width: max(utf8.RuneCountInString(kind), moments)}
+	col := &column{name: kind, isVariant: varies, width: max(utf8.RuneCountInString(kind), momentCount)}
 	t.columns = append(t.columns, col)
 	return col
 }
 
-// moments is the number of characters of a fault.
-const moments = 3
+// momentCount is the number of moments in an exchange. Each takes one character of a column.
+const momentCount = 3
 
-// momentPlace is the place of a moment's character; -1 for what is no moment.
-func momentPlace(m string) int { return slices.Index([]string{"before", "unanswered", "after"}, m) }
+// momentIndex returns the position of a moment's character in a column, or -1 for an unknown moment.
+func momentIndex(m string) int {
+	return slices.Index([]faults.Moment{faults.Before, faults.Unanswered, faults.After}, faults.Moment(m))
+}
 
-func (t *table) char(c Cell) string {
+func (t *matrixTable) statusChar(c Cell) string {
 	switch c.Status {
 	case Exercised:
 		if c.Reason != "" {
@@ -121,61 +124,64 @@ func (t *table) char(c Cell) string {
 	case NotReached:
 		return charUnreached
 	case NotApplicable:
-		return string(digits[min(slices.Index(t.reasons, c.Reason), len(digits)-1)])
+		return string(reasonDigits[min(slices.Index(t.reasons, c.Reason), len(reasonDigits)-1)])
 	}
 	return charNotTried
 }
 
-// digits name the reasons why cells are not applicable.
-const digits = "123456789abcdefg"
+// reasonDigits label the reasons why cells are not applicable.
+const reasonDigits = "123456789abcdefg"
 
-func (t *table) legend() []string {
+func (t *matrixTable) legend() []string {
 	lines := []string{
 		"  " + charExercised + " exercised   " + charViolated + " violated   " + charNoVerdict + " exercised, but without a verdict   " +
 			charUnreached + " unreached   " + charNotTried + " not tried",
 	}
 	for i, l := range t.result.LeftOut {
-		lines = append(lines, Fold("  ", fmt.Sprintf("%c not applicable (%s): %s", digits[min(i, len(digits)-1)], l, l.Reason))...)
+		lines = append(lines, Fold("  ", fmt.Sprintf("%c not applicable (%s): %s", reasonDigits[min(i, len(reasonDigits)-1)], l, l.Reason))...)
 	}
 	for _, l := range t.result.NotTried {
 		lines = append(lines, Fold("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
 	}
 	lines = append(lines, "  Three characters are the moments before, unanswered and after; a blank: there is no such cell.")
-	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.variant }) {
+	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVariant }) {
 		lines = append(lines, "  A column of variants has a character for each of them.")
 	}
 	return lines
 }
 
-// printed is a line of the table, which several rows can share.
-type printed struct {
+// tableLine is one line of the table. Several rows can share a line.
+type tableLine struct {
 	name, chars string
-	first, last string // occurrences
+	first, last string // the first and the last occurrence of the exchange
 }
 
-func (t *table) lines() []string {
+func (t *matrixTable) lines() []string {
 	var lines []string
 	rows := t.result.Matrix
 	for len(rows) > 0 {
 		n := 1
-		for n < len(rows) && rows[n].where() == rows[0].where() {
+		for n < len(rows) && rows[n].runTitle() == rows[0].runTitle() {
 			n++
 		}
-		lines = append(lines, t.group(rows[:n])...)
+		lines = append(lines, t.runLines(rows[:n])...)
 		rows = rows[n:]
 	}
 	return lines
 }
 
-// group prints the rows of one run. Where all that differs is the occurrence of
-// an exchange that is not applicable, one line stands for all.
-func (t *table) group(rows []Row) []string {
-	var list []*printed
-	idle := map[string]*printed{}
+// runLines formats the rows of one run. Rows without an applicable cell share one line if they differ only in
+// their occurrence.
+func (t *matrixTable) runLines(rows []Row) []string {
+	var list []*tableLine
+	idle := map[string]*tableLine{}
 	width := 0
 	for _, row := range rows {
-		name, n, _ := cutLast(row.Exchange, " #")
-		p := &printed{name: name, chars: t.chars(row), first: n, last: n}
+		name, n := row.Exchange, ""
+		if i := strings.LastIndex(name, " #"); i >= 0 {
+			name, n = name[:i], name[i+len(" #"):]
+		}
+		p := &tableLine{name: name, chars: t.rowChars(row), first: n, last: n}
 		if !slices.ContainsFunc(row.Cells, func(c Cell) bool { return c.Status != NotApplicable }) {
 			key := name + "\x00" + p.chars
 			if known := idle[key]; known != nil {
@@ -193,7 +199,7 @@ func (t *table) group(rows []Row) []string {
 	for _, c := range t.columns {
 		head += "  " + fmt.Sprintf("%*s", -c.width, c.name)
 	}
-	lines := append([]string{""}, Fold("", rows[0].where())...)
+	lines := append([]string{""}, Fold("", rows[0].runTitle())...)
 	lines = append(lines, strings.TrimRight(head, " "))
 	for _, p := range list {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("  %*s%s", -width, printable(p.text()), p.chars), " "))
@@ -201,15 +207,15 @@ func (t *table) group(rows []Row) []string {
 	return lines
 }
 
-func (p *printed) text() string {
+func (p *tableLine) text() string {
 	if p.first == p.last {
 		return p.name + " #" + p.first
 	}
 	return p.name + " #" + p.first + " to #" + p.last
 }
 
-// chars are the columns of a row.
-func (t *table) chars(row Row) string {
+// rowChars returns the status characters of a row, column by column.
+func (t *matrixTable) rowChars(row Row) string {
 	var b strings.Builder
 	for _, col := range t.columns {
 		text := []byte(strings.Repeat(" ", col.width))
@@ -218,43 +224,36 @@ func (t *table) chars(row Row) string {
 			if t.column(c) != col {
 				continue
 			}
-			at := momentPlace(c.Moment)
-			if col.variant {
+			at := momentIndex(c.Moment)
+			if col.isVariant {
 				at, next = next, next+1
 			}
-			text[at] = t.char(c)[0]
+			text[at] = t.statusChar(c)[0]
 		}
 		b.WriteString("  " + string(text))
 	}
 	return b.String()
 }
 
-// words tells of the cells for which a character says too little.
-func (t *table) words(b *bytes.Buffer) {
-	for _, about := range []struct {
-		title string
-		of    func(Cell) bool
+// writeNotes lists the cells that need more explanation than one character.
+func (t *matrixTable) writeNotes(b *bytes.Buffer) {
+	for _, note := range []struct {
+		title   string
+		matches func(Cell) bool
 	}{
 		{"violated", func(c Cell) bool { return c.Status == Violated }},
 		{"unreached, and why", func(c Cell) bool { return c.Status == NotReached }},
 		{"exercised without a verdict, and why", func(c Cell) bool { return c.Status == Exercised && c.Reason != "" }},
 	} {
-		title := "\n" + about.title + ":\n"
+		title := "\n" + note.title + ":\n"
 		for _, row := range t.result.Matrix {
 			for _, c := range row.Cells {
-				if about.of(c) {
+				if note.matches(c) {
 					b.WriteString(title)
 					title = ""
-					put(b, Fold("  ", because(fmt.Sprintf("%s (%s)", row.Text(c), row.where()), c.Reason)))
+					writeLines(b, Fold("  ", appendReason(fmt.Sprintf("%s (%s)", row.Text(c), row.runTitle()), c.Reason)))
 				}
 			}
 		}
 	}
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }

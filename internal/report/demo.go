@@ -10,19 +10,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Outcome is what a demo makes of one target.
+// Outcome says whether a target in a demo got the expected verdict.
 type Outcome string
 
-// The outcomes. Right ones are Acquitted and Caught.
+// The outcomes. Only [Acquitted] and [Caught] are as expected.
 const (
 	Acquitted Outcome = "pass"    // a reference passed
-	Caught    Outcome = "caught"  // a mutant was convicted by the property named for it
+	Caught    Outcome = "caught"  // a mutant failed the expected property
 	Missed    Outcome = "MISSED"  // a mutant passed
-	Wrong     Outcome = "WRONG"   // a reference was convicted, or a mutant by another property alone
-	Undecided Outcome = "unknown" // neither convicted nor acquitted
+	Wrong     Outcome = "WRONG"   // a reference failed, or a mutant failed only other properties
+	NoVerdict Outcome = "unknown" // the verdict is unknown
 )
 
-// CaughtBy lists the claimed properties that convicted the target.
+// CaughtBy lists the claimed properties that the target violated.
 func CaughtBy(r Result) []string {
 	names := []string{}
 	for _, p := range r.Properties {
@@ -33,7 +33,7 @@ func CaughtBy(r Result) []string {
 	return names
 }
 
-// OutcomeOf compares what a demo expected of a target with what came.
+// OutcomeOf compares a target's verdict with the one that the demo expected.
 func OutcomeOf(r Result) Outcome {
 	switch {
 	case r.Expected == properties.Fail && slices.Contains(CaughtBy(r), r.ExpectedProperty):
@@ -41,25 +41,25 @@ func OutcomeOf(r Result) Outcome {
 	case r.Verdict == properties.Fail:
 		return Wrong
 	case r.Verdict == properties.UnknownResult:
-		return Undecided
+		return NoVerdict
 	case r.Expected == properties.Fail:
 		return Missed
 	}
 	return Acquitted
 }
 
-// verdict is pass for what came as expected, and fail for a mutant that was missed or a wrong conviction.
+// verdict is pass for an expected outcome, and fail for a missed mutant or a wrong failure.
 func (o Outcome) verdict() properties.Verdict {
 	switch o {
 	case Missed, Wrong:
 		return properties.Fail
-	case Undecided:
+	case NoVerdict:
 		return properties.UnknownResult
 	}
 	return properties.Pass
 }
 
-// Judge fills in the demo's verdict: the worst of its outcomes.
+// Judge sets the demo's verdict to the worst verdict of its outcomes.
 func (d *Demo) Judge() {
 	d.Verdict = properties.Pass
 	for _, r := range d.Targets {
@@ -67,24 +67,24 @@ func (d *Demo) Judge() {
 	}
 }
 
-// mostReasons bounds the reasons in the row of a target that is unknown.
-const mostReasons = 3
+// maxDemoReasons limits the reasons that the demo prints for a target whose verdict is unknown.
+const maxDemoReasons = 3
 
-// The columns of the table: names are no longer than the longest built-in's.
+// The widths of the demo's columns. The longest name of a built-in target fits.
 const (
 	nameWidth    = 34
 	outcomeWidth = 8
 )
 
-// WriteDemoHead writes the head of the table.
+// WriteDemoHead writes the header of the demo's table.
 func WriteDemoHead(w io.Writer, color bool) error {
 	line := fmt.Sprintf("%-*s %-*s %s", nameWidth, "target", outcomeWidth, "verdict", "why")
 	_, err := fmt.Fprintln(w, paint(bold, line, color))
 	return err
 }
 
-// WriteDemoRow writes the row of one target, when it is done: what came of it,
-// and for a conviction the line that replays it and when it came.
+// WriteDemoRow writes the outcome of one finished target. For a violation it adds the replay command and the time
+// at which the demo found it.
 func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	outcome := OutcomeOf(r)
 	var b bytes.Buffer
@@ -92,13 +92,13 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	var below []string
 	switch outcome {
 	case Caught, Wrong:
-		name, v := conviction(r)
-		b.WriteString(printable(name + where(v)))
+		name, v := shownViolation(r)
+		b.WriteString(printable(name + pointText(v)))
 		if outcome == Wrong && r.Expected == properties.Fail {
 			below = append(below, "expected "+r.ExpectedProperty)
 		}
 		if v.Reproduced.Failed == 0 {
-			below = append(below, reproduced(v))
+			below = append(below, reproducedText(v))
 		}
 		if v.Unkept != "" {
 			below = append(below, "not kept: "+v.Unkept)
@@ -111,16 +111,16 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 		}
 	case Missed:
 		b.WriteString("expected " + r.ExpectedProperty)
-		below = append(below, extent(r))
+		below = append(below, coverageText(r))
 	default:
-		b.WriteString(extent(r))
+		b.WriteString(coverageText(r))
 	}
 	b.WriteString("\n")
-	if outcome == Undecided {
+	if outcome == NoVerdict {
 		reasons := Reasons(r)
-		below = append(below, reasons[:min(len(reasons), mostReasons)]...)
-		if more := len(reasons) - mostReasons; more > 0 {
-			below = append(below, fmt.Sprintf("%s more: outboxtest run %s tells them", counted(more, "reason"), shellWord(r.Target)))
+		below = append(below, reasons[:min(len(reasons), maxDemoReasons)]...)
+		if more := len(reasons) - maxDemoReasons; more > 0 {
+			below = append(below, fmt.Sprintf("%s more: outboxtest run %s tells them", plural(more, "reason"), shellQuote(r.Target)))
 		}
 	}
 	for _, line := range below {
@@ -130,28 +130,26 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// conviction is the violation that a row tells: of the expected property if
-// there is one, and one that a replay confirmed rather than another.
-func conviction(r Result) (property string, v Violation) {
-	for _, expected := range []bool{true, false} {
-		for _, confirmed := range []bool{true, false} {
-			for _, p := range r.Properties {
-				if !p.Claimed || (p.Name == r.ExpectedProperty) != expected {
-					continue
-				}
-				for _, v := range p.Violations {
-					if (v.Reproduced.Failed > 0) == confirmed {
-						return p.Name, v
-					}
-				}
+// shownViolation picks the violation for a demo's row. It prefers one of the expected property, and then one that
+// a replay confirmed.
+func shownViolation(r Result) (property string, shown Violation) {
+	property, best := "a violation", -1
+	for _, p := range r.Properties {
+		for _, v := range p.Violations {
+			rank := min(v.Reproduced.Failed, 1)
+			if p.Name == r.ExpectedProperty {
+				rank += 2
+			}
+			if p.Claimed && rank > best {
+				property, shown, best = p.Name, v, rank
 			}
 		}
 	}
-	return "a violation", Violation{}
+	return property, shown
 }
 
-// where is the point of a violation, after the property that it violates.
-func where(v Violation) string {
+// pointText says where the fault of a violation fired. The text follows the name of the property.
+func pointText(v Violation) string {
 	if v.Fault == "" {
 		return " without any fault"
 	}
@@ -167,11 +165,11 @@ func WriteDemoSum(w io.Writer, d Demo, color bool) error {
 		trials += r.Trials
 	}
 	line := fmt.Sprintf("%s: %d passed, %d caught", d.Verdict, count[Acquitted], count[Caught])
-	for _, o := range []Outcome{Missed, Wrong, Undecided} {
+	for _, o := range []Outcome{Missed, Wrong, NoVerdict} {
 		if n := count[o]; n > 0 {
 			line += fmt.Sprintf(", %d %s", n, strings.ToLower(string(o)))
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", Mark(d.Verdict, line, color), counted(trials, "trial"), d.Seconds)
+	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", Mark(d.Verdict, line, color), plural(trials, "trial"), d.Seconds)
 	return err
 }

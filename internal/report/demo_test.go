@@ -41,8 +41,8 @@ func TestOutcomes(t *testing.T) {
 		{"a mutant that passes", missed, Missed, properties.Fail},
 		{"a mutant convicted by another property alone", byAnother, Wrong, properties.Fail},
 		{"a reference that is convicted", convictedReference, Wrong, properties.Fail},
-		{"a reference that is unknown", undecided, Undecided, properties.UnknownResult},
-		{"a mutant that is unknown", undecidedMutant, Undecided, properties.UnknownResult},
+		{"a reference that is unknown", undecided, NoVerdict, properties.UnknownResult},
+		{"a mutant that is unknown", undecidedMutant, NoVerdict, properties.UnknownResult},
 		{"a mutant whose property is not claimed", unclaimed, Missed, properties.Fail},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -36,7 +36,7 @@ func narrow(t *testing.T, text string) {
 	t.Helper()
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\n")
-		if utf8.RuneCountInString(line) > columns && !strings.Contains(line, "outboxtest ") {
+		if utf8.RuneCountInString(line) > maxLineWidth && !strings.Contains(line, "outboxtest ") {
 			t.Errorf("%d columns: %s", utf8.RuneCountInString(line), line)
 		}
 	}

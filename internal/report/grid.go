@@ -5,17 +5,18 @@ import (
 	"strings"
 )
 
-// grid is the crash matrix for the page's script, which draws one run at a time. Thousands of cells
-// share a few texts, so rows and cells are numbers of those.
+// grid is the crash matrix in the form that the HTML page's script reads. Thousands of cells share a few texts, so
+// rows and cells hold indexes into Texts.
 type grid struct {
 	Texts   []string `json:"texts"`
 	Columns []string `json:"columns"`
-	// Rows are each a run, an exchange, and for each cell its column, moment, fault, sign, reason and violation.
+	// Each row holds a run, an exchange, and six numbers for each cell: column, moment, fault, sign, reason and
+	// violation.
 	Rows [][]int `json:"rows"`
 }
 
-func newGrid(r Result, cases []pageCase) grid {
-	g, numbers, t := grid{Rows: [][]int{}}, map[string]int{}, newTable(r)
+func newGrid(r Result, cases []pageViolation) grid {
+	g, numbers, t := grid{Rows: [][]int{}}, map[string]int{}, newMatrixTable(r)
 	number := func(text string) int {
 		if _, known := numbers[text]; !known {
 			numbers[text], g.Texts = len(g.Texts), append(g.Texts, text)
@@ -26,7 +27,7 @@ func newGrid(r Result, cases []pageCase) grid {
 		g.Columns = append(g.Columns, c.name)
 	}
 	for _, row := range r.Matrix {
-		run, exchange := row.where(), row.Exchange
+		run, exchange := row.runTitle(), row.Exchange
 		if row.After != "" {
 			run, exchange = "second faults", exchange+", after "+row.After
 		}
@@ -34,11 +35,11 @@ func newGrid(r Result, cases []pageCase) grid {
 		for _, c := range row.Cells {
 			sign, shown := "·", 0
 			if c.Status != NotApplicable {
-				sign = t.char(c)
+				sign = t.statusChar(c)
 			}
 			if c.Status == Violated {
 				fault := Sight(row.Text(c), "").Fault
-				shown = 1 + slices.IndexFunc(cases, func(v pageCase) bool { return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault) })
+				shown = 1 + slices.IndexFunc(cases, func(v pageViolation) bool { return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault) })
 			}
 			line = append(line, slices.Index(t.columns, t.column(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)
 		}

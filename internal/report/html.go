@@ -24,100 +24,102 @@ var (
 	pageJS string
 )
 
-// logsMost bounds the wire's logs of one page, in bytes. The histories have the rest.
-const logsMost = 150 << 10
+// maxEvidenceBytes limits the wire logs in one page. The history files have the rest.
+const maxEvidenceBytes = 150 << 10
 
-// page is a result as the template shows it.
+// page is the data for the HTML template.
 type page struct {
 	Result
-	Extent, Ground, Policy string
-	Partly                 bool
-	Reasons, Listed        []string
-	Cases                  []pageCase
-	Grid                   grid
-	Shares                 []share
-	Style                  template.CSS
-	Script                 template.JS
+	CoverageText, EnvironmentText, Policy string
+	IsPartial                             bool
+	Reasons, KnownLines                   []string
+	Violations                            []pageViolation
+	Grid                                  grid
+	TimeShares                            []timeShare
+	Style                                 template.CSS
+	Script                                template.JS
 }
 
-// pageCase is one violation.
-type pageCase struct {
+// pageViolation is one violation as the HTML template shows it.
+type pageViolation struct {
 	Violation
-	Number                          int
-	Property                        Property
-	Known, Struck, Replay, Replayed string
+	Number                                   int
+	Property                                 Property
+	Known, FaultText, Replay, ReproducedText string
 }
 
-type share struct {
-	On      string
-	Percent float64
+type timeShare struct {
+	Activity string
+	Percent  float64
 }
 
-// WriteHTML writes a result as one page that loads nothing. An error is that of w.
+// WriteHTML writes a result as one self-contained page. Only w can cause an error.
 func WriteHTML(w io.Writer, r Result) error {
 	hash := func(text string) string {
 		sum := sha256.Sum256([]byte(text))
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
 	p := page{
-		Result: r, Extent: extent(r), Partly: partly(r) || len(r.Matrix) == 0, Reasons: Reasons(r), Cases: pageCases(r), Shares: shares(r.Time),
+		Result: r, CoverageText: coverageText(r), IsPartial: isPartial(r) || len(r.Matrix) == 0, Reasons: Reasons(r), Violations: pageViolations(r), TimeShares: timeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
 	for _, n := range r.NotTried {
-		if !r.misses(n.Reason) {
-			p.Reasons = append(p.Reasons, fmt.Sprintf("not tried: %s: %s", n, n.Reason))
+		if !r.countsAsMissing(n.Reason) {
+			p.Reasons = append(p.Reasons, notTriedLine(r, n))
 		}
 	}
-	p.Grid = newGrid(r, p.Cases)
+	p.Grid = newGrid(r, p.Violations)
 	if r.Environment.Jobs > 0 {
-		p.Ground = ground(r)
+		p.EnvironmentText = environmentText(r)
 	}
-	if len(r.Gone) > 0 || slices.ContainsFunc(p.Cases, func(c pageCase) bool { return c.Known != "" }) {
-		p.Listed = Known(r)
+	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c pageViolation) bool { return c.Known != "" }) {
+		p.KnownLines = Known(r)
 	}
 	return template.Must(template.New("").Funcs(template.FuncMap{"lane": lanePath, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
 }
 
-func pageCases(r Result) (list []pageCase) {
+func pageViolations(r Result) (list []pageViolation) {
 	logs := 0
 	for _, p := range r.Properties {
 		for _, v := range p.Violations {
-			if logs += len(strings.Join(v.Evidence, "")); logs > logsMost {
+			if logs += len(strings.Join(v.Evidence, "")); logs > maxEvidenceBytes {
 				v.Evidence = nil
 			}
-			list = append(list, pageCase{v, len(list) + 1, p, p.known(v), faultText(v), ReplayLine(v), reproduced(v)})
+			list = append(list, pageViolation{v, len(list) + 1, p, p.knownReason(v), faultText(v), ReplayLine(v), reproducedText(v)})
 		}
 	}
 	return list
 }
 
-func shares(time map[string]float64) (list []share) {
+func timeShares(time map[string]float64) (list []timeShare) {
 	all := 0.0
 	for _, seconds := range time {
 		all += seconds
 	}
-	for on, seconds := range time {
+	for activity, seconds := range time {
 		if percent := math.Round(100 * seconds / all); percent > 0 {
-			list = append(list, share{on, percent})
+			list = append(list, timeShare{activity, percent})
 		}
 	}
-	slices.SortFunc(list, func(a, b share) int { return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.On, b.On)) })
+	slices.SortFunc(list, func(a, b timeShare) int {
+		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.Activity, b.Activity))
+	})
 	return list
 }
 
-// lanePath draws a step as a path of SVG, across lanes that are 60 wide and 20 high.
+// lanePath draws a step as an SVG path. Each lane is 60 units wide and 20 high.
 func lanePath(s story.Step) string {
 	const cross = "m-6-6l12 12m0-12l-12 12"
-	from, to := 30+60*laneOf(s.From), 30+60*laneOf(s.To)
-	way, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
+	from, to := 30+60*laneIndex(s.From), 30+60*laneIndex(s.To)
+	direction, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
 	switch {
 	case s.Mark == story.Fault:
 		return start + cross
-	case way == 0:
+	case direction == 0:
 		return start + "m-3-3h6v6h-6z"
 	case s.Mark == story.Lost:
-		return fmt.Sprintf("%sH%d%s", start, to-20*way, cross)
+		return fmt.Sprintf("%sH%d%s", start, to-20*direction, cross)
 	}
-	return fmt.Sprintf("%sH%dm%d-5l%d 5l%[3]d 5", start, to, -8*way, 8*way)
+	return fmt.Sprintf("%sH%dm%d-5l%d 5l%[3]d 5", start, to, -8*direction, 8*direction)
 }

@@ -7,9 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Judgement is what the properties say of one history, indented by two: a line
-// a property, below it each violation with its story and evidence, and the reasons for
-// what is unknown. Brief leaves out the wire's log.
+// Judgement formats the checker's result for one history, indented by two columns. Each property gets a line,
+// followed by its violations and its reasons for unknown. With brief, it leaves out the wire log.
 func Judgement(j properties.Judgement, h []properties.Event, brief bool) []string {
 	width := 0
 	for _, r := range j.Results {
@@ -20,14 +19,14 @@ func Judgement(j properties.Judgement, h []properties.Event, brief bool) []strin
 		lines = append(lines, verdictLine(r.Property, width, string(r.Verdict), r.Claimed))
 		for i, v := range r.Violations {
 			lines = append(lines, Fold("    ", v.Summary)...)
-			if brief && i > 0 { // it has the same story as a rule
+			if brief && i > 0 { // further violations usually have the same story
 				continue
 			}
 			lines = append(lines, storyLines("      ", story.Tell(h, r.Property, v))...)
 			if brief {
-				v.Evidence = ofLedgers(v.Evidence)
+				v.Evidence = ledgerEvidence(v.Evidence)
 			}
-			lines = append(lines, foldEach("      ", v.Evidence...)...)
+			lines = append(lines, wrapEach("      ", v.Evidence...)...)
 		}
 		for _, why := range r.Why {
 			lines = append(lines, Fold("    ", "unknown: "+why)...)
@@ -45,17 +44,23 @@ func Judgement(j properties.Judgement, h []properties.Event, brief bool) []strin
 	return lines
 }
 
-// Unknown is why so many of the replays of a scenario are unknown, indented by
-// two.
+// Unknown says how many replays of a scenario had the verdict unknown, and why. The lines are indented by two
+// columns.
 func Unknown(unknown, runs int, why []string) []string {
-	return append([]string{fmt.Sprintf("  unknown %d of %d:", unknown, runs)}, foldEach("    ", why...)...)
+	return append([]string{fmt.Sprintf("  unknown %d of %d:", unknown, runs)}, wrapEach("    ", why...)...)
 }
 
-// verdictLine is the line of one property.
+// These notes follow the verdict of a property.
+const (
+	notClaimedNote = " (not claimed: for information)"
+	partialNote    = ", in what was tried"
+)
+
+// verdictLine formats the verdict of one property.
 func verdictLine(property string, width int, verdict string, claimed bool) string {
 	line := fmt.Sprintf("  %-*s  %s", width, property, verdict)
 	if !claimed {
-		line += " (not claimed: for information)"
+		line += notClaimedNote
 	}
 	return line
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The elements of a JUnit file, with what Jenkins and GitLab read of them. The order of the
-// fields is that of the file.
+// These types are the elements of a JUnit file, with the attributes that Jenkins and GitLab read. The fields are
+// in the order of the file.
 type (
 	junitSuites struct {
 		XMLName  xml.Name     `xml:"testsuites"`
@@ -34,35 +34,34 @@ type (
 	}
 	junitCase struct {
 		Name string `xml:"name,attr"`
-		// Class is what GitLab shows as the suite. Jenkins takes what stands before the last dot for a package.
-		Class   string      `xml:"classname,attr"`
-		Failure *junitWords `xml:"failure"`
-		Error   *junitWords `xml:"error"`
-		Skipped *junitWords `xml:"skipped"`
+		// GitLab shows Class as the suite. Jenkins treats the part before the last dot as a package.
+		Class   string        `xml:"classname,attr"`
+		Failure *junitMessage `xml:"failure"`
+		Error   *junitMessage `xml:"error"`
+		Skipped *junitMessage `xml:"skipped"`
 	}
-	// junitWords say why a test did not pass. GitLab shows the text alone, so it begins with
-	// the message.
-	junitWords struct {
+	// junitMessage says why a test did not pass. GitLab shows only Text, so Text begins with Message.
+	junitMessage struct {
 		Message string `xml:"message,attr"`
 		Type    string `xml:"type,attr"`
 		Text    string `xml:",chardata"`
 	}
 )
 
-// WriteJUnit writes a result as a JUnit file: a suite for each property, in which each
-// violation is a failed test, and one for what the run covers. What was not judged is an error
-// or was skipped: nothing of it shows as passed. An error is that of w.
+// WriteJUnit writes a result as a JUnit file. Each property is a suite, and each violation is a failed test. One
+// more suite describes the coverage. Anything that was not judged is an error or is skipped, and never passes.
+// Only w can cause an error.
 func WriteJUnit(w io.Writer, r Result) error {
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
-	excused := Excuse(r)
+	withoutKnown := Excuse(r)
 	for _, p := range r.Properties {
-		if excused.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // coverage has the doubts that count
-			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: words("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
+		if withoutKnown.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // the coverage suite has the reasons that still count
+			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: newJUnitMessage("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
 			continue
 		}
 		out.add(r.Target, p.Name, propertyCases(r, p))
 	}
-	out.add(r.Target, "coverage", coverageCases(excused))
+	out.add(r.Target, "coverage", coverageCases(withoutKnown))
 	text, err := xml.MarshalIndent(out, "", "  ")
 	if err != nil {
 		return fmt.Errorf("make XML of the result: %w", err)
@@ -71,7 +70,7 @@ func WriteJUnit(w io.Writer, r Result) error {
 	return err
 }
 
-// add adds a suite. Two tests of one name would be taken for one.
+// add appends a suite. It numbers tests that have the same name, because CI servers would treat them as one test.
 func (s *junitSuites) add(target, name string, cases []junitCase) {
 	suite := junitSuite{Name: name, Tests: len(cases), Cases: cases}
 	seen := map[string]int{}
@@ -94,35 +93,34 @@ func (s *junitSuites) add(target, name string, cases []junitCase) {
 	s.Suites = append(s.Suites, suite)
 }
 
-// words are lines, of which the first says the most.
-func words(kind string, lines ...string) *junitWords {
-	return &junitWords{Message: lines[0], Type: kind, Text: strings.Join(lines, "\n")}
+// newJUnitMessage uses the first line as the message, and all lines as the text.
+func newJUnitMessage(kind string, lines ...string) *junitMessage {
+	return &junitMessage{Message: lines[0], Type: kind, Text: strings.Join(lines, "\n")}
 }
 
-// propertyCases are the tests of one property: its violations, or one of its name.
+// propertyCases returns a test for each violation of a property, or else one test with the property's name.
 func propertyCases(r Result, p Property) []junitCase {
-	whole := junitCase{Name: p.Name}
-	why := p.Why
-	if len(why) == 0 {
-		why = []string{"no reason was given"}
-	}
+	c := junitCase{Name: p.Name}
 	switch {
-	case p.Verdict == properties.Pass && struckNothing(r):
-		whole.Skipped = words("unknown", "judged in runs without faults alone")
-		return []junitCase{whole}
+	case p.Verdict == properties.Pass && noFaultFired(r):
+		c.Skipped = newJUnitMessage("unknown", "judged in runs without faults alone")
 	case p.Verdict == properties.Pass:
-		return []junitCase{whole}
 	case p.Verdict == properties.UnknownResult && p.Claimed:
-		whole.Error = words("unknown", why...)
-		return []junitCase{whole}
+		c.Error = newJUnitMessage("unknown", p.reasons()...)
 	case p.Verdict == properties.UnknownResult:
-		whole.Skipped = words("unknown", append([]string{"unknown, and the target does not claim it"}, why...)...)
-		return []junitCase{whole}
-	case len(p.Violations) == 0:
+		c.Skipped = newJUnitMessage("unknown", append([]string{"unknown, and the target does not claim it"}, p.reasons()...)...)
+	default:
+		return violationCases(p)
+	}
+	return []junitCase{c}
+}
+
+// violationCases returns a test for each violation of a failed property.
+func violationCases(p Property) (cases []junitCase) {
+	if len(p.Violations) == 0 {
 		p.Violations = []Violation{{Summary: "violated"}}
 	}
-	var cases []junitCase
-	var last *junitWords // failure
+	var lastFailure *junitMessage
 	for _, v := range p.Violations {
 		c := junitCase{Name: "without any fault"}
 		if v.Fault != "" || v.Others > 0 {
@@ -130,79 +128,79 @@ func propertyCases(r Result, p Property) []junitCase {
 		}
 		switch {
 		case !p.Claimed:
-			c.Skipped = words(p.Name, append([]string{"for information, the target does not claim it: " + v.Summary}, violationLines(v)...)...)
-		case p.known(v) != "":
-			c.Skipped = words(p.Name, append([]string{"known: " + p.known(v)}, violationLines(v)...)...)
+			c.Skipped = newJUnitMessage(p.Name, append([]string{"for information, the target does not claim it: " + v.Summary}, violationLines(v)...)...)
+		case p.knownReason(v) != "":
+			c.Skipped = newJUnitMessage(p.Name, append([]string{"known: " + p.knownReason(v)}, violationLines(v)...)...)
 		default:
-			c.Failure = words(p.Name, violationLines(v)...)
-			last = c.Failure
+			c.Failure = newJUnitMessage(p.Name, violationLines(v)...)
+			lastFailure = c.Failure
 		}
 		cases = append(cases, c)
 	}
-	if last == nil && p.Claimed && !p.excused() { // the new ones were not looked into
-		last = words(p.Name, Known(Result{Properties: []Property{p}})...)
-		cases = append(cases, junitCase{Name: "not known", Failure: last})
+	if lastFailure == nil && p.Claimed && !p.allKnown() { // the run did not replay the new violations
+		lastFailure = newJUnitMessage(p.Name, Known(Result{Properties: []Property{p}})...)
+		cases = append(cases, junitCase{Name: "not known", Failure: lastFailure})
 	}
-	if len(p.More) > 0 && last != nil {
+	if len(p.More) > 0 && lastFailure != nil {
 		var b bytes.Buffer
-		writeMore(&b, p.More)
-		last.Text += "\n" + strings.TrimRight(b.String(), "\n")
+		writeOtherFaults(&b, p.More)
+		lastFailure.Text += "\n" + strings.TrimRight(b.String(), "\n")
 	}
 	return cases
 }
 
-// violationLines are what a person needs to believe a violation and to see it again. The
-// evidence is as it was observed.
+// violationLines lists the proof of a violation and how to replay it. Unlike [Details], it does not wrap the
+// evidence.
 func violationLines(v Violation) []string {
-	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayIt(v)...), []string{"  fault: " + faultText(v)})
+	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}
 	for _, e := range v.Evidence {
 		lines = append(lines, "    "+e)
 	}
-	return append(lines, closing(v)...)
+	return append(lines, footerLines(v)...)
 }
 
-// struckNothing reports whether all that is known comes from runs without faults.
-func struckNothing(r Result) bool {
+// noFaultFired reports whether the result comes from fault-free runs only.
+func noFaultFired(r Result) bool {
 	return r.Points.Exercised == 0 && (r.Explored == nil || r.Explored.Struck == 0)
 }
 
-// coverageCases are the tests of what a result covers.
+// coverageCases returns the tests that say whether the run covered everything that was planned.
 func coverageCases(r Result) []junitCase {
-	turn, struck, judged := junitCase{Name: "every cell had its turn"}, junitCase{Name: "every planned fault struck"}, junitCase{Name: "the run could be judged"}
-	if struckNothing(r) {
-		turn.Skipped = words("unknown", "no fault has struck")
-		struck.Skipped = turn.Skipped
+	tried, fired, judged := junitCase{Name: "every cell had its turn"}, junitCase{Name: "every planned fault struck"}, junitCase{Name: "the run could be judged"}
+	if noFaultFired(r) {
+		tried.Skipped = newJUnitMessage("unknown", "no fault has struck")
+		fired.Skipped = tried.Skipped
 	}
 	var missing []string
-	late := true
+	endedEarly := true
 	for _, n := range r.NotTried {
 		if n.Reason != ReasonShard || r.Shard == nil {
-			missing = append(missing, fmt.Sprintf("not tried: %s: %s%s", n, n.Reason, remaining(r, n)))
-			late = late && (n.Reason == ReasonBudget || n.Reason == ReasonStopped)
+			missing = append(missing, notTriedLine(r, n))
+			endedEarly = endedEarly && (n.Reason == ReasonBudget || n.Reason == ReasonStopped)
 		}
 	}
 	switch {
-	case len(missing) > 0 && late:
-		turn.Skipped = words("unknown", missing...)
+	case len(missing) > 0 && endedEarly:
+		tried.Skipped = newJUnitMessage("unknown", missing...)
 	case len(missing) > 0:
-		turn.Skipped, turn.Error = nil, words("unknown", missing...)
+		tried.Skipped, tried.Error = nil, newJUnitMessage("unknown", missing...)
 	}
 	if len(r.Unreached) > 0 {
-		lines := []string{counted(len(r.Unreached), "fault") + " did not strike"}
+		lines := []string{plural(len(r.Unreached), "fault") + " did not strike"}
 		for _, u := range r.Unreached {
-			lines = append(lines, because(fmt.Sprintf("%s (%s run)", u.Fault, u.Run), u.Why))
+			lines = append(lines, u.line())
 		}
-		struck.Skipped, struck.Error = nil, words("unknown", lines...)
+		fired.Skipped, fired.Error = nil, newJUnitMessage("unknown", lines...)
 	}
 	why := r.Why
 	if r.Blame != "" {
 		why = append([]string{"to blame: " + r.Blame}, why...)
 	}
 	if len(why) > 0 {
-		judged.Error = words("unknown", why...)
+		judged.Error = newJUnitMessage("unknown", why...)
 	}
-	return []junitCase{turn, struck, judged}
+	return []junitCase{tried, fired, judged}
 }

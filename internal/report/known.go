@@ -8,30 +8,31 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Sighting is a kind of violation of a property, named so that the next run finds the same name.
+// Sighting identifies a kind of violation in a way that stays the same from run to run.
 type Sighting struct {
-	// Fault has no occurrences and no replicas. Cause is the name of the story's, if it has one.
+	// Fault is the fault's text without occurrence and replica numbers. Cause is the name of the story's cause, if
+	// there is one.
 	Fault string `json:"fault"`
 	Cause string `json:"cause,omitempty"`
 }
 
-// Sight names a violation by its faults, as they stand on one line, and its cause.
+// Sight returns the sighting for a violation's one-line fault text and its cause.
 func Sight(fault, cause string) Sighting {
 	if fault == "" {
 		return Sighting{"no fault", cause}
 	}
-	return Sighting{replica.ReplaceAllString(kindOf(fault), "$1"), cause}
+	return Sighting{replicaNumber.ReplaceAllString(generalizeFault(fault), "$1"), cause}
 }
 
-var replica = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
+var replicaNumber = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
 
-// Seen is a sighting, with the reason for which the list of known failures accepts it, if it does.
+// Seen is a sighting. If the list of known failures accepts it, Known holds the reason.
 type Seen struct {
 	Sighting
 	Known string `json:"known,omitempty"`
 }
 
-// See adds a sighting that is not there yet.
+// See appends a sighting to the list, unless the list already has it.
 func See(list []Seen, s Sighting) []Seen {
 	if slices.ContainsFunc(list, func(have Seen) bool { return have.Sighting == s }) {
 		return list
@@ -39,8 +40,8 @@ func See(list []Seen, s Sighting) []Seen {
 	return append(list, Seen{Sighting: s})
 }
 
-// known is the reason for which a violation is accepted; empty where it is not.
-func (p Property) known(v Violation) string {
+// knownReason returns why the list of known failures accepts a violation, or "" if it does not.
+func (p Property) knownReason(v Violation) string {
 	for _, s := range p.Seen {
 		if s.Sighting == v.Sighting {
 			return s.Known
@@ -49,32 +50,32 @@ func (p Property) known(v Violation) string {
 	return ""
 }
 
-// excused reports whether the property is violated, and only as the list of known failures says.
-func (p Property) excused() bool {
+// allKnown reports whether the property is violated, and the list of known failures accepts every violation.
+func (p Property) allKnown() bool {
 	return len(p.Seen) > 0 && !slices.ContainsFunc(p.Seen, func(s Seen) bool { return s.Known == "" }) &&
-		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.known(v) == "" })
+		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.knownReason(v) == "" })
 }
 
-// Excuse is the result as if its known failures had passed. What a failure had outweighed counts again:
-// trials without a verdict, cells that are missing, and a sweep that was never begun.
+// Excuse returns the result as if its known failures had passed. Whatever the failures hid counts again: trials
+// without a verdict, missing cells, and a sweep that never started.
 func Excuse(r Result) Result {
-	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.excused() }) {
+	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.allKnown() }) {
 		return r
 	}
 	r.Verdict, r.Properties = properties.Pass, slices.Clone(r.Properties)
 	for i := range r.Properties {
-		if p := &r.Properties[i]; p.Claimed && p.Verdict == properties.Fail && !p.excused() {
+		if p := &r.Properties[i]; p.Claimed && p.Verdict == properties.Fail && !p.allKnown() {
 			r.Verdict = properties.Fail
 		} else {
 			p.Verdict = properties.Pass
 		}
 	}
-	// A failed trial's other rules may lack evidence: only the doubts of the other trials count.
+	// In a failed trial the other rules may lack evidence, so only the other trials' reasons for unknown count.
 	r.Why = slices.Clone(r.Doubts)
-	if struckNothing(r) {
+	if noFaultFired(r) {
 		r.Why = append(r.Why, "no fault has struck: a failure that takes none keeps the sweep from beginning, so mend that one first")
 	}
-	if with(r.NotTried, ReasonStopped).Cells > 0 {
+	if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
 		r.Why = append(r.Why, ReasonStopped)
 	}
 	if len(r.Why) > 0 || !r.Complete() {
@@ -83,26 +84,26 @@ func Excuse(r Result) Result {
 	return r
 }
 
-// Known tells what the list of known failures makes of a result.
+// Known describes how the list of known failures changes a result.
 func Known(r Result) (lines []string) {
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
 			if p.Claimed && s.Known == "" {
-				lines = append(lines, Fold("", because(fmt.Sprintf("not known: %s by %s", p.Name, s.Fault), s.Cause))...)
+				lines = append(lines, Fold("", appendReason(fmt.Sprintf("not known: %s by %s", p.Name, s.Fault), s.Cause))...)
 			}
 		}
 	}
 	for _, gone := range r.Gone {
 		lines = append(lines, Fold("", "gone, so take it off the list: "+gone)...)
 	}
-	switch excused := Excuse(r); {
-	case excused.Verdict == r.Verdict:
-	case excused.Verdict == properties.Pass:
+	switch withoutKnown := Excuse(r); {
+	case withoutKnown.Verdict == r.Verdict:
+	case withoutKnown.Verdict == properties.Pass:
 		lines = append(lines, "counts as a pass, by --known: every violation is on the list")
 	default:
 		lines = append(lines, "every violation is on the list, and the rest is unknown:")
-		lines = append(lines, foldEach("  ", Reasons(excused)...)...)
-		if with(r.NotTried, ReasonStopped).Cells > 0 {
+		lines = append(lines, wrapEach("  ", Reasons(withoutKnown)...)...)
+		if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
 			lines = append(lines, "run it with --known in place of --stop-at-first")
 		}
 	}

@@ -7,11 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// columns is the width that the text is made for.
-const columns = 100
+// maxLineWidth is the width at which reports wrap their text.
+const maxLineWidth = 100
 
-// printable replaces what a terminal would take for a command: texts hold what
-// targets and servers said.
+// printable replaces control characters. Reports quote targets and servers, whose output must not control the
+// terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -24,16 +24,15 @@ func printable(text string) string {
 	}, text)
 }
 
-// Fold makes a text printable and breaks it at spaces into lines of at most 100
-// columns, each indented; every line but the first by two more. A word that is
-// longer than a line stays whole.
+// Fold makes a text printable and wraps it at spaces into indented lines of at most 100 columns. Continuation
+// lines are indented by two more columns. A word that is longer than a line stays whole.
 func Fold(indent, text string) []string {
 	var lines []string
 	line, width := indent, len(indent)
 	for _, word := range strings.Fields(printable(text)) {
 		n := utf8.RuneCountInString(word)
 		if strings.TrimSpace(line) != "" {
-			if width+1+n > columns {
+			if width+1+n > maxLineWidth {
 				lines = append(lines, line)
 				line, width = indent+"  ", len(indent)+2
 			} else {
@@ -45,28 +44,28 @@ func Fold(indent, text string) []string {
 	return append(lines, line)
 }
 
-// foldEach folds texts one after the other.
-func foldEach(indent string, texts ...string) (lines []string) {
+// wrapEach wraps several texts, each from a new line.
+func wrapEach(indent string, texts ...string) (lines []string) {
 	for _, text := range texts {
 		lines = append(lines, Fold(indent, text)...)
 	}
 	return lines
 }
 
-// foldNested leaves room for the two columns by which a report indents the lines once more.
-func foldNested(indent string, texts ...string) []string {
-	lines := foldEach(indent+"  ", texts...)
+// wrapNested wraps texts two columns earlier, because the caller indents the lines once more.
+func wrapNested(indent string, texts ...string) []string {
+	lines := wrapEach(indent+"  ", texts...)
 	for i := range lines {
 		lines[i] = lines[i][2:]
 	}
 	return lines
 }
 
-var plainPath = regexp.MustCompile(`^[\w./+:@%,-]+$`)
+var shellSafe = regexp.MustCompile(`^[\w./+:@%,-]+$`)
 
-// shellWord is a path as a shell reads it back.
-func shellWord(path string) string {
-	if plainPath.MatchString(path) {
+// shellQuote quotes a word for a shell, if it needs quotes.
+func shellQuote(path string) string {
+	if shellSafe.MatchString(path) {
 		return path
 	}
 	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"

@@ -8,25 +8,25 @@ import (
 	"strings"
 )
 
-// Status is what became of a cell.
+// Status says whether a cell was tried, and with what result.
 type Status string
 
-// The statuses.
+// The statuses of a cell.
 const (
-	// Exercised: the fault struck, and no claimed property is violated.
+	// Exercised means that the fault fired and no claimed property was violated.
 	Exercised Status = "exercised"
-	// Violated: the fault struck, and a claimed property is violated.
+	// Violated means that the fault fired and a claimed property was violated.
 	Violated Status = "violated"
-	// NotReached: the fault was planned and never struck.
+	// NotReached means that the fault was planned and never fired.
 	NotReached Status = "unreached"
-	// NotApplicable: the cell can show nothing new.
+	// NotApplicable means that a trial of the cell could show nothing new.
 	NotApplicable Status = "not_applicable"
-	// NotTried: the run ended before the cell's turn, or the turn is another
-	// shard's.
+	// NotTried means that the run ended before it came to the cell, or that the cell belongs to another shard.
 	NotTried Status = "not_tried"
 )
 
-// The reasons for not trying a cell.
+// The reasons for not trying a cell. Stored results hold these sentences and the code compares them, so they must
+// not change.
 const (
 	ReasonBudget      = "the budget was spent"
 	ReasonStopped     = "the run ended at its first violation"
@@ -34,13 +34,11 @@ const (
 	ReasonInterrupted = "the run was interrupted"
 )
 
-// ReasonSchedule is why a cell is not applicable that one fault-free run shows
-// and another does not.
+// ReasonSchedule marks a cell as not applicable because only some fault-free runs contain its exchange.
 const ReasonSchedule = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 
-// Row is an exchange of a recorded run and what became of its cells. With After
-// it is a row of a recovery: its faults strike second, in a trial whose first
-// fault is After.
+// Row holds the cells of one exchange of a recorded run. If After is set, the row belongs to a recovery: After is
+// the trial's first fault, and the row's faults fire second.
 type Row struct {
 	Run   string `json:"run"`
 	After string `json:"after,omitempty"`
@@ -49,19 +47,18 @@ type Row struct {
 	Cells    []Cell `json:"cells"`
 }
 
-// Cell is one moment of an exchange, one fault at it, and what became of it.
+// Cell is one fault at one moment of an exchange, with its status.
 type Cell struct {
 	Moment string `json:"moment"`
 	// Fault is the kind of fault, and its variant after a comma: "kill, restart
 	// while backends linger".
 	Fault  string `json:"fault"`
 	Status Status `json:"status"`
-	// Reason says why the cell was not exercised, or why its trial, though
-	// exercised, came to no verdict.
+	// Reason says why the cell was not exercised, or why its trial had no verdict.
 	Reason string `json:"reason,omitempty"`
 }
 
-// Text names a cell as the fault of a scenario does.
+// Text formats a cell in the syntax of a scenario's fault.
 func (r Row) Text(c Cell) string {
 	kind, variant, ok := strings.Cut(c.Fault, ", ")
 	text := kind + " at " + r.Exchange + " " + c.Moment
@@ -71,16 +68,15 @@ func (r Row) Text(c Cell) string {
 	return text
 }
 
-// where names the row's run, and what came before in the trial.
-func (r Row) where() string {
+// runTitle names the row's run, and the first fault if the row belongs to a recovery.
+func (r Row) runTitle() string {
 	if r.After != "" {
 		return r.Run + " run, after " + r.After
 	}
 	return r.Run + " run"
 }
 
-// Points counts cells. A violated cell is exercised; what is missing from the
-// sum was not tried.
+// Points counts cells by status. A violated cell counts as exercised. The remainder of Total was not tried.
 type Points struct {
 	Total         int `json:"total"`
 	Exercised     int `json:"exercised"`
@@ -100,8 +96,8 @@ func (p *Points) count(s Status) {
 	}
 }
 
-// LeftOut counts the cells that have one reason in common. Of these, Recovery
-// are of second faults: they are not among [Result.Points].
+// LeftOut counts the cells that were skipped for one reason. Recovery is how many of them belong to second faults,
+// which [Result.Points] does not count.
 type LeftOut struct {
 	Reason   string `json:"reason"`
 	Cells    int    `json:"cells"`
@@ -109,25 +105,28 @@ type LeftOut struct {
 }
 
 func (l LeftOut) String() string {
-	text := counted(l.Cells, "cell")
+	text := plural(l.Cells, "cell")
 	switch {
 	case l.Recovery == l.Cells:
 		return text + " of second faults"
 	case l.Recovery > 0:
-		return fmt.Sprintf("%s, and %d of second faults", counted(l.Cells-l.Recovery, "cell"), l.Recovery)
+		return fmt.Sprintf("%s, and %d of second faults", plural(l.Cells-l.Recovery, "cell"), l.Recovery)
 	}
 	return text
 }
 
-// Unreached is a cell whose fault never fired, and why not.
+// Unreached is a cell whose fault never fired, with the reason.
 type Unreached struct {
 	Run   string `json:"run"`
 	Fault string `json:"fault"`
 	Why   string `json:"why"`
 }
 
-// Count fills in what follows from the matrix: Points, Recovery, LeftOut,
-// NotTried and Unreached.
+func (u Unreached) line() string {
+	return appendReason(fmt.Sprintf("%s (%s run)", u.Fault, u.Run), u.Why)
+}
+
+// Count computes Points, Recovery, LeftOut, NotTried and Unreached from the matrix.
 func (r *Result) Count() {
 	r.Points, r.Recovery, r.Unreached = Points{}, nil, nil
 	leftOut, notTried := map[string]LeftOut{}, map[string]LeftOut{}
@@ -143,7 +142,7 @@ func (r *Result) Count() {
 			points.count(c.Status)
 			switch c.Status {
 			case NotReached:
-				run := strings.Replace(row.where(), " run", "", 1)
+				run := strings.Replace(row.runTitle(), " run", "", 1)
 				r.Unreached = append(r.Unreached, Unreached{Run: run, Fault: row.Text(c), Why: c.Reason})
 			case NotApplicable:
 				leftOut[c.Reason] = LeftOut{c.Reason, leftOut[c.Reason].Cells + 1, leftOut[c.Reason].Recovery + second}
@@ -152,25 +151,24 @@ func (r *Result) Count() {
 			}
 		}
 	}
-	r.LeftOut, r.NotTried = byReason(leftOut), byReason(notTried)
+	r.LeftOut, r.NotTried = largestFirst(leftOut), largestFirst(notTried)
 }
 
-// byReason lists counts, the largest first.
-func byReason(counts map[string]LeftOut) []LeftOut {
+// largestFirst sorts the counts by their number of cells.
+func largestFirst(counts map[string]LeftOut) []LeftOut {
 	return slices.SortedFunc(maps.Values(counts), func(a, b LeftOut) int {
 		return cmp.Or(cmp.Compare(b.Cells, a.Cells), cmp.Compare(a.Reason, b.Reason))
 	})
 }
 
-// Complete reports whether nothing that was planned is missing: every cell's
-// fault struck, or the cell was left out, or it was not this run's.
+// Complete reports whether the run did all that was planned: every cell was exercised, was not applicable, or
+// belongs to another shard.
 func (r Result) Complete() bool {
-	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.misses(n.Reason) })
+	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.countsAsMissing(n.Reason) })
 }
 
-// Idle reports whether a run has come to its end without a fault: every cell that it had
-// turned out not to apply, or no fault of its random scenarios struck. Such a run shows no
-// more than one without faults.
+// Idle reports whether the run finished without firing any fault. Either no cell was applicable, or no fault of
+// the random scenarios fired. Such a run shows no more than a fault-free run.
 func (r Result) Idle() bool {
 	if x := r.Explored; x != nil && x.Faults > 0 && r.Points.Total == r.Points.NotApplicable {
 		return x.Struck == 0
@@ -178,15 +176,14 @@ func (r Result) Idle() bool {
 	return r.Shard == nil && r.Points.NotApplicable > 0 && r.Points.NotApplicable == r.Points.Total && len(r.NotTried) == 0
 }
 
-// misses reports whether cells that were not tried for this reason are missing:
-// a shard leaves the others their part, and a run that ended at a violation has
-// its verdict.
-func (r Result) misses(reason string) bool {
+// countsAsMissing reports whether cells that were not tried for this reason make the result incomplete. The cells
+// of other shards do not, and a run that stopped at a violation already has its verdict.
+func (r Result) countsAsMissing(reason string) bool {
 	return reason != ReasonStopped && (reason != ReasonShard || r.Shard == nil)
 }
 
-// with finds the count of a reason.
-func with(list []LeftOut, reason string) LeftOut {
+// cellsWithReason returns the count for one reason, which is zero if the list lacks it.
+func cellsWithReason(list []LeftOut, reason string) LeftOut {
 	for _, l := range list {
 		if l.Reason == reason {
 			return l

@@ -11,11 +11,11 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Merge joins the results of the shards of one run into one: the union of their
-// matrices, their violations, and their counts. From says where each came from,
-// for the reasons. What is no part of the same run is refused; a shard that is
-// missing or there twice, and shards that do not fit together, make the result
-// unknown, and it says why.
+// Merge joins the results of one run's shards: their matrices, violations and counts. The names in from identify
+// the parts in messages.
+//
+// Merge returns an error for parts of different targets or with different numbers of shards. If a shard is
+// missing, is given twice or does not fit the others, the result is unknown and says why.
 func Merge(parts []Result, from []string) (Result, error) {
 	if len(parts) == 0 {
 		return Result{}, fmt.Errorf("there is no result to join")
@@ -26,11 +26,11 @@ func Merge(parts []Result, from []string) (Result, error) {
 		switch {
 		case p.Target != first.Target:
 			return Result{}, fmt.Errorf("%s is of the target %s and %s of %s: join the shards of one target at a time", from[0], first.Target, from[i], p.Target)
-		case p.part().Of != first.part().Of:
-			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.part().Of, from[i], p.part().Of)
+		case p.shardOrWhole().Of != first.shardOrWhole().Of:
+			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrWhole().Of, from[i], p.shardOrWhole().Of)
 		}
 	}
-	u := newUnion()
+	u := newMatrixUnion()
 	for _, p := range parts {
 		out.Verdict = out.Verdict.Worse(p.Verdict)
 		out.Trials += p.Trials
@@ -38,9 +38,12 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Blame = cmp.Or(out.Blame, p.Blame)
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong, out.Look = cmp.Or(out.Wrong, p.Wrong), cmp.Or(out.Look, p.Look)
+		for _, why := range p.Why {
+			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.shardOrWhole(), why))
+		}
 		out.Doubts = append(out.Doubts, p.Doubts...)
-		if p.Verdict == properties.Fail && struckNothing(p) {
-			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.part()))
+		if p.Verdict == properties.Fail && noFaultFired(p) {
+			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.shardOrWhole()))
 		}
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {
@@ -49,11 +52,11 @@ func Merge(parts []Result, from []string) (Result, error) {
 		if p.PlanDigest != out.PlanDigest {
 			out.PlanDigest = ""
 		}
-		for on, seconds := range p.Time {
+		for activity, seconds := range p.Time {
 			if out.Time == nil {
 				out.Time = map[string]float64{}
 			}
-			out.Time[on] += seconds
+			out.Time[activity] += seconds
 		}
 		if x := p.Explored; x != nil {
 			if out.Explored == nil {
@@ -74,17 +77,12 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.TrialsPerSecond = float64(out.Trials) / out.Seconds
 	}
 	out.Environment = joinEnvironments(parts)
-	why := misfits(parts, from)
+	why := shardMismatches(parts, from)
 	if len(why) == 0 {
-		u.leaveToTheSchedule(len(parts))
+		u.skipUnrecordedCells(len(parts))
 	}
 	out.Matrix = u.matrix()
 	out.Count()
-	for _, p := range parts {
-		for _, why := range p.Why {
-			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.part(), why))
-		}
-	}
 	out.Why, out.Doubts = append(out.Why, why...), append(out.Doubts, why...)
 	if len(out.Why) > 0 || !out.Complete() {
 		out.Verdict = out.Verdict.Worse(properties.UnknownResult)
@@ -92,27 +90,27 @@ func Merge(parts []Result, from []string) (Result, error) {
 	return out, nil
 }
 
-// part is the shard of a result: the only one where the run was not split.
-func (r Result) part() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
+// shardOrWhole returns the result's shard, or shard 1/1 if the run was not split.
+func (r Result) shardOrWhole() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
 
-// misfits are the reasons why results are not the shards of one run, each once.
-func misfits(parts []Result, from []string) []string {
+// shardMismatches lists the reasons why the parts are not exactly the shards of one run.
+func shardMismatches(parts []Result, from []string) []string {
 	var why []string
-	at := map[int]string{}
+	fileOfShard := map[int]string{}
 	for i, p := range parts {
-		if other, twice := at[p.part().Index]; twice {
-			why = append(why, fmt.Sprintf("shard %s is there twice: %s and %s", p.part(), other, from[i]))
+		if other, twice := fileOfShard[p.shardOrWhole().Index]; twice {
+			why = append(why, fmt.Sprintf("shard %s is there twice: %s and %s", p.shardOrWhole(), other, from[i]))
 		}
-		at[p.part().Index] = from[i]
+		fileOfShard[p.shardOrWhole().Index] = from[i]
 	}
 	var missing []int
-	for i := 1; i <= parts[0].part().Of; i++ {
-		if at[i] == "" {
+	for i := 1; i <= parts[0].shardOrWhole().Of; i++ {
+		if fileOfShard[i] == "" {
 			missing = append(missing, i)
 		}
 	}
 	if len(missing) > 0 {
-		why = append(why, "missing: "+shardsOf(missing, parts[0].part().Of))
+		why = append(why, "missing: "+shardsText(missing, parts[0].shardOrWhole().Of))
 	}
 	harness, digest := parts[0].Environment.Harness, parts[0].PlanDigest
 	if i := slices.IndexFunc(parts, func(p Result) bool { return p.Environment.Harness != harness }); i >= 0 {
@@ -124,36 +122,36 @@ func misfits(parts []Result, from []string) []string {
 	return why
 }
 
-// mostRanges bounds the ranges of missing shards that are told.
-const mostRanges = 10
+// maxRanges limits how many ranges of missing shards a message lists.
+const maxRanges = 10
 
-// shardsOf names shards, ascending: shard 2/5, or shards 3-7, 12 of 20.
-func shardsOf(list []int, of int) string {
+// shardsText formats an ascending list of shards: "shard 2/5", or "shards 3-7, 12 of 20".
+func shardsText(list []int, of int) string {
 	if len(list) == 1 {
 		return "shard " + Shard{list[0], of}.String()
 	}
 	var ranges []string
-	told := 0
-	for told < len(list) && len(ranges) < mostRanges {
+	listed := 0
+	for listed < len(list) && len(ranges) < maxRanges {
 		n := 1
-		for told+n < len(list) && list[told+n] == list[told]+n {
+		for listed+n < len(list) && list[listed+n] == list[listed]+n {
 			n++
 		}
-		text := strconv.Itoa(list[told])
+		text := strconv.Itoa(list[listed])
 		if n > 1 {
-			text += "-" + strconv.Itoa(list[told+n-1])
+			text += "-" + strconv.Itoa(list[listed+n-1])
 		}
 		ranges = append(ranges, text)
-		told += n
+		listed += n
 	}
 	text := "shards " + strings.Join(ranges, ", ")
-	if left := len(list) - told; left > 0 {
+	if left := len(list) - listed; left > 0 {
 		text += fmt.Sprintf(" and %d more", left)
 	}
 	return fmt.Sprintf("%s of %d", text, of)
 }
 
-// joinEnvironments tells every version that there was, and counts the jobs.
+// joinEnvironments lists every distinct version, and adds up the jobs.
 func joinEnvironments(parts []Result) Environment {
 	join := func(of func(Environment) string) string {
 		var all []string
@@ -197,19 +195,19 @@ func joinProperties(into, from []Property) []Property {
 		for _, s := range p.Seen {
 			known.Seen = See(known.Seen, s.Sighting)
 		}
-		known.More = onlyNew(append(known.More, p.More...), known.Violations)
+		known.More = withoutDuplicateFaults(append(known.More, p.More...), known.Violations)
 	}
 	return into
 }
 
-// onlyNew leaves out what another shard has looked into, and what is there already.
-func onlyNew(more []More, violations []Violation) (list []More) {
+// withoutDuplicateFaults drops the faults that occur twice, or that another shard reports as a violation.
+func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	known := map[string]bool{}
 	for _, v := range violations {
-		known[kindOf(v.Fault)] = true
+		known[generalizeFault(v.Fault)] = true
 	}
 	for _, m := range more {
-		if kind := kindOf(m.Fault); !known[kind] {
+		if kind := generalizeFault(m.Fault); !known[kind] {
 			known[kind] = true
 			list = append(list, m)
 		}
@@ -217,11 +215,11 @@ func onlyNew(more []More, violations []Violation) (list []More) {
 	return list
 }
 
-// joinViolation adds a violation, or counts it to the one that another shard
-// found at the same kind of point; the one that comes back more often is told.
+// joinViolation appends a violation, unless another shard found one at the same kind of point. Then it adds up
+// their cells, and keeps the violation that reproduces more often.
 func joinViolation(list []Violation, v Violation) []Violation {
-	kind := kindOf(v.Fault)
-	i := slices.IndexFunc(list, func(known Violation) bool { return kindOf(known.Fault) == kind })
+	kind := generalizeFault(v.Fault)
+	i := slices.IndexFunc(list, func(known Violation) bool { return generalizeFault(known.Fault) == kind })
 	if i < 0 {
 		return append(list, v)
 	}
@@ -233,9 +231,9 @@ func joinViolation(list []Violation, v Violation) []Violation {
 	return list
 }
 
-// kindOf names a fault without its occurrence: the same statement of
-// another order shows the same bug.
-func kindOf(fault string) string {
+// generalizeFault removes occurrence numbers and dropped messages from a fault's text, because the same statement
+// for another order shows the same bug.
+func generalizeFault(fault string) string {
 	fault = regexp.MustCompile(`, dropping [^,]*`).ReplaceAllString(fault, "")
 	return regexp.MustCompile(` #\d+`).ReplaceAllString(fault, "")
 }

@@ -7,18 +7,17 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// EndedByBudget reports whether a result lacks nothing but cells that had no turn within the
-// budget: some cells were exercised, every fault that was planned for them struck, every trial
-// came to a verdict, and each property that the target claims held.
+// EndedByBudget reports whether a result is unknown only because the budget ran out. That means that some cells
+// were exercised, every planned fault fired, every trial had a verdict, and every claimed property held.
 func EndedByBudget(r Result) bool {
 	if r.Verdict != properties.UnknownResult || len(r.Why) > 0 || r.Blame != "" || len(r.Unreached) > 0 {
 		return false
 	}
-	if r.Points.Exercised == 0 || with(r.NotTried, ReasonBudget).Cells == 0 {
+	if r.Points.Exercised == 0 || cellsWithReason(r.NotTried, ReasonBudget).Cells == 0 {
 		return false
 	}
 	for _, n := range r.NotTried {
-		// What a merged result calls another shard's no shard has visited.
+		// In a merged result, a cell that still belongs to "another shard" was tried by no shard.
 		if n.Reason != ReasonBudget && (n.Reason != ReasonShard || r.Shard == nil) {
 			return false
 		}
@@ -32,11 +31,10 @@ func EndedByBudget(r Result) bool {
 		!slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.Verdict != properties.Pass })
 }
 
-// Partial says of an unknown result, in one sentence, whether it may count as a pass where
-// partial results do, and what was left out.
+// Partial says in one sentence whether --partial-ok lets an unknown result count as a pass, and why.
 func Partial(r Result) string {
 	if EndedByBudget(r) {
-		return fmt.Sprintf("counts as a pass, by --partial-ok: all that is missing had no turn within the budget: %s", with(r.NotTried, ReasonBudget))
+		return fmt.Sprintf("counts as a pass, by --partial-ok: all that is missing had no turn within the budget: %s", cellsWithReason(r.NotTried, ReasonBudget))
 	}
 	if r.Points.Exercised == 0 {
 		return "does not count as a pass in spite of --partial-ok: no cell was exercised"

@@ -12,18 +12,17 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// ResultFile and CoverageFile are what a run always leaves in its folder.
+// Every run writes ResultFile and CoverageFile into its folder.
 const (
 	ResultFile   = "result.json"
 	CoverageFile = "coverage.txt"
 )
 
-// MaxShards bounds the parts of a run: each records its own fault-free runs, so
-// that more would only record.
+// MaxShards limits the shards of a run. Each shard records its own fault-free runs, so more shards would do little
+// else.
 const MaxShards = 1000
 
-// Read reads the JSON object of a run. What it returns can be counted, merged
-// and written again; an error says what is wrong with it.
+// Read parses and validates the JSON result of a run, so that it is safe to count, merge and write again.
 func Read(in io.Reader) (Result, error) {
 	var r Result
 	d := json.NewDecoder(in)
@@ -39,11 +38,11 @@ func Read(in io.Reader) (Result, error) {
 	case r.Version != Version:
 		return r, fmt.Errorf("it has version %d, and this harness reads version %d", r.Version, Version)
 	}
-	return r, r.check()
+	return r, r.validate()
 }
 
-func (r Result) check() error {
-	if !slices.Contains([]properties.Verdict{properties.Pass, properties.Fail, properties.UnknownResult}, r.Verdict) {
+func (r Result) validate() error {
+	if !isVerdict(r.Verdict) {
 		return fmt.Errorf("its verdict is %q: want pass, fail or unknown", r.Verdict)
 	}
 	if s := r.Shard; s != nil && (s.Index < 1 || s.Index > s.Of || s.Of > MaxShards) {
@@ -54,20 +53,24 @@ func (r Result) check() error {
 	}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
-			if !slices.Contains([]Status{Exercised, Violated, NotReached, NotApplicable, NotTried}, c.Status) || momentPlace(c.Moment) < 0 {
+			if !slices.Contains([]Status{Exercised, Violated, NotReached, NotApplicable, NotTried}, c.Status) || momentIndex(c.Moment) < 0 {
 				return fmt.Errorf("its matrix has a cell %q that is %q: no such moment or status", row.Text(c), c.Status)
 			}
 		}
 	}
-	return r.agree()
+	return r.checkConsistency()
 }
 
-// agree says where a verdict contradicts what it is the sum of: somebody, or a
-// copy cut short, has changed the file.
-func (r Result) agree() error {
+func isVerdict(v properties.Verdict) bool {
+	return v == properties.Pass || v == properties.Fail || v == properties.UnknownResult
+}
+
+// checkConsistency reports a verdict that contradicts the result's properties or cells. Such a file was edited or
+// damaged.
+func (r Result) checkConsistency() error {
 	worst := properties.Pass
 	for _, p := range r.Properties {
-		if !slices.Contains([]properties.Verdict{properties.Pass, properties.Fail, properties.UnknownResult}, p.Verdict) {
+		if !isVerdict(p.Verdict) {
 			return fmt.Errorf("its property %s is %q: want pass, fail or unknown", p.Name, p.Verdict)
 		}
 		if p.Claimed {
@@ -99,9 +102,8 @@ func (r Result) agree() error {
 	return nil
 }
 
-// ReadFile reads the result at path: a file, or the folder of a run. The paths
-// of its violations are those of the folder's own files where they are there: a
-// folder may have travelled since.
+// ReadFile reads a result from a file, or from the folder of a run. The folder may have been moved since the run,
+// so the violations' paths are changed to the folder's own files where those exist.
 func ReadFile(path string) (Result, error) {
 	file, folder := path, filepath.Dir(path)
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -122,14 +124,14 @@ func ReadFile(path string) (Result, error) {
 	for _, p := range r.Properties {
 		for i := range p.Violations {
 			v := &p.Violations[i]
-			v.Scenario, v.History, v.Logs = moved(v.Scenario, folder), moved(v.History, folder), moved(v.Logs, folder)
+			v.Scenario, v.History, v.Logs = relocatePath(v.Scenario, folder), relocatePath(v.History, folder), relocatePath(v.Logs, folder)
 		}
 	}
 	return r, nil
 }
 
-// moved is where a file of a run is now.
-func moved(path, folder string) string {
+// relocatePath returns the path of a run's file inside folder if it exists there, and otherwise the original path.
+func relocatePath(path, folder string) string {
 	here := filepath.Join(folder, "failures", filepath.Base(path))
 	if _, err := os.Stat(here); path != "" && err == nil {
 		return here

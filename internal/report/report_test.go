@@ -132,7 +132,7 @@ type full struct{}
 func (full) Write([]byte) (int, error) { return 0, errFull }
 
 func TestFold(t *testing.T) {
-	long := strings.Repeat("x", columns+20)
+	long := strings.Repeat("x", maxLineWidth+20)
 	for _, c := range []struct {
 		name, text string
 		want       []string
@@ -158,7 +158,7 @@ func FuzzFold(f *testing.F) {
 			t.Errorf("words changed: %q, want %q", words, want)
 		}
 		for _, line := range lines {
-			if len([]rune(line)) > columns && strings.Contains(strings.TrimSpace(line), " ") {
+			if len([]rune(line)) > maxLineWidth && strings.Contains(strings.TrimSpace(line), " ") {
 				t.Errorf("too wide: %q", line)
 			}
 		}
@@ -173,7 +173,7 @@ func TestShellWord(t *testing.T) {
 		"$(rm)":                         "'$(rm)'",
 		"":                              "''",
 	} {
-		if got := shellWord(in); got != want {
+		if got := shellQuote(in); got != want {
 			t.Errorf("%q: got %s, want %s", in, got, want)
 		}
 	}
@@ -189,14 +189,14 @@ func TestWhatWasRefined(t *testing.T) {
 		"it takes a schedule, which holds bring back every time (tried 3 scenarios)",
 		"shrunk from 4 orders and 3 faults to 2 orders and 2 faults (tried 100 scenarios), not to the end: a smaller one may fail as well",
 	}
-	if got := refined(v); !slices.Equal(got, want) {
+	if got := shrinkTexts(v); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
 	v.Shrunk.From.Faults = 1
-	if got := refined(v)[1]; !strings.HasPrefix(got, "with what keeps the schedule it went from 4 orders and 1 fault to 2 orders and 2 faults") {
+	if got := shrinkTexts(v)[1]; !strings.HasPrefix(got, "with what keeps the schedule it went from 4 orders and 1 fault to 2 orders and 2 faults") {
 		t.Errorf("one that grew: %q", got)
 	}
-	if got := refined(Violation{}); len(got) != 0 {
+	if got := shrinkTexts(Violation{}); len(got) != 0 {
 		t.Errorf("got %q", got)
 	}
 }

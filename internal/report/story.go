@@ -8,33 +8,34 @@ import (
 	"github.com/outboxtest/outboxtest/internal/story"
 )
 
-// storyLines are a story's sentences, its cause, the lines that replay it, and its lanes: those come last,
-// because they may fill a screen.
+// storyLines formats a story: its sentences, its cause, the replay lines, and the diagram. The diagram comes last,
+// because it can fill a screen.
 func storyLines(indent string, s *story.Story, replay ...string) []string {
 	if s == nil {
 		return replay
 	}
-	lines := foldNested(indent, s.Sentences...)
+	lines := wrapNested(indent, s.Sentences...)
 	if c := s.Cause; c != nil {
-		lines = append(lines, foldNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "mend: "+c.Mend)...)
+		lines = append(lines, wrapNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "mend: "+c.Mend)...)
 	}
 	if lines = append(lines, replay...); len(s.Steps) > 0 {
 		lines = append(lines, indent+"       app Postgres relay broker consumer")
 	}
 	for _, step := range s.Steps {
-		lines = append(lines, fmt.Sprintf("%s%5dms %s %s", indent, step.At.Milliseconds(), arrow(step), printable(step.Who+" "+step.Text)))
+		lines = append(lines, fmt.Sprintf("%s%5dms %s %s", indent, step.At.Milliseconds(), drawArrow(step), printable(step.Who+" "+step.Text)))
 	}
 	return lines
 }
 
-// laneOf is the place of a lane. A result that was read from a file may name any.
-func laneOf(name string) int { return max(0, slices.Index(story.Lanes(), name)) }
+// laneIndex returns the position of a lane. A result from a file may name an unknown lane, which is drawn as the
+// first.
+func laneIndex(name string) int { return max(0, slices.Index(story.Lanes(), name)) }
 
-// arrow draws a step across the lanes.
-func arrow(s story.Step) string {
+// drawArrow draws a step across the lanes.
+func drawArrow(s story.Step) string {
 	const width = 7
 	line := []byte(strings.Repeat("|      ", len(story.Lanes())-1) + "|")
-	from, to := width*laneOf(s.From), width*laneOf(s.To)
+	from, to := width*laneIndex(s.From), width*laneIndex(s.To)
 	for i := min(from, to) + 1; i < max(from, to); i++ {
 		line[i] = '-'
 	}
@@ -55,14 +56,15 @@ func arrow(s story.Step) string {
 	return string(line)
 }
 
-// Brief is a result without the wire's log where a story tells the same. What the ledgers say stays.
+// Brief returns the result without the wire log of the violations that have a story. The evidence from the ledgers
+// stays.
 func Brief(r Result) Result {
 	r.Properties = slices.Clone(r.Properties)
 	for i := range r.Properties {
 		list := slices.Clone(r.Properties[i].Violations)
 		for j, v := range list {
 			if v.Story != nil {
-				list[j].Evidence = ofLedgers(v.Evidence)
+				list[j].Evidence = ledgerEvidence(v.Evidence)
 			}
 		}
 		r.Properties[i].Violations = list
@@ -70,10 +72,10 @@ func Brief(r Result) Result {
 	return r
 }
 
-func ofLedgers(evidence []string) []string {
+func ledgerEvidence(evidence []string) []string {
 	facts := slices.DeleteFunc(slices.Clone(evidence), func(line string) bool { return !strings.HasPrefix(line, "ledgers: ") })
 	if n := len(evidence) - len(facts); n > 0 {
-		facts = append(facts, fmt.Sprintf("and %s of the wire's log: --evidence full shows them", counted(n, "line")))
+		facts = append(facts, fmt.Sprintf("and %s of the wire's log: --evidence full shows them", plural(n, "line")))
 	}
 	return facts
 }

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// union is the matrix of several shards while it is put together.
-type union struct {
-	rows  []*Row
-	row   map[rowName]*Row
-	cells map[cellName]int // the place in its row
-	told  map[cellName]int // by how many shards
+// matrixUnion builds one matrix from the matrices of several shards.
+type matrixUnion struct {
+	rows       []*Row
+	rowByName  map[rowName]*Row
+	cellIndex  map[cellName]int // the cell's index in its row
+	shardCount map[cellName]int // how many shards list the cell
 }
 
 type rowName struct{ run, after, exchange string }
@@ -20,40 +20,39 @@ type cellName struct {
 	moment, fault string
 }
 
-func newUnion() *union {
-	return &union{row: map[rowName]*Row{}, cells: map[cellName]int{}, told: map[cellName]int{}}
+func newMatrixUnion() *matrixUnion {
+	return &matrixUnion{rowByName: map[rowName]*Row{}, cellIndex: map[cellName]int{}, shardCount: map[cellName]int{}}
 }
 
-// add joins the matrix of one more shard. Of a cell that two shards tell of
-// counts what says more.
-func (u *union) add(matrix []Row) {
+// add joins the matrix of one more shard. If two shards list a cell, the status with the higher precedence wins.
+func (u *matrixUnion) add(matrix []Row) {
 	for _, from := range matrix {
 		name := rowName{from.Run, from.After, from.Exchange}
-		row := u.row[name]
+		row := u.rowByName[name]
 		if row == nil {
 			row = &Row{Run: from.Run, After: from.After, Exchange: from.Exchange}
-			u.row[name] = row
+			u.rowByName[name] = row
 			u.rows = append(u.rows, row)
 		}
 		for _, c := range from.Cells {
 			key := cellName{name, c.Moment, c.Fault}
-			u.told[key]++
-			at, known := u.cells[key]
+			u.shardCount[key]++
+			at, known := u.cellIndex[key]
 			switch {
 			case !known:
-				u.cells[key] = len(row.Cells)
+				u.cellIndex[key] = len(row.Cells)
 				row.Cells = append(row.Cells, c)
-			case c.weight() > row.Cells[at].weight():
+			case c.precedence() > row.Cells[at].precedence():
 				row.Cells[at] = c
 			}
 		}
 	}
 }
 
-// weight orders what two shards say of a cell. That it is another shard's says
-// nothing; that it was planned and not tried says more than that a rule of
-// another recorded run left it out.
-func (c Cell) weight() int {
+// precedence ranks the statuses that different shards give to one cell. "Belongs to another shard" ranks lowest,
+// because it says nothing. A cell that one shard planned and did not try outranks one that another shard's
+// recording made not applicable.
+func (c Cell) precedence() int {
 	switch {
 	case c.Status == Violated:
 		return 5
@@ -69,33 +68,32 @@ func (c Cell) weight() int {
 	return 0
 }
 
-// leaveToTheSchedule takes out what no shard has tried because the one that it
-// belongs to has not recorded it: a fault-free run that lacks the exchange. So
-// many shards make the whole run, each there once.
-func (u *union) leaveToTheSchedule(shards int) {
-	for key, at := range u.cells {
-		c := &u.row[key.rowName].Cells[at]
-		if c.Status == NotTried && c.Reason == ReasonShard && u.told[key] < shards {
+// skipUnrecordedCells marks a cell as not applicable if the shard that owns it never recorded its exchange, so
+// that no shard tried it. The caller must have added each shard of the run exactly once.
+func (u *matrixUnion) skipUnrecordedCells(shards int) {
+	for key, at := range u.cellIndex {
+		c := &u.rowByName[key.rowName].Cells[at]
+		if c.Status == NotTried && c.Reason == ReasonShard && u.shardCount[key] < shards {
 			c.Status, c.Reason = NotApplicable, ReasonSchedule
 		}
 	}
 }
 
-// matrix is the union, run after run and the recoveries behind them.
-func (u *union) matrix() []Row {
+// matrix returns the joined rows, grouped by run, with the recoveries last.
+func (u *matrixUnion) matrix() []Row {
 	groups := map[string]int{}
 	rows := make([]Row, 0, len(u.rows))
 	for _, row := range u.rows {
 		slices.SortStableFunc(row.Cells, func(a, b Cell) int {
-			return cmp.Or(cmp.Compare(momentPlace(a.Moment), momentPlace(b.Moment)), cmp.Compare(a.Fault, b.Fault))
+			return cmp.Or(cmp.Compare(momentIndex(a.Moment), momentIndex(b.Moment)), cmp.Compare(a.Fault, b.Fault))
 		})
-		if _, known := groups[row.where()]; !known {
-			groups[row.where()] = len(groups)
+		if _, known := groups[row.runTitle()]; !known {
+			groups[row.runTitle()] = len(groups)
 		}
 		rows = append(rows, *row)
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int {
-		return cmp.Or(cmp.Compare(min(len(a.After), 1), min(len(b.After), 1)), cmp.Compare(groups[a.where()], groups[b.where()]))
+		return cmp.Or(cmp.Compare(min(len(a.After), 1), min(len(b.After), 1)), cmp.Compare(groups[a.runTitle()], groups[b.runTitle()]))
 	})
 	return rows
 }

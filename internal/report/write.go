@@ -11,15 +11,14 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// mostEvidence bounds the violations of one property that are told with all
-// their evidence; the others keep their fault and what replays them.
-const mostEvidence = 2
+// maxDetailedViolations limits how many violations of one property are printed with their story and evidence. The
+// others show their fault and their replay command.
+const maxDetailedViolations = 2
 
-// Write writes the whole report of a run for people. Colour is for a terminal.
-// An error is that of w.
+// Write writes the full text report of a run. Set color for a terminal. Only w can cause an error.
 func Write(w io.Writer, r Result, color bool) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), Mark(r.Verdict, string(r.Verdict), color), extent(r))
+	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), Mark(r.Verdict, string(r.Verdict), color), coverageText(r))
 	width := 0
 	for _, property := range r.Properties {
 		width = max(width, len(property.Name))
@@ -28,39 +27,39 @@ func Write(w io.Writer, r Result, color bool) error {
 		if i > 0 && len(r.Properties[i-1].Violations) > 0 {
 			b.WriteString("\n")
 		}
-		writeProperty(&b, property, width, partly(r), color)
+		writeProperty(&b, property, width, isPartial(r), color)
 	}
 	if x := r.Explored; x != nil {
-		text := fmt.Sprintf("explored %s: %d of %s struck", counted(x.Trials, "random scenario"), x.Struck, counted(x.Faults, "fault"))
+		text := fmt.Sprintf("explored %s: %d of %s struck", plural(x.Trials, "random scenario"), x.Struck, plural(x.Faults, "fault"))
 		if x.Partly > 0 {
 			text += fmt.Sprintf("; %d had a fault that found nothing to strike", x.Partly)
 		}
-		paragraph(&b, "", text)
+		writeParagraph(&b, "", text)
 	}
 	if p := r.Recovery; p != nil {
-		paragraph(&b, "", recovered(*p))
+		writeParagraph(&b, "", recoveryText(*p))
 	}
-	if n := with(r.NotTried, ReasonStopped); n.Cells > 0 {
-		paragraph(&b, "", fmt.Sprintf("not tried: %s: %s", n, ReasonStopped))
+	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
+		writeParagraph(&b, "", notTriedLine(r, n))
 	}
 	if reasons := Reasons(r); len(reasons) > 0 {
 		b.WriteString("\nwhat is not known, and why:\n")
-		put(&b, foldEach("  ", reasons...))
+		writeLines(&b, wrapEach("  ", reasons...))
 		if r.Look != "" {
 			b.WriteString("look at one by itself: " + printable(r.Look) + "\n")
 		}
 	}
 	if r.Blame != "" {
-		paragraph(&b, "", "to blame: "+r.Blame)
+		writeParagraph(&b, "", "to blame: "+r.Blame)
 	}
-	paragraph(&b, "", ground(r))
+	writeParagraph(&b, "", environmentText(r))
 	if r.Caveat != "" {
-		put(&b, Fold("", "note: "+r.Caveat))
+		writeLines(&b, Fold("", "note: "+r.Caveat))
 	}
 	if r.Verdict == properties.Pass {
-		put(&b, Fold("", "A pass is no proof: nothing was lost, made up or applied twice at the points that were exercised."))
+		writeLines(&b, Fold("", "A pass is no proof: nothing was lost, made up or applied twice at the points that were exercised."))
 		if r.Events > 1 {
-			put(&b, Fold("", fmt.Sprintf("An order has up to %d events here, not every order as many, and any of them is enough: to judge one kind at a time, "+
+			writeLines(&b, Fold("", fmt.Sprintf("An order has up to %d events here, not every order as many, and any of them is enough: to judge one kind at a time, "+
 				"give event.when in the manifest, as when: 'body:$.type == OrderPlaced'.", r.Events)))
 		}
 	}
@@ -68,64 +67,63 @@ func Write(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// partly reports whether cells of the run are missing, for whatever reason, or it swept a part only, or nothing.
-func partly(r Result) bool {
+// isPartial reports whether the run left out cells for any reason, was limited by --only, or swept nothing.
+func isPartial(r Result) bool {
 	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
 }
 
-func writeProperty(b *bytes.Buffer, property Property, width int, partly, color bool) {
+func writeProperty(b *bytes.Buffer, property Property, width int, partial, color bool) {
 	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)
-	if partly && property.Verdict == properties.Pass {
-		line += ", in what was tried"
+	if partial && property.Verdict == properties.Pass {
+		line += partialNote
 	}
 	b.WriteString(line + "\n")
-	told := 0
+	shown := 0
 	for _, v := range property.Violations {
-		paragraph(b, "  ", v.Summary)
-		if reason := property.known(v); reason != "" {
-			put(b, foldEach("    ", "known: "+reason, "fault: "+faultText(v)))
+		writeParagraph(b, "  ", v.Summary)
+		if reason := property.knownReason(v); reason != "" {
+			writeLines(b, wrapEach("    ", "known: "+reason, "fault: "+faultText(v)))
 			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
 			continue
 		}
 		lines := Details(v)
-		if told++; told > mostEvidence {
-			lines = slices.Concat(replayIt(v), Fold("  ", "fault: "+faultText(v)), closing(v))
+		if shown++; shown > maxDetailedViolations {
+			lines = slices.Concat(replayLines(v), Fold("  ", "fault: "+faultText(v)), footerLines(v))
 		}
 		for _, line := range lines {
 			b.WriteString("  " + line + "\n")
 		}
 	}
-	writeMore(b, property.More)
+	writeOtherFaults(b, property.More)
 }
 
-// mostMore bounds how many of the faults that were not looked into are named; the
-// JSON object has them all.
-const mostMore = 3
+// maxOtherFaults limits how many faults that were not replayed the text lists. The JSON result has all of them.
+const maxOtherFaults = 3
 
-func writeMore(b *bytes.Buffer, more []More) {
+func writeOtherFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	paragraph(b, "  ", fmt.Sprintf("seen with %s on the same role, too (not looked into):", counted(len(more), "other fault")))
+	writeParagraph(b, "  ", fmt.Sprintf("seen with %s on the same role, too (not looked into):", plural(len(more), "other fault")))
 	for i, m := range more {
-		if i == mostMore {
-			put(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
+		if i == maxOtherFaults {
+			writeLines(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
 			break
 		}
-		put(b, Fold("    ", printable(cmp.Or(m.Command, m.Fault))))
+		writeLines(b, Fold("    ", printable(cmp.Or(m.Command, m.Fault))))
 	}
 }
 
-// recovered tells of the second faults.
-func recovered(p Points) string {
-	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, counted(p.Total-p.NotApplicable, "cell"))
+// recoveryText gives the coverage of the second faults.
+func recoveryText(p Points) string {
+	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, plural(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
 		text += fmt.Sprintf(", %d left out", p.NotApplicable)
 	}
 	return text + "; they are not in the total above"
 }
 
-// Pace tells a rate of trials, a slow one by the minute, so that it does not round to nothing.
+// Pace formats a rate of trials. A slow rate is given per minute, so that it does not round to zero.
 func Pace(perSecond float64) string {
 	if perSecond < 1 {
 		return fmt.Sprintf("%.2g trials/min", 60*perSecond)
@@ -133,8 +131,8 @@ func Pace(perSecond float64) string {
 	return fmt.Sprintf("%.1f trials/s", perSecond)
 }
 
-// ground tells what the run stood on.
-func ground(r Result) string {
+// environmentText lists the seed, the rate, the versions and the machine of a run.
+func environmentText(r Result) string {
 	e := r.Environment
 	var parts []string
 	if r.Seed != 0 {
@@ -149,19 +147,19 @@ func ground(r Result) string {
 		}
 	}
 	if e.OS != "" {
-		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, counted(e.CPUs, "processor")))
+		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, plural(e.CPUs, "processor")))
 	}
-	return strings.Join(append(parts, counted(e.Jobs, "job")), ", ")
+	return strings.Join(append(parts, plural(e.Jobs, "job")), ", ")
 }
 
-func put(b *bytes.Buffer, lines []string) {
+func writeLines(b *bytes.Buffer, lines []string) {
 	for _, line := range lines {
 		b.WriteString(line + "\n")
 	}
 }
 
-// paragraph writes a folded text behind an empty line.
-func paragraph(b *bytes.Buffer, indent, text string) {
+// writeParagraph writes an empty line and then a wrapped text.
+func writeParagraph(b *bytes.Buffer, indent, text string) {
 	b.WriteString("\n")
-	put(b, Fold(indent, text))
+	writeLines(b, Fold(indent, text))
 }
