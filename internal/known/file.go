@@ -57,7 +57,7 @@ func Load(path string) (*List, error) {
 
 func parse(text []byte) (*List, error) {
 	if len(text) > maxFileBytes {
-		return nil, fmt.Errorf("it is longer than %d MiB, which no list of known failures is", maxFileBytes>>20)
+		return nil, fmt.Errorf("it is longer than %d MiB, which is too long for a list of known failures", maxFileBytes>>20)
 	}
 	text = bytes.ReplaceAll(manifest.UTF8(text), []byte("\r\n"), []byte("\n"))
 	l, comments := &List{}, yaml.CommentMap{}
@@ -103,7 +103,7 @@ func (l *List) Save(path string) error {
 		return err
 	}
 	if again, err := parse(text); err != nil || len(l.Known) > 0 && !reflect.DeepEqual(again.Known, l.Known) {
-		return errors.Join(errors.New("the list would not read back as it is; give a reason in plain words"), err)
+		return errors.Join(errors.New("the list would change when it is written and read again; give a reason in plain words"), err)
 	}
 	return whole.Bytes(path, text)
 }

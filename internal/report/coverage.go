@@ -27,12 +27,12 @@ const (
 func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	t := newMatrixTable(r)
-	writeLines(&b, Fold("", fmt.Sprintf("%s: what became of every cell: %s", r.Target, cellsText(r))))
+	writeLines(&b, Fold("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, cellsText(r))))
 	if r.Recovery != nil {
 		writeLines(&b, Fold("", recoveryText(*r.Recovery)))
 	}
 	if len(r.Matrix) == 0 {
-		b.WriteString("No cell is known: the fault-free runs were not swept.\n")
+		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
 	} else {
 		b.WriteString("\n")
 		writeLines(&b, t.legend())
@@ -143,9 +143,9 @@ func (t *matrixTable) legend() []string {
 	for _, l := range t.result.NotTried {
 		lines = append(lines, Fold("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
 	}
-	lines = append(lines, "  Three characters are the moments before, unanswered and after; a blank: there is no such cell.")
+	lines = append(lines, "  A column has a character for each moment: before, unanswered, after. A blank means no such cell.")
 	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVariant }) {
-		lines = append(lines, "  A column of variants has a character for each of them.")
+		lines = append(lines, "  A column of variants has a character for each variant.")
 	}
 	return lines
 }

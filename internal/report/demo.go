@@ -101,7 +101,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 			below = append(below, reproducedText(v))
 		}
 		if v.Unkept != "" {
-			below = append(below, "not kept: "+v.Unkept)
+			below = append(below, "not saved: "+v.Unkept)
 		}
 		if line := ReplayLine(v); line != "" {
 			below = append(below, line)
@@ -120,7 +120,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 		reasons := Reasons(r)
 		below = append(below, reasons[:min(len(reasons), maxDemoReasons)]...)
 		if more := len(reasons) - maxDemoReasons; more > 0 {
-			below = append(below, fmt.Sprintf("%s more: outboxtest run %s tells them", plural(more, "reason"), shellQuote(r.Target)))
+			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", plural(more, "reason"), shellQuote(r.Target)))
 		}
 	}
 	for _, line := range below {

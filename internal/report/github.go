@@ -21,7 +21,7 @@ func Annotations(r Result, file string) []string {
 			}
 			text := v.Summary + "\nfault: " + faultText(v)
 			if v.Story != nil && v.Story.Cause != nil {
-				text += "\ncause: " + v.Story.Cause.What + "\nmend: " + v.Story.Cause.Mend
+				text += "\ncause: " + v.Story.Cause.What + "\nfix: " + v.Story.Cause.Mend
 			}
 			if line := ReplayLine(v); line != "" {
 				text += "\nreplay it: " + line

@@ -103,7 +103,7 @@ func propertyCases(r Result, p Property) []junitCase {
 	c := junitCase{Name: p.Name}
 	switch {
 	case p.Verdict == properties.Pass && noFaultFired(r):
-		c.Skipped = newJUnitMessage("unknown", "judged in runs without faults alone")
+		c.Skipped = newJUnitMessage("unknown", "judged in fault-free runs only")
 	case p.Verdict == properties.Pass:
 	case p.Verdict == properties.UnknownResult && p.Claimed:
 		c.Error = newJUnitMessage("unknown", p.reasons()...)
@@ -139,7 +139,7 @@ func violationCases(p Property) (cases []junitCase) {
 	}
 	if lastFailure == nil && p.Claimed && !p.allKnown() { // the run did not replay the new violations
 		lastFailure = newJUnitMessage(p.Name, Known(Result{Properties: []Property{p}})...)
-		cases = append(cases, junitCase{Name: "not known", Failure: lastFailure})
+		cases = append(cases, junitCase{Name: "not on the known list", Failure: lastFailure})
 	}
 	if len(p.More) > 0 && lastFailure != nil {
 		var b bytes.Buffer
@@ -169,9 +169,9 @@ func noFaultFired(r Result) bool {
 
 // coverageCases returns the tests that say whether the run covered everything that was planned.
 func coverageCases(r Result) []junitCase {
-	tried, fired, judged := junitCase{Name: "every cell had its turn"}, junitCase{Name: "every planned fault struck"}, junitCase{Name: "the run could be judged"}
+	tried, fired, judged := junitCase{Name: "every cell was tried"}, junitCase{Name: "every planned fault fired"}, junitCase{Name: "the run could be judged"}
 	if noFaultFired(r) {
-		tried.Skipped = newJUnitMessage("unknown", "no fault has struck")
+		tried.Skipped = newJUnitMessage("unknown", "no fault has fired")
 		fired.Skipped = tried.Skipped
 	}
 	var missing []string
@@ -189,7 +189,7 @@ func coverageCases(r Result) []junitCase {
 		tried.Skipped, tried.Error = nil, newJUnitMessage("unknown", missing...)
 	}
 	if len(r.Unreached) > 0 {
-		lines := []string{plural(len(r.Unreached), "fault") + " did not strike"}
+		lines := []string{plural(len(r.Unreached), "fault") + " did not fire"}
 		for _, u := range r.Unreached {
 			lines = append(lines, u.line())
 		}

@@ -73,7 +73,7 @@ func Excuse(r Result) Result {
 	// In a failed trial the other rules may lack evidence, so only the other trials' reasons for unknown count.
 	r.Why = slices.Clone(r.Doubts)
 	if noFaultFired(r) {
-		r.Why = append(r.Why, "no fault has struck: a failure that takes none keeps the sweep from beginning, so mend that one first")
+		r.Why = append(r.Why, "no fault has fired: the target fails without a fault, so the sweep cannot start; fix that failure first")
 	}
 	if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
 		r.Why = append(r.Why, ReasonStopped)
@@ -89,12 +89,12 @@ func Known(r Result) (lines []string) {
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
 			if p.Claimed && s.Known == "" {
-				lines = append(lines, Fold("", appendReason(fmt.Sprintf("not known: %s by %s", p.Name, s.Fault), s.Cause))...)
+				lines = append(lines, Fold("", appendReason(fmt.Sprintf("not on the known list: %s by %s", p.Name, s.Fault), s.Cause))...)
 			}
 		}
 	}
 	for _, gone := range r.Gone {
-		lines = append(lines, Fold("", "gone, so take it off the list: "+gone)...)
+		lines = append(lines, Fold("", "no longer found, so remove it from the list: "+gone)...)
 	}
 	switch withoutKnown := Excuse(r); {
 	case withoutKnown.Verdict == r.Verdict:

@@ -25,7 +25,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	for i, p := range parts {
 		switch {
 		case p.Target != first.Target:
-			return Result{}, fmt.Errorf("%s is of the target %s and %s of %s: join the shards of one target at a time", from[0], first.Target, from[i], p.Target)
+			return Result{}, fmt.Errorf("%s is a result for the target %s and %s for %s: join the shards of one target at a time", from[0], first.Target, from[i], p.Target)
 		case p.shardOrWhole().Of != first.shardOrWhole().Of:
 			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrWhole().Of, from[i], p.shardOrWhole().Of)
 		}
@@ -99,7 +99,7 @@ func shardMismatches(parts []Result, from []string) []string {
 	fileOfShard := map[int]string{}
 	for i, p := range parts {
 		if other, twice := fileOfShard[p.shardOrWhole().Index]; twice {
-			why = append(why, fmt.Sprintf("shard %s is there twice: %s and %s", p.shardOrWhole(), other, from[i]))
+			why = append(why, fmt.Sprintf("shard %s was given twice: %s and %s", p.shardOrWhole(), other, from[i]))
 		}
 		fileOfShard[p.shardOrWhole().Index] = from[i]
 	}
@@ -117,7 +117,7 @@ func shardMismatches(parts []Result, from []string) []string {
 		why = append(why, fmt.Sprintf("%s was written by outboxtest %s and %s by outboxtest %s", from[0], harness, from[i], parts[i].Environment.Harness))
 	}
 	if i := slices.IndexFunc(parts, func(p Result) bool { return p.PlanDigest != digest && p.PlanDigest != "" }); i >= 0 && digest != "" {
-		why = append(why, fmt.Sprintf("%s and %s are not of one run: the target, or the flags that decide which cells there are, were not the same, so a cell may be in no shard; run the shards again, with the same flags", from[0], from[i]))
+		why = append(why, fmt.Sprintf("%s and %s are not from the same run: the target or the flags that select the cells differ, so a cell may be in no shard; run the shards again, with the same flags", from[0], from[i]))
 	}
 	return why
 }

@@ -185,12 +185,12 @@ func TestMergeSaysWhatDoesNotFit(t *testing.T) {
 	}{
 		{"they fit", func(p []Result) []Result { return p }, properties.Pass, "", ""},
 		{"one is missing", func(p []Result) []Result { return p[1:] }, properties.UnknownResult, "missing: shard 1/2", ""},
-		{"one is there twice", func(p []Result) []Result { return append(p, p[0]) }, properties.UnknownResult, "shard 1/2 is there twice: a and c", ""},
+		{"one was given twice", func(p []Result) []Result { return append(p, p[0]) }, properties.UnknownResult, "shard 1/2 was given twice: a and c", ""},
 		{"one is there for the other", func(p []Result) []Result { p[1] = p[0]; return p }, properties.UnknownResult, "missing: shard 2/2", ""},
-		{"another target", func(p []Result) []Result { p[1].Target = "mine"; return p }, "", "", "a is of the target polling and b of mine"},
+		{"another target", func(p []Result) []Result { p[1].Target = "mine"; return p }, "", "", "a is a result for the target polling and b for mine"},
 		{"another split", func(p []Result) []Result { p[1].Shard = &Shard{2, 3}; return p }, "", "", "a is one of 2 shards and b one of 3"},
 		{"a whole run", func(p []Result) []Result { p[1].Shard = nil; return p }, "", "", "b one of 1"},
-		{"other cells", func(p []Result) []Result { p[1].PlanDigest = "d2"; return p }, properties.UnknownResult, "a and b are not of one run", ""},
+		{"other cells", func(p []Result) []Result { p[1].PlanDigest = "d2"; return p }, properties.UnknownResult, "a and b are not from the same run", ""},
 		{"another version", func(p []Result) []Result { p[1].Environment.Harness = "v2"; return p }, properties.UnknownResult, "a was written by outboxtest v1.0.0 and b by outboxtest v2", ""},
 		{"one is unknown", func(p []Result) []Result {
 			p[1].Verdict, p[1].Why = properties.UnknownResult, []string{"so it is"}
@@ -236,10 +236,10 @@ func TestMergeSaysWhatDoesNotFit(t *testing.T) {
 
 func TestReadRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                              "no JSON object of a run: EOF",
-		`[]`:                            "no JSON object of a run",
-		`{"version": 1} {}`:             "more behind",
-		`{"version": 1}`:                "names no version or no target",
+		``:                              "not the JSON result of a run: EOF",
+		`[]`:                            "not the JSON result of a run",
+		`{"version": 1} {}`:             "more text after",
+		`{"version": 1}`:                "lacks a version or a target",
 		`{"targets": []}`:               "a demo's result holds several",
 		`{"version": 2, "target": "x"}`: "version 2, and this harness reads version 1",
 		`{"version": 1, "target": "x", "verdict": "maybe"}`:                                               `verdict is "maybe"`,

@@ -34,10 +34,10 @@ func EndedByBudget(r Result) bool {
 // Partial says in one sentence whether --partial-ok lets an unknown result count as a pass, and why.
 func Partial(r Result) string {
 	if EndedByBudget(r) {
-		return fmt.Sprintf("counts as a pass, by --partial-ok: all that is missing had no turn within the budget: %s", cellsWithReason(r.NotTried, ReasonBudget))
+		return fmt.Sprintf("counts as a pass, by --partial-ok: the only gap is what the budget left untried: %s", cellsWithReason(r.NotTried, ReasonBudget))
 	}
 	if r.Points.Exercised == 0 {
 		return "does not count as a pass in spite of --partial-ok: no cell was exercised"
 	}
-	return "does not count as a pass in spite of --partial-ok: more is missing than cells that had no turn within the budget"
+	return "does not count as a pass in spite of --partial-ok: the budget is not the only reason for the unknown verdict"
 }

@@ -38,7 +38,7 @@ func TestEndedByBudget(t *testing.T) {
 		{"others' part", func(r *Result) { r.Shard = &Shard{1, 2}; cell(r, Cell{"before", "kill", NotTried, ReasonShard}) }, true},
 		{"others' part, which no shard has visited", func(r *Result) { cell(r, Cell{"before", "kill", NotTried, ReasonShard}) }, false},
 		{"a cell without a verdict", func(r *Result) { cell(r, Cell{"before", "kill", Exercised, "the consumer had no grace"}) }, false},
-		{"a fault that did not strike", func(r *Result) { cell(r, Cell{"before", "kill", NotReached, "it was seen 0 times"}) }, false},
+		{"a fault that did not fire", func(r *Result) { cell(r, Cell{"before", "kill", NotReached, "it was seen 0 times"}) }, false},
 		{"an interruption", func(r *Result) { cell(r, Cell{"before", "kill", NotTried, ReasonInterrupted}) }, false},
 		{"the end at a violation", func(r *Result) { cell(r, Cell{"before", "kill", NotTried, ReasonStopped}) }, false},
 		{"no cell was exercised", func(r *Result) { r.Matrix[0].Cells[0] = Cell{"before", "cut", NotTried, ReasonBudget} }, false},
@@ -65,7 +65,7 @@ func TestEndedByBudget(t *testing.T) {
 }
 
 func TestPartialSaysWhatWasLeftOut(t *testing.T) {
-	if got, want := Partial(hurried()), "all that is missing had no turn within the budget: 1 cell"; !strings.Contains(got, want) {
+	if got, want := Partial(hurried()), "the only gap is what the budget left untried: 1 cell"; !strings.Contains(got, want) {
 		t.Errorf("%q does not say %q", got, want)
 	}
 }

@@ -27,14 +27,14 @@ func Read(in io.Reader) (Result, error) {
 	var r Result
 	d := json.NewDecoder(in)
 	if err := d.Decode(&r); err != nil {
-		return r, fmt.Errorf("this is no JSON object of a run: %w", err)
+		return r, fmt.Errorf("this is not the JSON result of a run: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return r, errors.New("there is more behind the JSON object of a run")
+		return r, errors.New("there is more text after the JSON result of a run")
 	}
 	switch {
 	case r.Version == 0 || r.Target == "":
-		return r, errors.New("this is no result of one target: it names no version or no target (a demo's result holds several)")
+		return r, errors.New("this is not the result of one target: it lacks a version or a target (a demo's result holds several targets)")
 	case r.Version != Version:
 		return r, fmt.Errorf("it has version %d, and this harness reads version %d", r.Version, Version)
 	}
@@ -79,11 +79,11 @@ func (r Result) checkConsistency() error {
 	}
 	switch {
 	case r.Trials < 0 || r.Seconds < 0:
-		return errors.New("it counts less than no trials or time")
+		return errors.New("it has a negative number of trials or seconds")
 	case worst != properties.Pass && r.Verdict != worst && r.Verdict != properties.Fail:
 		return fmt.Errorf("its verdict is %s, and a property that the target claims is %s", r.Verdict, worst)
 	case r.Verdict == properties.Fail && worst != properties.Fail:
-		return errors.New("its verdict is fail, and no property that the target claims is")
+		return errors.New("its verdict is fail, but no claimed property failed")
 	case len(r.Matrix) > 0 && r.PlanDigest == "":
 		return errors.New("it lists cells and has no plan_digest: it was written by another outboxtest")
 	case r.Verdict != properties.Pass:
@@ -111,7 +111,7 @@ func ReadFile(path string) (Result, error) {
 	}
 	in, err := os.Open(file)
 	if errors.Is(err, os.ErrNotExist) && file != path {
-		return Result{}, fmt.Errorf("%s is the folder of no run that came to an end: there is no %s in it", path, ResultFile)
+		return Result{}, fmt.Errorf("%s is not the folder of a finished run: there is no %s in it", path, ResultFile)
 	}
 	if err != nil {
 		return Result{}, fmt.Errorf("read a result: %w", err)

@@ -63,7 +63,7 @@ func TestAPassTellsOfSeveralEvents(t *testing.T) {
 func TestHeadline(t *testing.T) {
 	hurried := Result{Target: "polling", Verdict: properties.UnknownResult, Points: Points{Total: 600, Exercised: 100}, Trials: 100, Seconds: 60,
 		NotTried: []LeftOut{{Reason: ReasonBudget, Cells: 500}}}
-	if want := []string{"not tried: 500 cells: the budget was spent; at this pace they take 5 minutes more"}; !slices.Equal(Reasons(hurried), want) {
+	if want := []string{"not tried: 500 cells: the budget was spent; at this rate they need 5 more minutes"}; !slices.Equal(Reasons(hurried), want) {
 		t.Errorf("got %q, want %q", Reasons(hurried), want)
 	}
 	explored := passed()
@@ -78,7 +78,7 @@ func TestHeadline(t *testing.T) {
 		{narrowed, `polling: pass, 412 of 412 cells exercised, all at points with relay.0/broker, 440 trials in 31.2 s`},
 		{convicted(), "save-then-send: fail, 1 of 1 cell exercised, 1 trial in 3.2 s"},
 		{unknown(), "my-outbox.yaml: unknown, 30 of 42 cells exercised, 30 trials in 60.0 s"},
-		{hurried, "polling: unknown for want of time, 100 of 600 cells exercised, 100 trials in 60.0 s"},
+		{hurried, "polling: unknown because the budget ran out, 100 of 600 cells exercised, 100 trials in 60.0 s"},
 		{explored, "polling: pass, no cells swept, 440 trials in 31.2 s"},
 	} {
 		if got := Headline(c.result); got != c.want {
@@ -186,14 +186,14 @@ func TestWhatWasRefined(t *testing.T) {
 		Shrunk: &Shrunk{Calls: 100, From: Size{Orders: 4, Faults: 3}, To: Size{Orders: 2, Faults: 2}},
 	}
 	want := []string{
-		"it takes a schedule, which holds bring back every time (tried 3 scenarios)",
-		"shrunk from 4 orders and 3 faults to 2 orders and 2 faults (tried 100 scenarios), not to the end: a smaller one may fail as well",
+		"the violation depends on timing, and the scenario's holds reproduce it every time (tried 3 scenarios)",
+		"shrunk from 4 orders and 3 faults to 2 orders and 2 faults (tried 100 scenarios); the search was incomplete, so a smaller one may fail as well",
 	}
 	if got := shrinkTexts(v); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
 	v.Shrunk.From.Faults = 1
-	if got := shrinkTexts(v)[1]; !strings.HasPrefix(got, "with what keeps the schedule it went from 4 orders and 1 fault to 2 orders and 2 faults") {
+	if got := shrinkTexts(v)[1]; !strings.HasPrefix(got, "with the holds that keep the timing, the scenario went from 4 orders and 1 fault to 2 orders and 2 faults") {
 		t.Errorf("one that grew: %q", got)
 	}
 	if got := shrinkTexts(Violation{}); len(got) != 0 {
@@ -224,9 +224,9 @@ func TestTheSurestViolationComesFirst(t *testing.T) {
 func TestAViolationSaysWhyItIsNotShrunk(t *testing.T) {
 	for why, mend := range map[string]string{
 		"":                "",
-		ReasonStopped:     "run it again without --stop-at-first to have it shrunk",
-		ReasonBudget:      "run it again with a larger --budget, or without one, to have it shrunk",
-		ReasonInterrupted: "run it again to have it shrunk",
+		ReasonStopped:     "run it again without --stop-at-first to shrink it",
+		ReasonBudget:      "run it again with a larger --budget, or without one, to shrink it",
+		ReasonInterrupted: "run it again to shrink it",
 	} {
 		text := strings.Join(strings.Fields(strings.Join(Details(Violation{Unshrunk: why}), " ")), " ")
 		if says := strings.Contains(text, "not shrunk"); says != (why != "") || !strings.Contains(text, why) || !strings.Contains(text, mend) {

@@ -16,7 +16,7 @@ func storyLines(indent string, s *story.Story, replay ...string) []string {
 	}
 	lines := wrapNested(indent, s.Sentences...)
 	if c := s.Cause; c != nil {
-		lines = append(lines, wrapNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "mend: "+c.Mend)...)
+		lines = append(lines, wrapNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "fix: "+c.Mend)...)
 	}
 	if lines = append(lines, replay...); len(s.Steps) > 0 {
 		lines = append(lines, indent+"       app Postgres relay broker consumer")
@@ -75,7 +75,7 @@ func Brief(r Result) Result {
 func ledgerEvidence(evidence []string) []string {
 	facts := slices.DeleteFunc(slices.Clone(evidence), func(line string) bool { return !strings.HasPrefix(line, "ledgers: ") })
 	if n := len(evidence) - len(facts); n > 0 {
-		facts = append(facts, fmt.Sprintf("and %s of the wire's log: --evidence full shows them", plural(n, "line")))
+		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", plural(n, "line")))
 	}
 	return facts
 }

@@ -14,7 +14,7 @@ import (
 func Headline(r Result) string {
 	verdict := string(r.Verdict)
 	if reasons := Reasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
-		verdict += " for want of time"
+		verdict += " because the budget ran out"
 	}
 	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
 }
@@ -27,7 +27,7 @@ func notTriedLine(r Result, n LeftOut) string {
 		return line
 	}
 	if minutes := math.Ceil(r.Seconds / float64(r.Trials) * float64(n.Cells) / 60); minutes >= 2 {
-		line += fmt.Sprintf("; at this pace they take %.0f minutes more", minutes)
+		line += fmt.Sprintf("; at this rate they need %.0f more minutes", minutes)
 	}
 	return line
 }
@@ -78,13 +78,13 @@ func Details(v Violation) []string {
 func footerLines(v Violation) []string {
 	lines := append(Fold("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
 	if v.Unkept != "" {
-		lines = append(lines, Fold("  ", "not kept: "+v.Unkept)...)
+		lines = append(lines, Fold("  ", "not saved: "+v.Unkept)...)
 	}
 	if v.History != "" {
-		lines = append(lines, "  judge its history again: outboxtest check "+shellQuote(v.History))
+		lines = append(lines, "  check the history again: outboxtest check "+shellQuote(v.History))
 	}
 	if v.Logs != "" {
-		lines = append(lines, "  what its processes wrote: "+shellQuote(v.Logs))
+		lines = append(lines, "  process logs: "+shellQuote(v.Logs))
 	}
 	return lines
 }
@@ -125,12 +125,12 @@ func faultText(v Violation) string {
 	case text == "" && v.Others == 0:
 		return "none was needed"
 	case text == "":
-		text = "none of its own"
+		text = "none for this order"
 	case v.Point != "" && !strings.Contains(text, v.Point):
 		text += " at " + v.Point
 	}
 	if v.Others > 0 {
-		text += fmt.Sprintf("; the scenario has %s more, of other orders", plural(v.Others, "fault"))
+		text += fmt.Sprintf("; the scenario also has %s for other orders", plural(v.Others, "fault"))
 	}
 	return text
 }
@@ -140,7 +140,7 @@ func reproducedText(v Violation) string {
 	if v.Reproduced.Runs == 0 {
 		text = "not replayed yet"
 	} else if v.Reproduced.Failed == 0 {
-		text += ": the ledgers prove it, but it does not come at every try"
+		text += ": the ledgers prove the violation, but it is intermittent"
 	}
 	if v.Cells > 1 && v.Fault == "" && v.Others == 0 {
 		text += fmt.Sprintf("; seen in %d trials", v.Cells)
@@ -153,9 +153,9 @@ func reproducedText(v Violation) string {
 // shrinkTexts describes how the saved scenario was derived from the one that first failed.
 func shrinkTexts(v Violation) (texts []string) {
 	if h := v.Holds; h != nil {
-		text := "it takes a schedule, which holds bring back every time"
+		text := "the violation depends on timing, and the scenario's holds reproduce it every time"
 		if !h.Found {
-			text = "it takes a schedule, and no holds were found that bring it back every time"
+			text = "the violation depends on timing, and no holds were found that reproduce it every time"
 		}
 		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, plural(h.Tried, "scenario")))
 	}
@@ -163,12 +163,12 @@ func shrinkTexts(v Violation) (texts []string) {
 		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
 		switch {
 		case s.To.Faults > s.From.Faults:
-			text = fmt.Sprintf("with what keeps the schedule it went from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
+			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
 		case s.From == s.To:
-			text = fmt.Sprintf("nothing with fewer orders or faults was found (tried %s)", plural(s.Calls, "scenario"))
+			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", plural(s.Calls, "scenario"))
 		}
 		if !s.Complete {
-			text += ", not to the end: a smaller one may fail as well"
+			text += "; the search was incomplete, so a smaller one may fail as well"
 		}
 		texts = append(texts, text)
 	}
@@ -180,7 +180,7 @@ func shrinkTexts(v Violation) (texts []string) {
 		case ReasonBudget:
 			fix += " with a larger --budget, or without one,"
 		}
-		texts = append(texts, fmt.Sprintf("not shrunk, a smaller scenario may fail as well: %s; %s to have it shrunk", v.Unshrunk, fix))
+		texts = append(texts, fmt.Sprintf("not shrunk, a smaller scenario may fail as well: %s; %s to shrink it", v.Unshrunk, fix))
 	}
 	return texts
 }
@@ -192,7 +192,7 @@ const maxUnreached = 10
 // cells that were not tried, the reasons of each claimed property, and the reasons that belong to no property.
 func Reasons(r Result) []string {
 	if w := r.Wrong; w != nil { // every other reason follows from this one
-		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("mend: " + w.Mend)}
+		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
 		for _, e := range w.Evidence {
 			lines = append(lines, printable(e))
 		}

@@ -30,9 +30,9 @@ func Write(w io.Writer, r Result, color bool) error {
 		writeProperty(&b, property, width, isPartial(r), color)
 	}
 	if x := r.Explored; x != nil {
-		text := fmt.Sprintf("explored %s: %d of %s struck", plural(x.Trials, "random scenario"), x.Struck, plural(x.Faults, "fault"))
+		text := fmt.Sprintf("explored %s: %d of %s fired", plural(x.Trials, "random scenario"), x.Struck, plural(x.Faults, "fault"))
 		if x.Partly > 0 {
-			text += fmt.Sprintf("; %d had a fault that found nothing to strike", x.Partly)
+			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
 		}
 		writeParagraph(&b, "", text)
 	}
@@ -46,7 +46,7 @@ func Write(w io.Writer, r Result, color bool) error {
 		b.WriteString("\nwhat is not known, and why:\n")
 		writeLines(&b, wrapEach("  ", reasons...))
 		if r.Look != "" {
-			b.WriteString("look at one by itself: " + printable(r.Look) + "\n")
+			b.WriteString("replay one of these trials: " + printable(r.Look) + "\n")
 		}
 	}
 	if r.Blame != "" {
@@ -57,10 +57,10 @@ func Write(w io.Writer, r Result, color bool) error {
 		writeLines(&b, Fold("", "note: "+r.Caveat))
 	}
 	if r.Verdict == properties.Pass {
-		writeLines(&b, Fold("", "A pass is no proof: nothing was lost, made up or applied twice at the points that were exercised."))
+		writeLines(&b, Fold("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
 		if r.Events > 1 {
-			writeLines(&b, Fold("", fmt.Sprintf("An order has up to %d events here, not every order as many, and any of them is enough: to judge one kind at a time, "+
-				"give event.when in the manifest, as when: 'body:$.type == OrderPlaced'.", r.Events)))
+			writeLines(&b, Fold("", fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
+				"set event.when in the manifest, such as when: 'body:$.type == OrderPlaced'.", r.Events)))
 		}
 	}
 	_, err := w.Write(b.Bytes())
@@ -104,7 +104,7 @@ func writeOtherFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	writeParagraph(b, "  ", fmt.Sprintf("seen with %s on the same role, too (not looked into):", plural(len(more), "other fault")))
+	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", plural(len(more), "other fault")))
 	for i, m := range more {
 		if i == maxOtherFaults {
 			writeLines(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))

@@ -7,10 +7,10 @@ const make = (tag, properties, ...children) => {
 };
 const byId = id => document.getElementById(id);
 const signs = {
-  "+": { look: "+", style: "pass", says: "survived" },
+  "+": { look: "+", style: "pass", says: "passed" },
   "!": { look: "!", style: "fail", says: "violated" },
-  "?": { look: "?", style: "unknown", says: "struck, without a verdict" },
-  "-": { look: "-", style: "unknown", says: "the fault did not strike" },
+  "?": { look: "?", style: "unknown", says: "the fault fired, but the trial has no verdict" },
+  "-": { look: "-", style: "unknown", says: "the fault did not fire" },
   ".": { look: "o", style: "", says: "not tried" },
   "·": { look: "·", style: "left", says: "not worth a trial" },
 };
