@@ -254,7 +254,7 @@ func FuzzTell(f *testing.F) {
 		for _, r := range properties.Judge(h).Results {
 			for _, v := range r.Violations {
 				s := Tell(h, r.Property, v)
-				if len(s.Sentences) < 2 || len(s.Steps) > stepsMost || !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) }) {
+				if len(s.Sentences) < 2 || len(s.Steps) > maxSteps || !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) }) {
 					t.Errorf("%+v", s)
 				}
 			}

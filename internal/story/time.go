@@ -4,11 +4,11 @@ import (
 	"maps"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
 )
 
-// What a trial spends its time on.
+// The activities on which a trial spends its time. These texts are keys in the JSON result, so they must not change.
 const (
 	Starts   = "processes that start"
 	Outages  = "faults that last"
@@ -17,43 +17,43 @@ const (
 	Readings = "the last reading of the ledgers"
 )
 
-// Time tells how long a trial spent on what.
-func Time(h []properties.Event) map[string]time.Duration {
-	spent, otherwise := map[string]time.Duration{}, Orders
-	starting, inForce := map[string]bool{}, map[int]bool{}
-	tellsReady := map[string]bool{} // the start of any other instance ends with its first connection
+// Time returns how long a trial spent on each activity.
+func Time(h []history.Event) map[string]time.Duration {
+	spent, phase := map[string]time.Duration{}, Orders
+	starting, activeFaults := map[string]bool{}, map[int]bool{}
+	reportsReady := map[string]bool{} // any other instance counts as started when it first connects
 	for _, e := range h {
-		if e.Process != nil && e.Process.What == "ready" {
-			tellsReady[e.Process.Instance] = true
+		if e.Process != nil && e.Process.What == history.ProcessReady {
+			reportsReady[e.Process.Instance] = true
 		}
 	}
 	var last time.Duration
 	for _, e := range h {
-		on := otherwise
+		activity := phase
 		if len(starting) > 0 {
-			on = Starts
-		} else if len(inForce) > 0 {
-			on = Outages
+			activity = Starts
+		} else if len(activeFaults) > 0 {
+			activity = Outages
 		}
-		spent[on], last = spent[on]+max(0, e.At-last), max(last, e.At)
+		spent[activity], last = spent[activity]+max(0, e.At-last), max(last, e.At)
 		switch {
-		case e.Process != nil && e.Process.What == "started":
+		case e.Process != nil && e.Process.What == history.ProcessStarted:
 			starting[e.Process.Instance] = true
-		case e.Answer != nil: // a second app may not connect before it is asked
-			maps.DeleteFunc(starting, func(instance string, _ bool) bool { return history.RoleOf(instance) == "app" })
-		case e.Process != nil && e.Process.What == "ready":
+		case e.Answer != nil: // a second replica of the app may connect only when it gets a call
+			maps.DeleteFunc(starting, func(instance string, _ bool) bool { return history.TypedRoleOf(instance) == faults.App })
+		case e.Process != nil && e.Process.What == history.ProcessReady:
 			delete(starting, e.Process.Instance)
-		case e.Wire != nil && !tellsReady[history.InstanceOf(e.Wire.Link)]:
+		case e.Wire != nil && !reportsReady[history.InstanceOf(e.Wire.Link)]:
 			delete(starting, history.InstanceOf(e.Wire.Link))
-		case e.Fault != nil && e.Fault.What == "fired":
-			inForce[e.Fault.Index], otherwise = true, Recovery
+		case e.Fault != nil && e.Fault.What == history.FaultFired:
+			activeFaults[e.Fault.Index], phase = true, Recovery
 		case e.Fault != nil:
-			delete(inForce, e.Fault.Index)
-		case e.Kind == properties.KindSegment:
-			otherwise = Orders
+			delete(activeFaults, e.Fault.Index)
+		case e.Kind == history.KindSegment:
+			phase = Orders
 			clear(starting)
 		case e.Drain != nil:
-			otherwise = Readings
+			phase = Readings
 			clear(starting)
 		}
 	}

@@ -1,0 +1,141 @@
+package story
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// transactionAborted is PostgreSQL's error code for a statement in a transaction that has already failed.
+const transactionAborted = "25P02"
+
+// commitAction describes a transaction from the server's log.
+func (d diagram) commitAction(c history.Transaction) action {
+	var orders []string
+	for _, r := range c.Rows {
+		orders = append(orders, r.Orders...)
+	}
+	slices.Sort(orders)
+	effect, relevant := "committed "+history.ChangesOf(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.t.order)
+	if name := consumerOf(c); name != "" {
+		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
+	}
+	if c.By.CommitsPrepared() {
+		effect += " by COMMIT PREPARED" // another process may have written the rows
+	}
+	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.TypedRole()), To: string(faults.Postgres), Text: effect}, effect, relevant}
+	if !c.By.Heard() {
+		a.Text += replyLost
+	}
+	return a
+}
+
+func inParentheses(orders []string) string {
+	if len(orders) == 0 {
+		return ""
+	}
+	return " (" + firstLine(strings.Join(orders, ", ")) + ")"
+}
+
+// exchangeAction describes an exchange. It is worth showing if it had an effect or went wrong.
+func (d diagram) exchangeAction(x exchange) (a action, show bool) {
+	name, sent := d.consumer.name, string(x.sentLabel)
+	forOtherConsumer := name != "" && x.sent.Consumer != name && slices.Contains(d.t.view.Trial.Consumers, x.sent.Consumer)
+	a.effect, a.relevant = d.effectOf(x), x.names(d.t.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
+	a.Step = Step{At: x.at, Who: x.Instance(), From: string(x.TypedRole()), To: string(x.TypedServer()), Text: cmp.Or(a.effect, "sent "+strconv.Quote(sent))}
+	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sent.What == history.WirePush {
+		a.From, a.To = a.To, a.From
+	}
+	switch {
+	case d.isNoise(x):
+		return a, false
+	case x.Arrival() == nil:
+		a.Text, a.Mark, a.effect = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
+	case x.Refused():
+		a.Text, a.effect = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
+	case x.Answer != nil && !x.Heard():
+		a.Text += replyLost
+	default:
+		return a, a.effect != ""
+	}
+	return a, true
+}
+
+// isNoise reports whether an exchange explains nothing, even if it failed.
+func (d diagram) isNoise(x exchange) bool {
+	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAborted)
+	joinsGroup := x.Heard() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
+	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
+}
+
+// abortsOtherOrder reports whether the exchange belongs to an app that was last asked to roll back another order.
+// An app may do that by causing an error.
+func (d diagram) abortsOtherOrder(x exchange) (aborts bool) {
+	for _, e := range d.t.view.Calls {
+		if e.At <= x.at && e.Call.Instance == x.Instance() {
+			aborts = e.Call.Op == history.OpAbort && e.Call.Order != d.t.order
+		}
+	}
+	return aborts && x.TypedServer() == faults.Postgres
+}
+
+// effectOf says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
+func (d diagram) effectOf(x exchange) string {
+	t, consumers := d.t, d.t.view.Trial.Consumers
+	orders := firstLine(strings.Join(x.orders(), ", "))
+	switch l := x.finalLabel; {
+	case orders != "" && l == label.Publish && x.sent.Batch != nil:
+		return "added " + orders + " to a batch"
+	case orders != "" && l == label.Publish && x.sent.Transaction != "":
+		return "added " + orders + " to a transaction of the broker"
+	case l == label.TxCommit && !t.exchanges.any(func(y exchange) bool {
+		return y.Conn == x.Conn && (y.sentLabel == label.Publish || y.sentLabel == label.Ack) && y.at <= x.at
+	}):
+		return "committed an empty transaction of the broker"
+	case l == label.TxCommit:
+		return "committed a transaction of the broker"
+	case strings.HasPrefix(string(l), string(label.PrepareTransaction)):
+		return "prepared a transaction"
+	case strings.HasPrefix(string(l), string(label.RollbackPrepared)):
+		return "rolled back a prepared transaction"
+	case orders != "" && l == label.Publish:
+		return "published " + orders
+	case l == label.Publish && x.Answer != nil && !x.Heard():
+		return "published a message of no order"
+	case orders != "" && l == label.XLogData:
+		return "read " + orders + " from its slot"
+	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sent.Consumer):
+		return "received " + orders + " as " + x.sent.Consumer
+	case orders != "" && l == label.Deliver:
+		return "received " + orders
+	case len(consumers) > 1 && d.consumer.isAck(x, d.consumer.deliveries):
+		return "acknowledged " + t.order + " as " + d.consumer.name
+	case d.consumer.mayBeAck(x):
+		return "acknowledged " + t.order
+	case l == "select pg_drop_replication_slot()", l == "drop_replication_slot":
+		return "dropped a replication slot"
+	case l == label.Nack && x.ArrivedFrom(faults.Consumer):
+		return "rejected a message"
+	case l == startReplication && len(t.faults) > 0 && x.at > t.faults[0].At:
+		return "began to read its slot anew"
+	case l == label.RollbackTo:
+		return "rolled back to a savepoint"
+	case l == label.Status:
+		return "confirmed a position on its slot"
+	case l.CreatesSlot():
+		return "made a replication slot"
+	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && t.exchanges.undoesWork(x) || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
+		return "rolled back"
+	case x.insertsNothing():
+		return "added no row by " + x.sent.Label
+	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.Idle():
+		return "committed"
+	}
+	return ""
+}

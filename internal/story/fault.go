@@ -1,0 +1,50 @@
+package story
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// describeFault says what a fault did to its instance, as the predicate of a sentence.
+// A kind of fault that has no wording here is described by its name.
+func describeFault(f *history.Fault) string {
+	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker", "": "its servers"}[history.TypedServerOf(f.On)]
+	plan := parseFault(f)
+	switch faults.Kind(f.Do) {
+	case faults.Kill:
+		switch {
+		case plan.Later > 0:
+			return fmt.Sprintf("was kept waiting, and killed %v later", plan.Later)
+		case plan.Then.Restart == faults.BackendsLinger:
+			return "was killed (Postgres kept its sessions and locks for a while)"
+		}
+		return "was killed"
+	case faults.Cut:
+		if plan.For > 0 {
+			server += " for " + plan.For.String()
+		}
+		return "was cut off from " + server
+	case faults.Silence:
+		return "had its connections to " + server + " fall silent"
+	case faults.Pause:
+		return "was paused"
+	case faults.Stop:
+		return "was told to stop"
+	case faults.Hang, faults.Hold, "":
+		return "was kept waiting for " + server
+	}
+	return fmt.Sprintf("was hit by the fault %q", f.Do)
+}
+
+// parseFault returns the fault as the scenario planned it. It returns the zero value if the text is from another release and cannot be read.
+func parseFault(f *history.Fault) faults.Fault {
+	plan, _ := faults.ParseFault(f.Text)
+	return plan
+}
+
+// endsProcess reports whether the instance has to be restarted after the fault.
+func endsProcess(f *history.Fault) bool {
+	return faults.Kind(f.Do) == faults.Kill || faults.Kind(f.Do) == faults.Stop
+}

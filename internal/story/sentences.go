@@ -1,0 +1,144 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// narrator writes the three sentences of a story.
+type narrator struct {
+	t      *trace
+	checks checks
+	// summary is the checker's own sentence about the violation.
+	summary string
+}
+
+// orderSentence says whether and when the order was committed.
+func (n narrator) orderSentence() string {
+	t := n.t
+	committed, answer := t.ledgers.committed[t.order], t.view.Answer(t.order)
+	switch {
+	case t.order == "":
+		return ""
+	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
+		c := t.orderCommits[0]
+		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.By.Instance(), history.ChangesOf(c.Commit), timestamp(c.At))
+	case !committed && answer != nil && answer.Answer.Outcome == history.Failed && firstLine(answer.Answer.Error) != "":
+		return fmt.Sprintf("%s was never committed (the app's answer: %s).", t.order, firstLine(answer.Answer.Error))
+	case !committed:
+		return t.order + " was never committed."
+	case len(t.orderCommits) > 0:
+		return fmt.Sprintf("%s was committed at %s (%s).", t.order, timestamp(t.orderCommit.At), history.ChangesOf(t.orderCommit.Commit))
+	}
+	return t.order + " was committed."
+}
+
+// faultSentence describes the first fault that may have harmed the order, and what its instance did last before it.
+func (n narrator) faultSentence(actions, processActions []action) string {
+	t := n.t
+	if len(t.faults) == 0 {
+		return n.noFaultSentence(processActions)
+	}
+	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.Fired[0]
+	who, lastEffect := history.InstanceOf(first.Fault.On), ""
+	for _, a := range actions {
+		if a.Who == who && a.effect != "" && a.At <= first.At {
+			if lastEffect = ", after it had " + a.effect; strings.HasSuffix(a.Text, replyLost) && faults.Kind(first.Fault.Do) != faults.Kill {
+				lastEffect += " and before it heard so"
+			}
+		}
+	}
+	opening := "At"
+	if t.ledgers.committed[t.order] && first.At < t.orderCommit.At {
+		opening = "Before that, at"
+	}
+	text := fmt.Sprintf("%s %s %s %s%s", opening, timestamp(first.At), who, describeFault(first.Fault), lastEffect)
+	if last != first {
+		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), history.InstanceOf(last.Fault.On), describeFault(last.Fault))
+	}
+	if earliest.At < min(first.At, t.calledAt) {
+		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), history.InstanceOf(earliest.Fault.On), describeFault(earliest.Fault))
+	}
+	return text + "."
+}
+
+// noFaultSentence says what else happened in a trial in which no fault harmed the order.
+func (n narrator) noFaultSentence(processActions []action) string {
+	t, text := n.t, "Nothing crashed and no connection broke"
+	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == backlogText }); i >= 0 {
+		text = "No fault struck, but " + processActions[i].Who + " " + processActions[i].Text
+	}
+	if other := t.overtakingOrder(); other != "" {
+		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
+	}
+	if len(t.view.Trial.Faults) > 0 && len(t.view.Fired) == 0 {
+		text += "; the planned fault never struck, so a timeout or a race of the target's own is enough"
+	}
+	return text + "."
+}
+
+// outcomeSentence says what is wrong at the end of the trial.
+func (n narrator) outcomeSentence() string {
+	t, publisher, consumer := n.t, n.checks.publisher, n.checks.consumer
+	lost := t.property == properties.NoLostEvent
+	switch {
+	case lost && publisher.inCrashLoop():
+		return fmt.Sprintf("From then on %s exited after every start, and %s's event never came.", t.drain.Looping, t.order)
+	case consumer.inCrashLoop():
+		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, n.summary)
+	case lost && publisher.droppedAsDuplicate():
+		return fmt.Sprintf("%s's event was published, and the broker dropped it as a repeat of another.", t.order)
+	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
+		return n.lossSentence()
+	case t.property == properties.NoGhostEvent:
+		return t.order + "'s event is in the broker's log all the same."
+	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
+		applied := "has no effect of it"
+		if consumer.effects > 0 {
+			applied = "applied it " + howOften(consumer.effects)
+		}
+		return fmt.Sprintf("The consumer %s was given the event %s and %s.", consumer.name, howOften(len(consumer.deliveries)), applied)
+	}
+	return "In the end " + n.summary + "."
+}
+
+// lossSentence says how long the harness waited for a lost event, and what the outbox held then.
+func (n narrator) lossSentence() string {
+	t, text := n.t, n.t.order+"'s event never came"
+	if t.ledgers.hasEvent(t.order) {
+		text = "Not all of " + t.order + "'s events came"
+	}
+	text += fmt.Sprintf(", in %v with everything up", t.drain.Time.Round(100*time.Millisecond))
+	if t.drain.Polls > 1 && !t.exchanges.usesReplication() {
+		text += fmt.Sprintf(" and %d polls that found nothing new", t.drain.Polls)
+	}
+	if t.ledgers.nothingPending() {
+		text += "; nothing is pending"
+	} else if t.ledgers.pending != nil {
+		text += fmt.Sprintf("; pending is still %d", *t.ledgers.pending)
+	}
+	return text + "."
+}
+
+func howOften(n int) string {
+	return cmp.Or(map[int]string{1: "once", 2: "twice"}[n], fmt.Sprintf("%d times", n))
+}
+
+func timestamp(at time.Duration) string { return fmt.Sprintf("+%d ms", at.Milliseconds()) }
+
+// firstLine shortens a text from a target or a server to the start of its first line.
+func firstLine(text string) string {
+	const maxBytes = 120
+	text, _, _ = strings.Cut(text, "\n")
+	if len(text) > maxBytes {
+		return strings.ToValidUTF8(text[:maxBytes], "") + "..."
+	}
+	return text
+}
