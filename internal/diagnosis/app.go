@@ -1,230 +1,158 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// app: it starts and is ready.
-func (x *sight) app() Step {
-	if len(x.m.App.SQL) > 0 {
-		return x.running(targets.RoleApp, "the harness's own app, for app.sql")
+// minRepeats is how often the same thing must go wrong before a running trial is given up.
+// One failure may be a timeout on a busy machine.
+const minRepeats = 3
+
+func (o *observation) checkApp() Step {
+	if len(o.manifest.App.SQL) > 0 {
+		return o.checkRunning(faults.App, "the harness's own app, for app.sql")
 	}
-	return x.running(targets.RoleApp)
+	return o.checkRunning(faults.App)
 }
 
-// running tells of the instances of a role that they run and are ready.
-func (x *sight) running(role string, also ...string) Step {
-	names := x.instances(role)
-	if len(names) == 0 {
+// checkRunning checks that all instances of a role run and are ready.
+func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
+	lives := map[string]history.Life{}
+	for _, life := range o.view.Lives {
+		if history.TypedRoleOf(life.Instance) == role && lives[life.Instance].Ready == nil {
+			lives[life.Instance] = life
+		}
+	}
+	if len(lives) == 0 {
 		return Step{State: NotTried}
 	}
+	// A refused order does not show that the app runs, because a dead app also refuses.
+	accepted := o.answer != nil && (o.answer.Answer.Outcome == history.OK || o.answer.Answer.Accepted)
 	var texts []string
-	for _, name := range names {
-		l := x.lives[name]
-		ready := x.m.Process(role).Ready
-		switch {
-		case l.isUp:
-			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, round(l.ready-l.started)))
-		case ready != (targets.Ready{}), !x.facts.Whole && !x.answered():
-			return Step{State: NotTried} // without a ready rule it may yet end at once
+	for _, name := range slices.Sorted(maps.Keys(lives)) {
+		switch life := lives[name]; {
+		case life.Ready != nil:
+			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, shortDuration(life.Ready.At-life.Started.At)))
+		case o.hasReadyRule(role), !o.facts.Whole && !accepted: // a process without a ready rule may still exit at once
+			return Step{State: NotTried}
 		default:
 			texts = append(texts, name+" runs")
 		}
 	}
-	return fine(strings.Join(append(texts, also...), ", "))
+	return okStep(strings.Join(append(texts, notes...), ", "))
 }
 
-// answered reports whether the app took the order. A refusal does not show that it runs:
-// nobody may be there to answer.
-func (x *sight) answered() bool {
-	return x.reply != nil && (x.reply.Answer.Outcome == properties.OK || x.reply.Answer.Accepted)
+func (o *observation) hasReadyRule(role faults.Role) bool {
+	return o.manifest.Process(string(role)).Ready != targets.Ready{}
 }
 
-// placed: one order is answered ok, or taken to be committed later.
-func (x *sight) placed() Step {
-	if x.call == nil || x.reply == nil {
+// checkOrder checks that the app answered the order with ok, or accepted it for a later commit.
+func (o *observation) checkOrder() Step {
+	if o.call == nil || o.answer == nil {
 		return Step{State: NotTried}
 	}
-	a := x.reply.Answer
-	took := round(x.reply.At - x.call.At)
+	a, took, log := o.answer.Answer, shortDuration(o.answer.At-o.call.At), o.facts.logEvidence(faults.App)
 	switch {
-	case a.Outcome == properties.OK && a.Accepted:
-		return fine(fmt.Sprintf("the app took %s (HTTP 202), and it was committed after %s", x.order, took))
-	case a.Outcome == properties.OK:
-		return fine(fmt.Sprintf("%s was answered ok after %s", x.order, took))
+	case a.Outcome == history.OK && a.Accepted:
+		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202), and it was committed after %s", o.order, took))
+	case a.Outcome == history.OK:
+		return okStep(fmt.Sprintf("%s was answered ok after %s", o.order, took))
 	case a.Accepted:
-		return fine(fmt.Sprintf("the app took %s (HTTP 202)", x.order))
-	case a.Outcome == properties.Failed:
-		return x.wrong(fmt.Sprintf("the app refused %s: %s", x.order, bounded(a.Error)), x.mendOrder(a.Error), x.logOf(targets.RoleApp)...).certainly(x.refusesAll())
+		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202)", o.order))
+	case a.Outcome == history.Failed:
+		return o.facts.wrongStep(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixRefusal(a.Error), log...).certainIf(refusesEveryOrder(o.view))
 	}
-	return x.wrong(fmt.Sprintf("nobody knows what became of %s: %s", x.order, bounded(a.Error)), "see in its log why the app does not answer", x.logOf(targets.RoleApp)...)
+	return o.facts.wrongStep(fmt.Sprintf("the outcome of %s is unknown: %s", o.order, truncate(a.Error)), "read the app's log to see why it does not answer", log...)
 }
 
-func (x *sight) mendOrder(said string) string {
+func (o *observation) fixRefusal(appError string) string {
 	switch {
-	case x.unconnected(targets.RoleApp, postgres) && strings.Contains(strings.ToLower(said), "connect"):
-		return "have the app connect to the address that it is given: " + address(postgres)
-	case len(x.m.App.SQL) > 0:
-		return "correct that statement of app.sql: all of them run in one transaction, in the database that the schema made"
-	case x.m.App.Stdio:
-		return `the app answered {"ok":false} to the request to place it: see its error and its log; docs/stdio.md says what it is asked`
+	case o.traffic.between(faults.App, faults.Postgres).isSilent() && strings.Contains(strings.ToLower(appError), "connect"):
+		return fixAddress(faults.App, faults.Postgres)
+	case len(o.manifest.App.SQL) > 0:
+		return "correct that statement of app.sql: all statements run in one transaction, in the database that the schema created"
+	case o.manifest.App.Stdio:
+		return `the app answered {"ok":false} to the request to place the order: read its error and its log; docs/stdio.md describes the request`
 	}
-	return "correct the request in app.place, or what the app makes of it"
+	return "correct the request in app.place, or how the app handles it"
 }
 
-// committed: the order is in the committed query.
-func (x *sight) committed() Step {
-	if !x.readRows {
+// refusesEveryOrder reports whether the app has refused several orders and accepted none.
+func refusesEveryOrder(v *history.View) bool {
+	refused := 0
+	for _, order := range v.Trial.Orders {
+		if e := v.Answer(order); e != nil && e.Answer.Outcome != history.Failed {
+			return false
+		} else if e != nil {
+			refused++
+		}
+	}
+	return refused >= minRepeats
+}
+
+// checkCommitted checks that the committed query returns the order.
+func (o *observation) checkCommitted() Step {
+	if !o.ledgers.rowsRead {
 		return Step{State: NotTried}
 	}
-	for _, row := range x.rows {
-		if row.Order != x.order {
-			continue
+	for _, row := range o.ledgers.rows {
+		if row.Order == o.order && row.ID == "" {
+			return okStep("the query returns " + o.order)
+		} else if row.Order == o.order {
+			return okStep(fmt.Sprintf("the query returns %s, and its row's own id is %s", o.order, truncate(row.ID)))
 		}
-		if row.ID == "" {
-			return fine(x.order + " is in it")
-		}
-		return fine(fmt.Sprintf("%s is in it, and its row's own id is %s", x.order, bounded(row.ID)))
 	}
-	what, mend := x.whyNotCommitted()
-	return x.wrong(what, mend, append(x.rowsShown(), x.carriedShown(targets.RoleApp, postgres)...)...).certainly(x.committedMeanwhile())
+	why, fix := o.whyNotCommitted()
+	evidence := append(o.ledgers.rowEvidence(o.manifest.Committed), o.traffic.evidence(faults.App, faults.Postgres)...)
+	return o.facts.wrongStep(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).certainIf(o.committedBeforeAnswer())
 }
 
-// whyNotCommitted looks for what is wrong where the app answered ok and its order
-// is not found.
-func (x *sight) whyNotCommitted() (what, mend string) {
-	l := x.to(targets.RoleApp, postgres)
-	what = fmt.Sprintf("the app answered ok, and committed does not show %s", x.order)
-	switch {
-	case l.opaque:
-		return what + ": the app's connection to Postgres cannot be read", mendOpaque
-	case l.carried == 0:
-		return what + ": nothing passed between the app and its proxy to Postgres, so that it writes into another database, or nowhere",
-			"have the app connect to the address that it is given: " + address(postgres)
-	case l.ended == 0 && len(l.writes) == 0:
-		return what + ": the app asked Postgres, and wrote nothing",
-			"see whether the app commits before it answers; one that commits later answers with HTTP 202"
-	case l.ended == 0:
-		return what + ": the app wrote, and its transaction was not committed", "commit before the answer; one that commits later answers with HTTP 202"
+func (o *observation) whyNotCommitted() (why, fix string) {
+	const commitFirst = "commit before the app answers; an app that commits later must answer with HTTP 202"
+	const readOrders = "make committed read the table that holds the orders"
+	switch db, table := o.traffic.between(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
+	case db.unreadable:
+		return "the app's connection to Postgres cannot be read", fixUnreadable
+	case !db.used:
+		return "nothing passed between the app and its proxy to Postgres, so the app writes to another database or to none", fixAddress(faults.App, faults.Postgres)
+	case !db.committed && !db.wrote:
+		return "the app talked to Postgres and wrote nothing", commitFirst
+	case !db.committed:
+		return "the app wrote, but its transaction was not committed", commitFirst
+	case len(o.ledgers.rows) > 0:
+		return fmt.Sprintf("it returns %s, and none names %s", plural(len(o.ledgers.rows), "row"), o.order),
+			fmt.Sprintf("the first column must hold the order that app.place or app.sql sent: %s, or its UUID %s, or a text that contains one of them", o.order, manifest.UUID(o.order))
+	case table != "" && len(db.writtenTables) > 0 && !slices.Contains(db.writtenTables, table):
+		return fmt.Sprintf("it reads the table %s, and the app wrote into %s", table, db.tablesText()), readOrders
+	default:
+		return "it returns no row, and the app wrote into " + db.tablesText(), readOrders + ", and check what its WHERE excludes"
 	}
-	wrote := tables(l.writes)
-	reads := x.trial.OrderTable
-	switch {
-	case len(x.rows) > 0:
-		return what + fmt.Sprintf(": it returns %s, and none names %s", counted(len(x.rows), "row"), x.order),
-			fmt.Sprintf("the first column has to be the one that keeps what app.place, or app.sql, sent as the order: %s, or its UUID %s, or a text with one of them", x.order, manifest.UUID(x.order))
-	case reads != "" && len(wrote) > 0 && !slices.Contains(wrote, reads):
-		return what + fmt.Sprintf(": it reads the table %s, and the app wrote into %s", reads, strings.Join(wrote, ", ")),
-			"have committed read the table that keeps the orders"
-	}
-	return what + fmt.Sprintf(": it returns no row, and the app wrote into %s", orNothing(wrote)),
-		"have committed read the table that keeps the orders, and see what its WHERE leaves out"
 }
 
-// pendingAsked: the pending query can be asked.
-func (x *sight) pendingAsked() Step {
-	switch {
-	case x.pending != nil:
-		return fine(fmt.Sprintf("it can be asked, and says %d", *x.pending))
-	case !x.facts.Whole || !x.readRows:
+// committedBeforeAnswer reports whether the app committed a transaction between the call and its answer, ok.
+// Then whatever the app wrote for the order is already visible.
+func (o *observation) committedBeforeAnswer() bool {
+	return o.call != nil && o.answer != nil && o.answer.Answer.Outcome == history.OK && slices.ContainsFunc(o.view.Events, func(e history.Event) bool {
+		return e.Seq > o.call.Seq && e.Seq < o.answer.Seq && e.Wire != nil && e.Wire.Ended == history.EndedCommit &&
+			history.Joins(e.Wire.Link, faults.App, faults.Postgres)
+	})
+}
+
+// checkPending checks that the pending query runs.
+func (o *observation) checkPending() Step {
+	switch pending := o.view.Latest(history.LedgerPending).Pending; {
+	case pending != nil:
+		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))
+	case !o.facts.Whole || !o.ledgers.rowsRead:
 		return Step{State: NotTried}
 	}
-	return fine("it can be asked")
+	return okStep("the query runs")
 }
-
-// rowsShown are the first rows that committed returned.
-func (x *sight) rowsShown() []string {
-	const most = 3
-	var lines []string
-	for _, row := range x.rows[:min(len(x.rows), most)] {
-		text := row.Order
-		if row.ID != "" {
-			text += " | " + row.ID
-		}
-		lines = append(lines, "committed returned: "+bounded(text))
-	}
-	if len(lines) == 0 && x.readRows {
-		lines = append(lines, "committed returned no row: "+bounded(x.m.Committed))
-	}
-	return lines
-}
-
-// carriedShown is what a role said to a server.
-func (x *sight) carriedShown(role, server string) []string {
-	l := x.to(role, server)
-	if len(l.labels) == 0 {
-		return nil
-	}
-	const most = 12
-	var texts []string
-	for _, label := range l.labels {
-		if n := l.counts[label]; n > 1 {
-			label += fmt.Sprintf(" (%d times)", n)
-		}
-		texts = append(texts, label)
-	}
-	if len(texts) > most {
-		texts = append(texts[:most], "...")
-	}
-	lines := []string{fmt.Sprintf("the %s's link to %s carried: %s", role, serverName(server), strings.Join(texts, ", "))}
-	for _, e := range l.errors[:min(len(l.errors), 3)] {
-		lines = append(lines, fmt.Sprintf("%s answered the %s with an error: %s", serverName(server), role, bounded(e)))
-	}
-	return lines
-}
-
-// tables are those that labels of writing statements name.
-func tables(labels []string) []string {
-	var list []string
-	for _, label := range labels {
-		verb, table, _ := strings.Cut(strings.TrimSuffix(label, " idle"), " ")
-		switch verb {
-		case "insert", "update", "delete", "merge", "copy":
-			if table != "" {
-				list = once(list, table)
-			}
-		}
-	}
-	return list
-}
-
-func orNothing(list []string) string {
-	return cmp.Or(strings.Join(list, ", "), "tables that its statements do not name")
-}
-
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// unconnected reports whether nothing of a role came to a server through a proxy.
-func (x *sight) unconnected(role, server string) bool {
-	l := x.to(role, server)
-	return l.carried == 0 && !l.opaque
-}
-
-func serverName(server string) string {
-	if server == postgres {
-		return "Postgres"
-	}
-	return "the broker"
-}
-
-// address says where a process finds the address of a server.
-func address(server string) string {
-	if server == postgres {
-		return "{{.Postgres.URL}} in the role's env or start, or the variable " + targets.EnvPostgresURL
-	}
-	return "{{.Broker.URL}} in the role's env or start, or the variable " + targets.EnvBrokerURL
-}
-
-const mendOpaque = "turn TLS off for the trial (sslmode=disable, and no tls:// for the broker): the proxies stand on loopback and have to read along"

@@ -6,8 +6,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// vain is a history in which the relay finds the event so often, and has never come to the broker.
-func vain(times int) func([]properties.Event, *Facts) []properties.Event {
+// neverAtBroker is a history in which the relay finds the event so often, and has never come to the broker.
+func neverAtBroker(times int) func([]properties.Event, *Facts) []properties.Event {
 	return func(h []properties.Event, f *Facts) []properties.Event {
 		h = without(noLog(h, f), onLink("relay.0/broker"))
 		b := &builder{events: h, conn: 100}
@@ -19,11 +19,11 @@ func vain(times int) func([]properties.Event, *Facts) []properties.Event {
 	}
 }
 
-// missing is a history in which RabbitMQ has no exchange for what the relay publishes, so often.
-func missing(times int) func([]properties.Event, *Facts) []properties.Event {
+// noExchange is a history in which RabbitMQ has no exchange for what the relay publishes, so often.
+func noExchange(times int) func([]properties.Event, *Facts) []properties.Event {
 	return func(h []properties.Event, f *Facts) []properties.Event {
 		h = without(noLog(h, f), func(e properties.Event) bool { return e.Wire != nil && e.Wire.Label == "publish" })
-		f.Manifest.Broker.Kind, f.Subjects, f.Published = rabbitMQ, nil, []Message{{Link: "relay.0/broker", Subject: "orders"}}
+		f.Manifest.Broker.Kind, f.Subjects, f.Published = "rabbitmq", nil, []Message{{Link: "relay.0/broker", Subject: "orders"}}
 		b := &builder{events: h, conn: 100}
 		b.open("consumer.0/broker").exchange("basic.consume", nil).open("relay.0/broker")
 		for range times {
@@ -46,8 +46,8 @@ func refused(h []properties.Event, orders ...string) []properties.Event {
 // A trial that goes on is given up only where nothing that may still come makes it right; each
 // mistake has a twin beside it that may yet be a slow machine, or the outbox itself.
 func TestCertain(t *testing.T) {
-	unread := ledgers(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order, l.Log[0].Unread = "", "no order" })
-	unfound := ledgers(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })
+	unread := withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order, l.Log[0].Unread = "", "no order" })
+	unfound := withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })
 	outside := func(body string, idle bool) func([]properties.Event, *Facts) []properties.Event {
 		return func(h []properties.Event, f *Facts) []properties.Event {
 			f.Idle, f.Published = idle, []Message{{Link: "relay.0/broker", Subject: "invoice.placed", Body: []byte(body)}}
@@ -79,10 +79,10 @@ func TestCertain(t *testing.T) {
 		{"the order's event elsewhere", outside(`{"order":"o1"}`, true), Event},
 		{"the order's event elsewhere, and it may come here, too", outside(`{"order":"o1"}`, false), ""},
 		{"something else elsewhere", outside(`{"alive":true}`, true), ""},
-		{"an exchange that is not there", missing(3), Event},
-		{"an exchange that is not there yet", missing(1), ""},
-		{"an event found again and again, and nobody at the broker", vain(3), Event},
-		{"an event found for the first time", vain(1), ""},
+		{"an exchange that is not there", noExchange(3), Event},
+		{"an exchange that is not there yet", noExchange(1), ""},
+		{"an event found again and again, and nobody at the broker", neverAtBroker(3), Event},
+		{"an event found for the first time", neverAtBroker(1), ""},
 		{"a relay that rests", func(h []properties.Event, f *Facts) []properties.Event {
 			f.Resting = true
 			return absent(h, f)
@@ -90,11 +90,11 @@ func TestCertain(t *testing.T) {
 		{"a relay that starts", absent, ""},
 		{"three orders refused", func(h []properties.Event, _ *Facts) []properties.Event { return refused(h, "o1", "o2", "o3") }, Order},
 		{"one order refused", func(h []properties.Event, _ *Facts) []properties.Event { return refused(h, "o1") }, ""},
-		{"an effect not seen yet", ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil }), ""},
-		{"effects of another consumer", idle(ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].Consumer = "Kitchen" })), Applied},
+		{"an effect not seen yet", withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil }), ""},
+		{"effects of another consumer", idle(withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].Consumer = "Kitchen" })), Applied},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h, f := calm()
+			h, f := faultFree()
 			step, certain := Certain(c.vary(h, &f), f)
 			if certain != (c.step != "") || certain && step.Name != c.step {
 				t.Errorf("certain is %v, of the step %s (%s); want %q", certain, step.Name, step.What, c.step)

@@ -5,68 +5,54 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
-// links: what every instance said passed its proxies and was read.
-func (x *sight) links() Step {
-	if !x.facts.Whole {
+// checkLinks checks that all traffic of every instance passed its proxies, and that they could read it.
+func (o *observation) checkLinks() Step {
+	if !o.facts.Whole {
 		return Step{State: NotTried}
 	}
-	if opaque := slices.DeleteFunc(x.linkNames(), func(name string) bool { return !x.on(name).opaque }); len(opaque) > 0 {
-		return x.wrong(strings.Join(opaque, ", ")+" could not be read: no fault can be placed there", mendOpaque).certainly(true)
+	if unreadable := slices.DeleteFunc(o.traffic.links(), func(link string) bool { return !o.traffic.on(link).unreadable }); len(unreadable) > 0 {
+		return o.facts.wrongStep(strings.Join(unreadable, ", ")+" could not be read: no fault can be injected there", fixUnreadable).certainIf(true)
 	}
-	for _, name := range x.linkNames() {
-		role, server := history.RoleOf(name), history.ServerOf(name)
-		if !x.expected(role, server) || x.on(name).carried > 0 {
-			continue
+	var used []string
+	for _, link := range o.traffic.links() {
+		switch role, server := history.TypedRoleOf(link), history.TypedServerOf(link); {
+		case o.traffic.on(link).used && o.view.HasRole(role):
+			used = append(used, link)
+		case o.mustConnect(role, server):
+			return o.unusedProxy(fmt.Sprintf("nothing passed on %s: %s", link, history.InstanceOf(link)), role, server)
 		}
-		return x.wrong(fmt.Sprintf("nothing passed on %s: %s uses another address%s", name, history.InstanceOf(name), x.past()),
-			fmt.Sprintf("have the %s connect to the address that it is given: %s", role, address(server))).certainly(x.comesNoMore(role, server))
 	}
-	for _, role := range []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer} {
-		for _, server := range []string{postgres, broker} {
-			if x.expected(role, server) && x.unconnected(role, server) {
-				return x.wrong(fmt.Sprintf("nothing passed between the %s and its proxy to %s: it uses another address%s", role, serverName(server), x.past()),
-					fmt.Sprintf("have the %s connect to the address that it is given: %s", role, address(server))).certainly(x.comesNoMore(role, server))
+	for _, role := range faults.Roles() {
+		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
+			if o.mustConnect(role, server) && o.traffic.between(role, server).isSilent() {
+				return o.unusedProxy(fmt.Sprintf("nothing passed between the %s and its proxy to %s: it", role, serverName(server)), role, server)
 			}
 		}
 	}
-	if len(x.bypassed) > 0 {
-		return x.wrong("past the proxies came "+strings.Join(x.bypassed, ", "),
-			fmt.Sprintf("see which of its processes uses an address of its own; have it use %s; and %s", address(postgres), address(broker))).certainly(true)
+	if note := o.ledgers.bypassNote(); note != "" {
+		return o.facts.wrongStep(strings.TrimPrefix(note, "; "),
+			fmt.Sprintf("find the process that uses an address of its own, and give it %s; and %s", addressOf(faults.Postgres), addressOf(faults.Broker))).certainIf(true)
 	}
-	// What the judgement asks of a run without faults, beside what the steps asked.
-	if reasons := properties.Earned(x.history); len(reasons) > 0 {
-		return x.wrong(reasons[0], "until this is seen no pass is earned", reasons[1:]...)
+	// The checker asks more of a fault-free run than the steps do.
+	if reasons := properties.Earned(o.view.Events); len(reasons) > 0 {
+		return o.facts.wrongStep(reasons[0], "fix this first: until then the target cannot earn a pass", reasons[1:]...)
 	}
-	var texts []string
-	for _, name := range x.linkNames() {
-		if x.on(name).carried > 0 && slices.Contains(x.trial.Roles, history.RoleOf(name)) {
-			texts = append(texts, name)
-		}
-	}
-	return fine(strings.Join(texts, ", ") + ": all of it was read")
+	return okStep(strings.Join(used, ", ") + ": all traffic was read")
 }
 
-// comesNoMore reports whether a role that was not seen at a server will not be: the trial is over,
-// or it is a relay that rests.
-func (x *sight) comesNoMore(role, server string) bool {
-	return !x.facts.goesOn || x.facts.Resting && role == relayRole(x.m) && server == postgres
+// unusedProxy reports that a role did not use its proxy to a server. That is certain if the trial
+// is over, or if a relay does almost nothing and has not reached Postgres.
+func (o *observation) unusedProxy(what string, role faults.Role, server faults.Server) Step {
+	return o.facts.wrongStep(what+" uses another address"+o.ledgers.bypassNote(), fixAddress(role, server)).
+		certainIf(!o.facts.stillRunning || o.facts.Resting && role == o.view.Publisher() && server == faults.Postgres)
 }
 
-// expected reports whether the role has to be seen at the server.
-func (x *sight) expected(role, server string) bool {
-	if !slices.Contains(x.trial.Roles, role) {
-		return false
-	}
-	switch role {
-	case targets.RoleApp:
-		return server == postgres || x.m.Relay.InApp
-	case targets.RoleConsumer:
-		return server == broker
-	}
-	return true
+// mustConnect reports whether the target has the role, and the role cannot do its job without the server.
+func (o *observation) mustConnect(role faults.Role, server faults.Server) bool {
+	return o.view.HasRole(role) && (role == o.view.Publisher() || role == faults.App && server == faults.Postgres || role == faults.Consumer && server == faults.Broker)
 }

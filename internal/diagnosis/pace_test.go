@@ -31,7 +31,7 @@ func TestPace(t *testing.T) {
 	}
 	p.Slowest, p.Starts["app"] = 3*time.Second, 8*time.Second
 	advice := strings.Join(p.Advice(targets.Manifest{Drain: targets.Drain{Seconds: 2}}), "\n")
-	for _, word := range []string{"polls every 1.9s", "the app takes 8s to start", "drain.seconds promises 2"} {
+	for _, word := range []string{"polls every 1.9s", "the app takes 8s to start", "drain.seconds is 2"} {
 		if !strings.Contains(advice, word) {
 			t.Errorf("nothing advises %q:\n%s", word, advice)
 		}
@@ -68,7 +68,7 @@ func TestPaceOfEvents(t *testing.T) {
 		b.exchange("publish", func(w *properties.Wire) { w.Order = order })
 		at(time.Duration(i)*time.Second + 400*time.Millisecond)
 	}
-	if got := eventsOf(b.events); !slices.Equal(got, []time.Duration{100 * time.Millisecond, 400 * time.Millisecond}) {
+	if got := publishDelays(b.events); !slices.Equal(got, []time.Duration{100 * time.Millisecond, 400 * time.Millisecond}) {
 		t.Errorf("the events took %v", got)
 	}
 	p := PaceOf([][]properties.Event{b.events}, targets.Manifest{})
@@ -95,7 +95,7 @@ func TestPaceOfOverlappingOrders(t *testing.T) {
 		b.exchange("publish", func(w *properties.Wire) { w.Order = order })
 		at(6100 * time.Millisecond)
 	}
-	if got := eventsOf(b.events); !slices.Equal(got, []time.Duration{100 * time.Millisecond, 100 * time.Millisecond}) {
+	if got := publishDelays(b.events); !slices.Equal(got, []time.Duration{100 * time.Millisecond, 100 * time.Millisecond}) {
 		t.Errorf("the events took %v", got)
 	}
 }
@@ -125,7 +125,7 @@ func TestReturn(t *testing.T) {
 		t.Errorf("it is %v, and the restart %v, want 3s and 800ms", got, restart)
 	}
 	m := targets.Manifest{Drain: targets.Drain{Seconds: 2}}
-	if advice := strings.Join((Pace{Return: 3 * time.Second, Restart: 800 * time.Millisecond}).Advice(m), "\n"); !strings.Contains(advice, "was out 2.2s after the next one had connected") {
+	if advice := strings.Join((Pace{Return: 3 * time.Second, Restart: 800 * time.Millisecond}).Advice(m), "\n"); !strings.Contains(advice, "was published 2.2s after the next relay had connected") {
 		t.Errorf("the advice is %q", advice)
 	}
 	if advice := (Pace{Return: 8 * time.Second, Restart: 7 * time.Second}).Advice(m); len(advice) > 0 {

@@ -5,156 +5,154 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// relay: it starts and is ready.
-func (x *sight) relay() Step {
-	if x.m.Relay.InApp {
-		return fine("it is a part of the app (relay: app)")
+func (o *observation) checkRelay() Step {
+	if o.manifest.Relay.InApp {
+		return okStep("the relay is a part of the app (relay: app)")
 	}
-	return x.running(targets.RoleRelay)
+	return o.checkRunning(faults.Relay)
 }
 
-// event: one is in the broker's log.
-func (x *sight) event() Step {
-	n := len(x.log) + x.other
+// checkEvent checks that the broker's log holds a message.
+func (o *observation) checkEvent() Step {
+	n := o.ledgers.messageCount()
 	if n == 0 {
-		return x.whyNoEvent()
+		role := o.view.Publisher()
+		return missingEvent{o, role, o.traffic.between(role, faults.Postgres), o.traffic.between(role, faults.Broker)}.explain()
 	}
-	text := "the log holds " + counted(messages(x.log)+x.other, "message")
-	if len(x.facts.Stored) > 0 {
-		text += " on " + strings.Join(subjects(x.facts.Stored), ", ")
+	text := "the log holds " + plural(n, "message")
+	if len(o.facts.Stored) > 0 {
+		text += " on " + strings.Join(subjectsOf(o.facts.Stored), ", ")
 	}
-	return fine(text)
+	return okStep(text)
 }
 
-// messages counts the messages of events, of which one message may hold several.
-func messages(log []properties.Message) int {
-	at := map[uint64]bool{}
-	for _, m := range log {
-		at[m.Position] = true
+func subjectsOf(messages []Message) (subjects []string) {
+	for _, m := range messages {
+		subjects = appendUnique(subjects, m.Subject)
 	}
-	return len(at)
+	return subjects
 }
 
-func subjects(list []Message) []string {
-	var names []string
-	for _, m := range list {
-		names = once(names, m.Subject)
-	}
-	return names
+// missingEvent explains why the broker's log is empty although an order was committed.
+type missingEvent struct {
+	o *observation
+	// role is the role that publishes. db and broker are its traffic to the two servers.
+	role       faults.Role
+	db, broker *linkSummary
 }
 
-// whyNoEvent looks for what is wrong where an order is committed and the log is
-// empty.
-func (x *sight) whyNoEvent() Step {
-	role := relayRole(x.m)
-	db, out := x.to(role, postgres), x.to(role, broker)
-	wrong := func(what, mend string) Step {
-		evidence := slices.Concat(x.carriedShown(role, postgres), x.carriedShown(role, broker), x.logOf(role))
-		return x.wrong("no event reached the broker's log: "+what, mend, evidence...)
+func (e missingEvent) wrongStep(why, fix string) Step {
+	evidence := slices.Concat(e.o.traffic.evidence(e.role, faults.Postgres), e.o.traffic.evidence(e.role, faults.Broker), e.o.facts.logEvidence(e.role))
+	return e.o.facts.wrongStep("no event reached the broker's log: "+why, fix, evidence...)
+}
+
+func (e missingEvent) explain() Step {
+	if len(e.o.facts.Published) > 0 {
+		return e.explainPublished()
 	}
-	theRelay := "the relay"
-	if x.m.Relay.InApp {
-		theRelay = "the app, which is the relay too,"
+	m, bypassed, resting := e.o.manifest, e.o.ledgers.bypassNote(), e.o.facts.Resting
+	relay, fixReady, fixLogin := "the relay", "", "read its log; the broker needs the user and the password from "+addressOf(faults.Broker)+
+		"; some clients do not read them from the URL, so pass {{.Broker.User}} and {{.Broker.Password}}"
+	if m.Relay.InApp {
+		relay = "the app, which is also the relay,"
 	}
-	if step, published := x.elsewhere(wrong); published {
-		return step
+	if !e.o.hasReadyRule(e.role) { // then the harness cannot know whether the relay has finished starting
+		fixReady = fmt.Sprintf("; if it first waits for something else, set %s.ready so that the harness knows when it is up", e.role)
 	}
-	vhost := ""
-	if x.m.Broker.Kind == rabbitMQ {
-		vhost = "; and its virtual host, {{.Stream}}, not /"
+	if brokers.Of(m.Broker.Kind).HasVirtualHosts {
+		fixLogin += "; the virtual host is {{.Stream}}, not /"
 	}
-	refused := wrong(theRelay+" connected to the broker, and could not make itself understood there",
-		"see its log; the broker wants the user and the password of "+address(broker)+", which some clients do not read from the URL: {{.Broker.User}}, {{.Broker.Password}}"+vhost)
+	rejected := e.wrongStep(relay+" connected to the broker, but the broker did not accept it", fixLogin)
 	switch {
-	case db.opaque || out.opaque:
-		return wrong(theRelay+" talks in a way that cannot be read", mendOpaque)
-	case slices.ContainsFunc(out.errors, refusedStream):
-		return wrong(theRelay+" was refused the stream that it makes", mendOwnStream)
-	case len(out.errors) > 0 && out.counts["publish"] == 0: // before Postgres: it may come to that later
-		return refused
-	case db.carried == 0 && out.carried == 0:
-		return wrong(fmt.Sprintf("%s was seen on neither of its proxies%s", theRelay, x.past()),
-			fmt.Sprintf("have it use the addresses that it is given: %s; and %s%s", address(postgres), address(broker), x.waits())).certainly(x.facts.Resting)
-	case db.carried == 0:
-		return wrong(fmt.Sprintf("nothing passed between %s and its proxy to Postgres, so that it reads another database, or none%s", theRelay, x.past()),
-			"have it connect to the address that it is given: "+address(postgres)+x.waits()).certainly(x.facts.Resting)
-	case out.opened == 0:
-		return wrong(theRelay+" talked to Postgres and never connected to the broker through its proxy"+x.past(),
-			"if it found the event, have it connect to the address that it is given: "+address(broker)+"; else see what its query leaves out").certainly(x.foundInVain())
-	case out.carried == 0:
-		return refused
+	case e.db.unreadable || e.broker.unreadable:
+		return e.wrongStep(relay+" sends traffic that the proxies cannot read", fixUnreadable)
+	case slices.ContainsFunc(e.broker.errors, isStreamOverlap):
+		return e.wrongStep(relay+" could not create its stream", fixOwnStream)
+	case len(e.broker.errors) > 0 && e.broker.counts[label.Publish] == 0: // checked first, because the relay may connect to Postgres only afterwards
+		return rejected
+	case !e.db.used && !e.broker.used:
+		return e.wrongStep(relay+" was seen on neither of its proxies"+bypassed,
+			fmt.Sprintf("connect the %s to the addresses that it is given: %s; and %s%s", e.role, addressOf(faults.Postgres), addressOf(faults.Broker), fixReady)).certainIf(resting)
+	case !e.db.used:
+		return e.wrongStep("nothing passed between "+relay+" and its proxy to Postgres, so it reads another database or none"+bypassed,
+			fixAddress(e.role, faults.Postgres)+fixReady).certainIf(resting)
+	case !e.broker.connected:
+		return e.wrongStep(relay+" talked to Postgres and never connected to the broker through its proxy"+bypassed,
+			"if it found the event, "+fixAddress(e.role, faults.Broker)+"; otherwise check what its query excludes").certainIf(e.pollsThatFoundRows() >= minRepeats)
+	case !e.broker.used:
+		return rejected
 	}
-	mend := fmt.Sprintf("see whether it looks at what the app writes (%s), and how often: an event is out within drain.seconds (%g s)",
-		orNothing(tables(x.to(targets.RoleApp, postgres).writes)), x.m.Drain.Seconds)
-	if x.m.Relay.Replicas > 1 && !x.m.Limits.Partitioned {
-		mend += fmt.Sprintf("; of its %d replicas one was started: if each has its own part of the events, write limits: {partitioned: true}", x.m.Relay.Replicas)
+	fix := fmt.Sprintf("check that it reads what the app writes (%s), and often enough: an event must be published within drain.seconds (%g s)",
+		e.o.traffic.between(faults.App, faults.Postgres).tablesText(), m.Drain.Seconds)
+	if m.Relay.Replicas > 1 && !m.Limits.Partitioned {
+		fix += fmt.Sprintf("; only one of its %d replicas was started: if each has its own part of the events, write limits: {partitioned: true}", m.Relay.Replicas)
 	}
-	step := wrong(theRelay+" talked to both servers and published nothing", mend)
-	step.Outbox = step.State == Wrong
-	return step
+	return e.wrongStep(relay+" talked to both servers and published nothing", fix).mayBeOutbox()
 }
 
-// waits is the mend for a relay that waits for something before it connects: without a ready
-// rule nobody knows.
-func (x *sight) waits() string {
-	if role := relayRole(x.m); x.m.Process(role).Ready == (targets.Ready{}) {
-		return fmt.Sprintf("; if it waits for something else first, have %s.ready say how it shows that it is up", role)
+// explainPublished says why the broker kept none of the messages that were published.
+func (e missingEvent) explainPublished() Step {
+	f := e.o.facts
+	fixTopics := func(noun, names string) string {
+		return fmt.Sprintf("publish to {{.Topic}} (the variable %s), or name the %s in the manifest: broker: {topics: [%s]}", targets.EnvTopic, noun, names)
 	}
-	return ""
+	misrouted := slices.DeleteFunc(slices.Clone(f.Published), func(m Message) bool { return len(f.Subjects) == 0 || matchesSubject(f.Subjects, m.Subject) })
+	if len(misrouted) > 0 {
+		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
+		// The mistake is certain if these messages name the order, and the relays are idle or send them again and again.
+		ofOrder := len(slices.DeleteFunc(misrouted, func(m Message) bool { return len(e.o.ruleAdvisor().orderRules(m)) == 0 }))
+		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, but the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
+			fixTopics("subjects", subjects)).certainIf(ofOrder >= minRepeats || ofOrder > 0 && f.Idle)
+	}
+	subjects, fix := quoteAll(subjectsOf(f.Published)), "check what the broker answered"
+	if n := e.missingExchangeErrors(); n > 0 {
+		return e.wrongStep("a message was published to "+subjects+", and there is no such exchange", fixTopics("exchanges", subjects)).certainIf(n >= minRepeats)
+	}
+	if brokers.Of(f.Manifest.Broker.Kind).HasExchanges {
+		fix = "bind a queue to the exchange, because RabbitMQ drops a message that no queue takes: name the queues that exist in production, broker: {queues: [...]}, or let the consumer declare and bind its own before the relay starts"
+	}
+	return e.wrongStep("a message was published to "+subjects+", and the broker did not keep it", fix)
 }
 
-// elsewhere tells of messages that went where the stream does not take them.
-func (x *sight) elsewhere(wrong func(what, mend string) Step) (Step, bool) {
-	var outside, inside []string
-	for _, m := range x.facts.Published {
-		if len(x.facts.Subjects) == 0 || takes(x.facts.Subjects, m.Subject) {
-			inside = once(inside, m.Subject)
-		} else {
-			outside = once(outside, m.Subject)
+// missingExchangeErrors counts the publishes that RabbitMQ refused because their exchange does not exist. A consumer may
+// create the exchange, so only publishes after all consumers subscribed count. It returns 0 if any publish got another answer.
+func (e missingEvent) missingExchangeErrors() (n int) {
+	subscribed := 0
+	for _, event := range e.o.view.Events {
+		switch w := event.Wire; {
+		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
+		case label.Of(w.Label) == label.BasicConsume && history.Joins(w.Link, faults.Consumer, faults.Broker):
+			subscribed++
+		case label.Of(w.Label) != label.Publish || !history.Joins(w.Link, e.role, faults.Broker):
+		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
+			return 0
+		case subscribed >= len(e.o.view.Trial.Consumers):
+			n++
 		}
 	}
-	switch {
-	case len(outside) > 0:
-		return wrong(fmt.Sprintf("%s was published to the subject %s, and the trial's stream takes %s", x.publishedBy(outside[0]), strings.Join(quoted(outside), ", "), strings.Join(quoted(x.facts.Subjects), ", ")),
-			fmt.Sprintf("publish to {{.Topic}} (the variable %s), or name the subjects in the manifest: broker: {topics: [%s]}", targets.EnvTopic, strings.Join(quoted(outside), ", "))).certainly(x.sentElsewhere()), true
-	case len(inside) > 0 && x.refusals() > 0:
-		return wrong(fmt.Sprintf("a message was published to %s, and there is no such exchange", strings.Join(quoted(inside), ", ")),
-			fmt.Sprintf("publish to {{.Topic}} (the variable %s), or name the exchanges in the manifest: broker: {topics: [%s]}", targets.EnvTopic, strings.Join(quoted(inside), ", "))).certainly(x.refusals() >= again), true
-	case len(inside) > 0:
-		mend := "see what the broker answered"
-		if x.m.Broker.Kind == rabbitMQ {
-			mend = "have a queue that takes it: RabbitMQ forgets a message that is bound for none; name those that are there in production, broker: {queues: [...]}, or have the consumer declare and bind its own before the relay starts"
-		}
-		return wrong(fmt.Sprintf("a message was published to %s, and the broker did not keep it", strings.Join(quoted(inside), ", ")), mend), true
-	}
-	return Step{}, false
+	return n
 }
 
-func (x *sight) publishedBy(subject string) string {
-	for _, m := range x.facts.Published {
-		if m.Subject == subject {
-			return "a message of " + history.InstanceOf(m.Link)
+// pollsThatFoundRows counts the relays' statements that returned rows of a table which the app wrote.
+func (e missingEvent) pollsThatFoundRows() (n int) {
+	tables := e.o.traffic.between(faults.App, faults.Postgres).writtenTables
+	for _, x := range e.o.view.Exchanges() {
+		if x.Heard() && x.Reply.Wire.Rows != 0 && history.Joins(x.Link, e.role, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
+			n++
 		}
 	}
-	return "a message"
+	return n
 }
 
-// past tells of connections that came past the proxies.
-func (x *sight) past() string {
-	if len(x.bypassed) == 0 {
-		return ""
-	}
-	return "; past the proxies came " + strings.Join(x.bypassed, ", ")
-}
-
-// takes reports whether a stream with these subjects takes a message; the wildcards
-// are those of NATS.
-func takes(patterns []string, subject string) bool {
+// matchesSubject reports whether a subject matches one of the patterns, which may have NATS wildcards.
+func matchesSubject(patterns []string, subject string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		want, got := strings.Split(pattern, "."), strings.Split(subject, ".")
 		for i, token := range want {
@@ -169,10 +167,18 @@ func takes(patterns []string, subject string) bool {
 	})
 }
 
-func quoted(list []string) []string {
-	var out []string
-	for _, text := range list {
-		out = append(out, fmt.Sprintf("%q", text))
+const fixOwnStream = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"
+
+// MendOwnStream returns the fix for a target that could not create its NATS stream, because the
+// harness's stream already has the same subjects. It returns "" if that did not happen.
+func MendOwnStream(h []history.Event) string {
+	if slices.ContainsFunc(h, func(e history.Event) bool { return e.Wire != nil && isStreamOverlap(e.Wire.Label+": "+e.Wire.Error) }) {
+		return fixOwnStream
 	}
-	return out
+	return ""
+}
+
+// isStreamOverlap reports whether an error is JetStream's code 10065: another stream has these subjects.
+func isStreamOverlap(err string) bool {
+	return strings.HasPrefix(err, "api stream.") && (strings.Contains(err, "10065") || strings.Contains(err, "subjects overlap"))
 }

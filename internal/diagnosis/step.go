@@ -1,185 +1,122 @@
+// Package diagnosis explains a fault-free trial step by step: how far the target got on the way from
+// an order to its first effect, what stopped it, and what to change. It also measures the target's pace.
+// The package does no I/O.
 package diagnosis
 
 import (
-	"time"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // The names of the steps, in their order.
 const (
-	Manifest   = "manifest"   // it can be read and makes sense
-	Servers    = "servers"    // what is installed, and which stack is used
+	Manifest   = "manifest"   // the manifest is readable and valid
+	Servers    = "servers"    // the servers are available
 	Build      = "build"      // the build commands succeed
-	Schema     = "schema"     // the template database is made
+	Schema     = "schema"     // the template database is created
 	App        = "app"        // the app starts and is ready
-	Order      = "order"      // one order is placed and answered
-	Committed  = "committed"  // it is seen in the committed query
-	Pending    = "pending"    // the pending query can be asked; where there is one
+	Order      = "order"      // the app accepts one order
+	Committed  = "committed"  // the committed query returns that order
+	Pending    = "pending"    // the pending query runs, if the manifest has one
 	Relay      = "relay"      // the relay starts and is ready
-	Event      = "event"      // one event is seen in the broker
-	Understood = "understood" // its order and its id are read from it
-	Applied    = "applied"    // one effect of each consumer is seen
-	Links      = "links"      // everything passed the proxies and was read
+	Event      = "event"      // an event reaches the broker
+	Understood = "understood" // the manifest's rules find the event's order and id
+	Applied    = "applied"    // each consumer applies the event
+	Links      = "links"      // all traffic passed the proxies, and they could read it
 )
 
-// Names are the steps of a target, in their order.
+// Names lists the steps that apply to a target, in their order.
 func Names(m targets.Manifest) []string {
-	names := []string{Manifest, Servers}
-	if len(m.Build) > 0 {
-		names = append(names, Build)
-	}
-	names = append(names, Schema, App, Order, Committed)
-	if m.Pending != "" {
-		names = append(names, Pending)
-	}
-	return append(names, Relay, Event, Understood, Applied, Links)
+	all := []string{Manifest, Servers, Build, Schema, App, Order, Committed, Pending, Relay, Event, Understood, Applied, Links}
+	return slices.DeleteFunc(all, func(name string) bool {
+		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == ""
+	})
 }
 
-// State is what became of a step.
+// State is the outcome of a step.
 type State string
 
-// The states.
+// The states of a step.
 const (
 	OK       State = "ok"
 	Wrong    State = "wrong"
 	NotTried State = "not tried"
 )
 
-// Step is one step and what became of it.
+// Step is one check of a target, with its outcome.
 type Step struct {
 	Name  string `json:"name"`
 	State State  `json:"state"`
-	// What says what was seen, Mend what to change where that was wrong.
+	// What describes the observation. If the step is wrong, Mend says how to fix it.
 	What string `json:"what,omitempty"`
 	Mend string `json:"mend,omitempty"`
-	// Evidence are lines to look at: rows, the beginning of a message, a log.
+	// Evidence holds lines that support What, such as rows, the start of a message, or a log.
 	Evidence []string `json:"evidence,omitempty"`
-	// Seen: what is wrong was seen in the history, and no error told it.
+	// Seen means that the problem was derived from the history, and no error reported it.
 	Seen bool `json:"-"`
-	// Outbox: it may be the outbox itself that is wrong, and not its manifest.
+	// Outbox means that the bug may be in the outbox itself, and not in its manifest.
 	Outbox bool `json:"-"`
-	// Certain: nothing that may still come makes it right. See [Certain].
+	// Certain means that the step stays wrong however long the trial goes on. See [Certain].
 	Certain bool `json:"-"`
 }
 
-// Failure is an error that tells its step itself.
-type Failure struct {
-	Step, What, Mend string
-	Evidence         []string
+func okStep(what string) Step { return Step{State: OK, What: what} }
+
+// certainIf marks a wrong step as certain if the condition holds.
+func (s Step) certainIf(condition bool) Step {
+	s.Certain = s.State == Wrong && condition
+	return s
 }
 
-// Message is a message of the broker.
-type Message = history.Sighting
-
-// Facts are what is known beside the history of a trial.
-type Facts struct {
-	// Manifest is the target's.
-	Manifest targets.Manifest
-	// Failures are the errors of the trial.
-	Failures []Failure
-	// Published are the first messages on links, Stored the first of the log.
-	Published, Stored []Message
-	// Subjects are what the trial's stream takes.
-	Subjects []string
-	// Logs are the ends of the instances' logs, by their names.
-	Logs map[string]string
-	// Whole: the trial has ended, and what was not seen until now is not there.
-	Whole bool
-	// Idle: the relays have done all that they found to do. Resting: they have not come to
-	// Postgres, and have done next to nothing for as long as an event may take.
-	Idle, Resting bool
-
-	// goesOn: the trial is taken for whole, and is not. See [Certain].
-	goesOn bool
+// mayBeOutbox marks a wrong step as a possible bug of the outbox.
+func (s Step) mayBeOutbox() Step {
+	s.Outbox = s.State == Wrong
+	return s
 }
 
-// Steps tells what became of each step from the app's start on, those before being
-// known without a history. After the first one that is wrong, or of which nothing is
-// known yet, no other is tried.
-func Steps(history []properties.Event, f Facts) []Step {
-	x := look(history, f)
-	judge := map[string]func() Step{
-		App: x.app, Order: x.placed, Committed: x.committed, Pending: x.pendingAsked, Relay: x.relay,
-		Event: x.event, Understood: x.understood, Applied: x.applied, Links: x.links,
+// Steps checks each step from the app's start on. The earlier steps need no history, so the caller checks them.
+// After the first step that is wrong or not yet decided, all others are [NotTried].
+func Steps(h []history.Event, f Facts) (steps []Step) {
+	o := observe(h, f)
+	checks := map[string]func() Step{
+		App: o.checkApp, Order: o.checkOrder, Committed: o.checkCommitted, Pending: o.checkPending, Relay: o.checkRelay,
+		Event: o.checkEvent, Understood: o.checkUnderstood, Applied: o.checkApplied, Links: o.checkLinks,
 	}
-	var steps []Step
 	stopped := false
 	for _, name := range Names(f.Manifest) {
-		do, ours := judge[name]
-		if !ours {
+		if checks[name] == nil {
 			continue
 		}
-		step, failed := x.failed(name)
+		step, failed := f.failureOf(name)
 		if stopped {
 			step = Step{State: NotTried}
 		} else if !failed {
-			step = do()
+			step = checks[name]()
 		}
-		stopped = stopped || step.State != OK
-		step.Name = name
+		step.Name, stopped = name, stopped || step.State != OK
 		steps = append(steps, step)
 	}
-	return x.caught(steps)
-}
-
-// caught lets an error of a later step stand where the steps before it were never
-// tried because of it.
-func (x *sight) caught(steps []Step) []Step {
-	if _, found := WrongOf(steps); found || !x.facts.Whole {
-		return steps
-	}
-	for i, s := range steps {
-		if f, found := x.failed(s.Name); found {
-			steps[i] = f
-			return steps
-		}
-	}
-	// What no step explains is not sound all the same.
-	for i, s := range steps {
-		if s.State == OK {
-			continue
-		}
-		steps[i] = x.wrong("the trial did not come so far, and nothing tells why", "run it again with --verbose")
-		steps[i].Name = s.Name
-		if len(x.facts.Failures) > 0 {
-			f := x.facts.Failures[0]
-			steps[i] = Step{Name: s.Name, State: Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence}
-		}
-		break
+	if _, found := WrongOf(steps); !found && f.Whole {
+		f.explainUntried(steps)
 	}
 	return steps
 }
 
-// failed is the step of a failure.
-func (x *sight) failed(name string) (Step, bool) {
-	for _, f := range x.facts.Failures {
-		if f.Step == name {
-			return Step{Name: name, State: Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence}, true
-		}
+// Certain checks a fault-free trial that is still running. It reports whether a step is wrong and will stay wrong.
+// For example, the outbox has drained, and no event at the broker has the field that the manifest names.
+// While an event may still arrive, or may be lost, nothing is certain.
+func Certain(h []history.Event, f Facts) (Step, bool) {
+	f.Whole, f.stillRunning = true, true
+	step, found := WrongOf(Steps(h, f))
+	return step, found && step.Certain
+}
+
+// WrongOf returns the first wrong step, if there is one.
+func WrongOf(steps []Step) (Step, bool) {
+	if i := slices.IndexFunc(steps, func(s Step) bool { return s.State == Wrong }); i >= 0 {
+		return steps[i], true
 	}
 	return Step{}, false
-}
-
-func fine(what string) Step { return Step{State: OK, What: what} }
-
-// wrong is for what a trial did not show: until it has ended nothing is known.
-func (x *sight) wrong(what, mend string, evidence ...string) Step {
-	if !x.facts.Whole {
-		return Step{State: NotTried}
-	}
-	return Step{State: Wrong, What: what, Mend: mend, Evidence: evidence, Seen: true}
-}
-
-// round makes a time short to read.
-func round(d time.Duration) string {
-	switch {
-	case d >= 10*time.Second:
-		return d.Round(time.Second).String()
-	case d >= time.Second:
-		return d.Round(100 * time.Millisecond).String()
-	}
-	return d.Round(time.Millisecond).String()
 }

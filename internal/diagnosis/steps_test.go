@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// calm is the history of a sound trial of one order, and the facts beside it.
-func calm() ([]properties.Event, Facts) {
+// faultFree returns the history and the facts of a correct trial with one order.
+func faultFree() ([]properties.Event, Facts) {
 	b := &builder{}
 	b.add(properties.Event{Kind: properties.KindTrial, Trial: &properties.Trial{
 		Version: properties.Version, Target: "mine", Orders: []string{"o1"}, Consumers: []string{"kitchen"},
@@ -116,7 +116,7 @@ func onLink(link string) func(properties.Event) bool {
 	return func(e properties.Event) bool { return e.Wire != nil && e.Wire.Link == link }
 }
 
-func ledgers(name string, change func(*properties.Ledger)) func([]properties.Event, *Facts) []properties.Event {
+func withLedger(name string, change func(*properties.Ledger)) func([]properties.Event, *Facts) []properties.Event {
 	return func(h []properties.Event, _ *Facts) []properties.Event {
 		for _, e := range h {
 			if e.Ledger != nil && e.Ledger.Name == name {
@@ -127,7 +127,7 @@ func ledgers(name string, change func(*properties.Ledger)) func([]properties.Eve
 	}
 }
 
-var noLog = ledgers(properties.LedgerLog, func(l *properties.Ledger) { l.Log = nil })
+var noLog = withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log = nil })
 
 var cases = []struct {
 	name string
@@ -149,7 +149,7 @@ var cases = []struct {
 		f.Failures = []Failure{{Step: "weather", What: "it rains"}}
 		return h[:2]
 	}, App, []string{"it rains"}},
-	{"a trial that ends before its time", func(h []properties.Event, _ *Facts) []properties.Event { return h[:2] }, App, []string{"did not come so far"}},
+	{"a trial that ends before its time", func(h []properties.Event, _ *Facts) []properties.Event { return h[:2] }, App, []string{"did not get this far"}},
 	{"an answer that is no", func(h []properties.Event, _ *Facts) []properties.Event {
 		for _, e := range h {
 			if e.Answer != nil {
@@ -165,25 +165,25 @@ var cases = []struct {
 			}
 		}
 		return h
-	}, Order, []string{"nobody knows what became of o1"}},
+	}, Order, []string{"the outcome of o1 is unknown"}},
 	{"an app that writes elsewhere", func(h []properties.Event, f *Facts) []properties.Event {
-		h = ledgers(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })(h, f)
+		h = withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })(h, f)
 		return without(h, onLink("app.0/postgres"))
 	}, Committed, []string{"nothing passed between the app and its proxy to Postgres", "{{.Postgres.URL}}"}},
 	{"an app that does not commit", func(h []properties.Event, f *Facts) []properties.Event {
-		h = ledgers(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })(h, f)
+		h = withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })(h, f)
 		return without(h, func(e properties.Event) bool { return e.Wire != nil && e.Wire.Label == "commit" })
 	}, Committed, []string{"its transaction was not committed", "HTTP 202"}},
-	{"rows that name no order", ledgers(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = []properties.Row{{Order: "17", ID: "o1"}} }),
+	{"rows that name no order", withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = []properties.Row{{Order: "17", ID: "o1"}} }),
 		Committed, []string{"returns 1 row, and none names o1", "committed returned: 17 | o1"}},
 	{"a relay that never connects", func(h []properties.Event, f *Facts) []properties.Event {
 		h = without(noLog(h, f), onLink("relay.0/postgres"))
 		return without(h, onLink("relay.0/broker"))
 	}, Event, []string{"seen on neither of its proxies", "{{.Postgres.URL}}", "{{.Broker.URL}}"}},
 	{"a relay past its proxy", func(h []properties.Event, f *Facts) []properties.Event {
-		h = ledgers(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "relay"`} })(h, f)
+		h = withLedger(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "relay"`} })(h, f)
 		return without(noLog(h, f), onLink("relay.0/postgres"))
-	}, Event, []string{"nothing passed between the relay and its proxy to Postgres", `past the proxies came a connection to Postgres by "relay"`}},
+	}, Event, []string{"nothing passed between the relay and its proxy to Postgres", `the proxies were bypassed by a connection to Postgres by "relay"`}},
 	{"a relay that has nothing to publish", func(h []properties.Event, f *Facts) []properties.Event {
 		for _, e := range noLog(h, f) {
 			if e.Wire != nil && e.Wire.Label == "publish" {
@@ -191,10 +191,10 @@ var cases = []struct {
 			}
 		}
 		return h
-	}, Event, []string{"talked to both servers and published nothing", "looks at what the app writes (orders)", "drain.seconds (2 s)"}},
+	}, Event, []string{"talked to both servers and published nothing", "reads what the app writes (orders)", "drain.seconds (2 s)"}},
 	{"a relay that is not let in", func(h []properties.Event, f *Facts) []properties.Event {
 		return without(noLog(h, f), func(e properties.Event) bool { return e.Wire != nil && e.Wire.Label == "publish" })
-	}, Event, []string{"connected to the broker, and could not make itself understood there", "{{.Broker.Password}}"}},
+	}, Event, []string{"connected to the broker, but the broker did not accept it", "{{.Broker.Password}}"}},
 	{"a relay in another virtual host", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Manifest.Broker.Kind = "rabbitmq"
 		h = without(noLog(h, f), onLink("relay.0/postgres"))
@@ -204,7 +204,7 @@ var cases = []struct {
 			}
 		}
 		return h
-	}, Event, []string{"connected to the broker, and could not make itself understood there", "{{.Stream}}, not /", "530"}},
+	}, Event, []string{"connected to the broker, but the broker did not accept it", "{{.Stream}}, not /", "530"}},
 	{"a relay that makes its own stream", func(h []properties.Event, f *Facts) []properties.Event {
 		for _, e := range noLog(h, f) {
 			if e.Wire != nil && e.Wire.Label == "publish" {
@@ -212,7 +212,7 @@ var cases = []struct {
 			}
 		}
 		return h
-	}, Event, []string{"was refused the stream that it makes", "broker: {stream: ORDERS"}},
+	}, Event, []string{"could not create its stream", "broker: {stream: ORDERS"}},
 	{"another subject", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Published = []Message{{Link: "relay.0/broker", Subject: "order.placed"}}
 		return noLog(h, f)
@@ -220,17 +220,17 @@ var cases = []struct {
 	{"an order under another name", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Manifest.Event.Order = "body:$.ref"
 		f.Stored[0].Body = []byte(`{"data":{"my order":"web-o1","n":17}}`)
-		return ledgers(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order, l.Log[0].Unread = "", "no order: looked for body:$.ref" })(h, f)
+		return withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order, l.Log[0].Unread = "", "no order: looked for body:$.ref" })(h, f)
 	}, Understood, []string{"looked for body:$.ref", `the order is at body:$.data["my order"] and at body:$.data.n`, "its body: {"}},
-	{"an event of another order", ledgers(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order = "c9" }),
+	{"an event of another order", withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order = "c9" }),
 		Understood, []string{`names the order "c9"`, "committed has o1 (its row's own id is 17)"}},
-	{"an event by the row's id", ledgers(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order = "17" }), "", nil},
-	{"an effect of another consumer", ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].Consumer = "Kitchen" }),
+	{"an event by the row's id", withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order = "17" }), "", nil},
+	{"an effect of another consumer", withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].Consumer = "Kitchen" }),
 		Applied, []string{`returns the consumer "Kitchen"`, `names "kitchen"`}},
-	{"an effect of another event", ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].EventID = "17" }),
-		Applied, []string{`the event id "17"`, `the log's is "e1"`, "header:Event-Id"}},
+	{"an effect of another event", withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied[0].EventID = "17" }),
+		Applied, []string{`the event id "17"`, `the broker's log has "e1"`, "header:Event-Id"}},
 	{"nothing delivered", func(h []properties.Event, f *Facts) []properties.Event {
-		h = ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f)
+		h = withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f)
 		for _, e := range h {
 			if e.Wire != nil && e.Wire.Label == "deliver" {
 				e.Wire.Label = "api consumer.create"
@@ -240,8 +240,8 @@ var cases = []struct {
 	}, Applied, []string{"no message was delivered to it", "{{.Stream}}"}},
 	{"the harness's own consumer is late", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Manifest.Consumer = nil
-		return ledgers(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f)
-	}, Applied, []string{"this is the harness's own consumer", "when the machine has more time"}},
+		return withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f)
+	}, Applied, []string{"this is the harness's own consumer", "when the machine is less busy"}},
 	{"a link that cannot be read", func(h []properties.Event, _ *Facts) []properties.Event {
 		for _, e := range h {
 			if e.Wire != nil && e.Wire.Link == "consumer.0/postgres" && e.Wire.What == properties.WireRequest {
@@ -250,14 +250,14 @@ var cases = []struct {
 		}
 		return h
 	}, Links, []string{"consumer.0/postgres could not be read", "turn TLS off"}},
-	{"a connection past the proxies", ledgers(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "x"`} }),
-		Links, []string{`past the proxies came a connection to Postgres by "x"`}},
+	{"a connection past the proxies", withLedger(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "x"`} }),
+		Links, []string{`the proxies were bypassed by a connection to Postgres by "x"`}},
 }
 
 func TestSteps(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			h, f := calm()
+			h, f := faultFree()
 			if c.vary != nil {
 				h = c.vary(h, &f)
 			}
@@ -285,7 +285,7 @@ func TestSteps(t *testing.T) {
 
 // Of a trial that goes on nothing is wrong yet, however little of it is there.
 func TestStepsOfTheBeginning(t *testing.T) {
-	whole, f := calm()
+	whole, f := faultFree()
 	f.Whole = false
 	before := 0
 	for n := range len(whole) + 1 {
@@ -325,7 +325,7 @@ func TestARefusalDoesNotShowThatTheAppRuns(t *testing.T) {
 	}
 }
 
-func TestTakes(t *testing.T) {
+func TestMatchesSubject(t *testing.T) {
 	for _, c := range []struct {
 		pattern, subject string
 		want             bool
@@ -333,7 +333,7 @@ func TestTakes(t *testing.T) {
 		{"a.b", "a.b", true}, {"a.b", "a.b.c", false}, {"a.*", "a.b", true}, {"a.*", "a", false}, {"a.*.c", "a.b.c", true},
 		{"a.>", "a.b.c", true}, {"a.>", "a", false}, {">", "a", true}, {"a.b.c", "a.b", false},
 	} {
-		if got := takes([]string{c.pattern}, c.subject); got != c.want {
+		if got := matchesSubject([]string{c.pattern}, c.subject); got != c.want {
 			t.Errorf("%s takes %s: %v", c.pattern, c.subject, got)
 		}
 	}

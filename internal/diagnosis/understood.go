@@ -2,126 +2,61 @@ package diagnosis
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/properties"
 )
 
-// understood: an event names the committed order and has an id.
-func (x *sight) understood() Step {
-	if len(x.log) == 0 {
-		return x.wrong(fmt.Sprintf("the when rule, %s, leaves out all %s of the log", x.m.Event.When, counted(x.other, "message")),
-			"correct event.when: a message is an event where it holds", x.storedShown()...).certainly(x.out())
+// checkUnderstood checks that an event names the committed order and has an id.
+func (o *observation) checkUnderstood() Step {
+	rules, log := o.manifest.Event, o.ledgers.log
+	wrongStep := func(what, fix string) Step {
+		return o.facts.wrongStep(what, fix, messageEvidence(o.facts.Stored)...).certainIf(o.allEventsPublished())
 	}
-	unread := ""
-	for _, m := range x.log {
+	if len(log) == 0 {
+		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.nonEvents, "message")),
+			"correct event.when: a message counts as an event only if the condition holds")
+	}
+	whyUnreadable := ""
+	for _, m := range log {
 		switch {
 		case m.Unread != "":
-			unread = m.Unread
-		case m.Order == x.order || x.names(m.Order):
-			if x.m.Event.ID != "" && m.EventID != "" {
-				return fine(fmt.Sprintf("%s by %s, its id %s by %s", x.order, x.m.Event.Order, bounded(m.EventID), x.m.Event.ID))
-			}
-			unread = "its id is empty"
+			whyUnreadable = m.Unread
+		case m.Order != o.order && !o.ledgers.isRowID(o.order, m.Order):
+		case rules.ID != "" && m.EventID != "":
+			return okStep(fmt.Sprintf("%s by %s, its id %s by %s", o.order, rules.Order, truncate(m.EventID), rules.ID))
+		default:
+			whyUnreadable = "its id is empty"
 		}
 	}
-	evidence := x.storedShown()
-	if unread != "" {
-		return x.wrong("an event cannot be read: "+unread, x.mendRules(), evidence...).certainly(x.out())
+	if whyUnreadable != "" {
+		return wrongStep("an event cannot be read: "+whyUnreadable, o.ruleAdvisor().fixRules())
 	}
-	return x.wrong(fmt.Sprintf("an event names the order %q by %s, and committed has %s", bounded(x.log[0].Order), x.m.Event.Order, x.committedOrder()),
-		x.mendOrderRule(), evidence...).certainly(x.out())
-}
-
-// names reports whether a value is the order's row, by its own id.
-func (x *sight) names(value string) bool {
-	return value != "" && slices.Contains(x.rows, properties.Row{Order: x.order, ID: value})
-}
-
-// committedOrder leaves the later orders out: how many of them a run has placed is a matter of speed.
-func (x *sight) committedOrder() string {
-	for _, row := range x.rows {
-		if row.Order == x.order && row.ID != "" {
-			return fmt.Sprintf("%s (its row's own id is %s)", x.order, bounded(row.ID))
+	committed := o.order // later orders are left out, because their number depends on the speed of the machine
+	for _, row := range slices.Backward(o.ledgers.rows) {
+		if row.Order == o.order && row.ID != "" {
+			committed = fmt.Sprintf("%s (its row's own id is %s)", o.order, truncate(row.ID))
 		}
 	}
-	return x.order
+	return wrongStep(fmt.Sprintf("an event names the order %q by %s, but committed has %s", truncate(log[0].Order), rules.Order, committed), o.ruleAdvisor().fixOrderRule())
 }
 
-// mendRules says how to correct the rules that found nothing.
-func (x *sight) mendRules() string {
-	var mends []string
-	for _, m := range x.facts.Stored {
-		reader, err := manifest.CompileEvent(x.m.Event)
-		if err != nil {
-			break
-		}
-		for _, e := range reader.Events(manifest.Message{Topic: m.Subject, Key: m.Subject, Header: m.Header, Body: m.Body}) {
-			if e.Err == nil {
-				continue
-			}
-			if e.Order == "" {
-				mends = once(mends, x.mendOrderRule())
-			}
-			if e.ID == "" {
-				mends = once(mends, x.mendIDRule(m))
-			}
-		}
-	}
-	if len(mends) == 0 {
-		return "correct the rules under event; what was looked for and what was there is above"
-	}
-	return strings.Join(mends, "; ")
+func (o *observation) ruleAdvisor() ruleAdvisor {
+	return ruleAdvisor{o.manifest.Event, o.facts.Stored, o.order, o.ledgers}
 }
 
-// mendOrderRule proposes where the order is.
-func (x *sight) mendOrderRule() string {
-	for _, m := range x.facts.Stored {
-		if places := x.orderPlaces(m); len(places) > 0 {
-			return fmt.Sprintf("the order is at %s: write event: {order: '%s'}", strings.Join(places, " and at "), places[0])
-		}
-	}
-	return "event.order has to find the order's token, its UUID or its row's own id (the second column of committed); none of them is in the message"
-}
-
-// mendIDRule proposes where the event's id is.
-func (x *sight) mendIDRule(m Message) string {
-	if places := idPlaces(m, x.m.Event); len(places) > 0 {
-		return fmt.Sprintf("an id may be at %s: write event: {id: '%s'} if that is the same in every repeat", strings.Join(places, " or at "), places[0])
-	}
-	return "event.id has to find what is the same in every repeat of an event and different from every other event's"
-}
-
-// storedShown is the beginning of the first message of the log.
-func (x *sight) storedShown() []string {
-	if len(x.facts.Stored) == 0 {
+// messageEvidence shows the subject, the headers and the start of the body of the first message.
+func messageEvidence(messages []Message) []string {
+	if len(messages) == 0 {
 		return nil
 	}
-	m := x.facts.Stored[0]
-	lines := []string{"its subject: " + bounded(m.Subject)}
+	m, headers, body := messages[0], "it has no headers", "its body is empty"
 	if len(m.Header) > 0 {
-		lines = append(lines, "its headers: "+bounded(headerText(m.Header)))
-	} else {
-		lines = append(lines, "it has no headers")
+		texts := mapSlice(slices.Sorted(maps.Keys(m.Header)), func(name string) string { return name + ": " + strings.Join(m.Header[name], ", ") })
+		headers = "its headers: " + truncate(strings.Join(texts, "; "))
 	}
-	if len(m.Body) == 0 {
-		return append(lines, "its body is empty")
+	if len(m.Body) > 0 {
+		body = "its body: " + truncate(string(m.Body))
 	}
-	return append(lines, "its body: "+bounded(string(m.Body)))
-}
-
-// effectOf returns how often a consumer applied one of the events of the log.
-func (x *sight) effectOf(consumer string) (count int) {
-	for _, e := range x.effects {
-		if e.Consumer == consumer && x.logged(e.EventID) {
-			count += e.Count
-		}
-	}
-	return count
-}
-
-func (x *sight) logged(id string) bool {
-	return id != "" && slices.ContainsFunc(x.log, func(m properties.Message) bool { return m.EventID == id })
+	return []string{"its subject: " + truncate(m.Subject), headers, body}
 }

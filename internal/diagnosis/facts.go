@@ -1,0 +1,100 @@
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Failure is an error of a trial, with the step to which it belongs.
+type Failure struct {
+	Step, What, Mend string
+	Evidence         []string
+}
+
+func (f Failure) asStep(name string) Step {
+	return Step{Name: name, State: Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence}
+}
+
+// Message is a message of the broker, with its headers and body.
+type Message = history.Sighting
+
+// Facts is what is known about a trial besides its history.
+type Facts struct {
+	Manifest targets.Manifest
+	Failures []Failure
+	// Published holds the first messages on the links. Stored holds the first messages in the broker's log.
+	Published, Stored []Message
+	// Subjects are the subjects that the trial's stream accepts.
+	Subjects []string
+	// Logs holds the end of each instance's log, by the instance's name.
+	Logs map[string]string
+	// Whole means that the trial has ended, so whatever the history lacks did not happen.
+	Whole bool
+	// Idle means that the relays have finished all the work that they found. Resting means that they
+	// never reached Postgres, and have done almost nothing for as long as the delivery deadline.
+	Idle, Resting bool
+
+	// stillRunning means that [Certain] has set Whole for a trial that has not ended.
+	stillRunning bool
+}
+
+// wrongStep reports that something is missing from the history. Until the trial has ended, the step is only undecided.
+func (f Facts) wrongStep(what, fix string, evidence ...string) Step {
+	if !f.Whole {
+		return Step{State: NotTried}
+	}
+	return Step{State: Wrong, What: what, Mend: fix, Evidence: evidence, Seen: true}
+}
+
+// failureOf returns the step with the error that belongs to it, if there is such an error.
+func (f Facts) failureOf(name string) (Step, bool) {
+	for _, failure := range f.Failures {
+		if failure.Step == name {
+			return failure.asStep(name), true
+		}
+	}
+	return Step{}, false
+}
+
+// explainUntried marks one step as wrong if a finished trial left steps untried. It prefers a step
+// with an error of its own, because that error may have kept the earlier steps from finishing.
+func (f Facts) explainUntried(steps []Step) {
+	for i, s := range steps {
+		if failed, found := f.failureOf(s.Name); found {
+			steps[i] = failed
+			return
+		}
+	}
+	switch i := slices.IndexFunc(steps, func(s Step) bool { return s.State != OK }); {
+	case i < 0:
+	case len(f.Failures) > 0:
+		steps[i] = f.Failures[0].asStep(steps[i].Name)
+	default:
+		steps[i].State, steps[i].Seen = Wrong, true
+		steps[i].What, steps[i].Mend = "the trial did not get this far, and the reason is not known", "run it again with --verbose"
+	}
+}
+
+// numberPattern matches numbers, and also times and hexadecimal ids.
+var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+
+// logEvidence returns the last lines that the role's first instance logged. A relay often logs
+// the same line again and again, so lines that differ only in their numbers count as one.
+func (f Facts) logEvidence(role faults.Role) (lines []string) {
+	const maxLines = 6
+	instance, seen := role.Instance(0).String(), map[string]bool{}
+	text := strings.TrimSpace(f.Logs[instance])
+	for _, line := range slices.Backward(strings.Split(text, "\n")) {
+		if key := numberPattern.ReplaceAllString(line, "0"); text != "" && !seen[key] && len(lines) < maxLines {
+			seen[key] = true
+			lines = append(lines, "log of "+instance+": "+truncate(line))
+		}
+	}
+	slices.Reverse(lines)
+	return lines
+}

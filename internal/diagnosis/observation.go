@@ -1,0 +1,114 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// observation is everything that a fault-free trial showed about its first order. Its methods check the steps.
+type observation struct {
+	view     *history.View
+	facts    Facts
+	manifest targets.Manifest
+	traffic  traffic
+	ledgers  ledgers
+	order    string
+	// call and answer are the order's events. They are nil until they happen.
+	call, answer *history.Event
+}
+
+func observe(h []history.Event, f Facts) *observation {
+	v, order := history.NewView(h), ""
+	if len(v.Trial.Orders) > 0 {
+		order = v.Trial.Orders[0]
+	}
+	return &observation{v, f, f.Manifest, newTraffic(h), readLedgers(v), order, v.Call(order), v.Answer(order)}
+}
+
+// allEventsPublished reports whether the relays are idle, and the broker's log has as many messages as there are committed orders.
+func (o *observation) allEventsPublished() bool {
+	return o.facts.Idle && o.ledgers.messageCount() >= len(o.ledgers.rows)
+}
+
+// ledgers holds the most informative reading of each ledger.
+type ledgers struct {
+	// rows is the result of the committed query. rowsRead says whether that query has run.
+	rows     []history.Row
+	rowsRead bool
+	// log holds the events at the broker. nonEvents counts the messages there that event.when excludes.
+	log       []history.Message
+	nonEvents int
+	effects   []history.Effect
+	// bypassed describes the connections that did not go through a proxy.
+	bypassed []string
+}
+
+func readLedgers(v *history.View) ledgers {
+	l := ledgers{effects: v.Latest(history.LedgerApplied).Applied}
+	for _, e := range v.Readings(history.LedgerCommitted) {
+		if l.rowsRead = true; len(e.Ledger.Committed) > 0 { // a row counts even if the target deletes it later
+			l.rows = e.Ledger.Committed
+		}
+	}
+	for _, e := range v.Readings(history.LedgerLog) {
+		if r := e.Ledger; r.Final || len(r.Log)+r.Other >= len(l.log)+l.nonEvents {
+			l.log, l.nonEvents = r.Log, r.Other
+		}
+	}
+	for _, e := range v.Readings(history.LedgerBackends) {
+		l.bypassed = append(l.bypassed, e.Ledger.Bypassed...)
+	}
+	return l
+}
+
+// messageCount counts the messages in the broker's log. One message may hold several events.
+func (l ledgers) messageCount() int {
+	positions := map[uint64]bool{}
+	for _, m := range l.log {
+		positions[m.Position] = true
+	}
+	return len(positions) + l.nonEvents
+}
+
+// isRowID reports whether a value is the id of the order's row.
+func (l ledgers) isRowID(order, value string) bool {
+	return value != "" && slices.Contains(l.rows, history.Row{Order: order, ID: value})
+}
+
+func (l ledgers) isInLog(eventID string) bool {
+	return eventID != "" && slices.ContainsFunc(l.log, func(m history.Message) bool { return m.EventID == eventID })
+}
+
+// hasApplied reports whether a consumer applied an event of the broker's log.
+func (l ledgers) hasApplied(consumer string) bool {
+	return slices.ContainsFunc(l.effects, func(e history.Effect) bool { return e.Consumer == consumer && e.Count > 0 && l.isInLog(e.EventID) })
+}
+
+// rowEvidence shows the first rows that the committed query returned.
+func (l ledgers) rowEvidence(query string) []string {
+	return showFirst(l.rows, "committed returned no row: "+truncate(query), func(row history.Row) string {
+		if row.ID != "" {
+			row.Order += " | " + row.ID
+		}
+		return "committed returned: " + truncate(row.Order)
+	})
+}
+
+// effectEvidence shows the first rows that the applied query returned.
+func (l ledgers) effectEvidence() []string {
+	return showFirst(l.effects, "applied returned no row", func(e history.Effect) string {
+		return "applied returned: " + truncate(fmt.Sprintf("%s | %s | %d", e.EventID, e.Consumer, e.Count))
+	})
+}
+
+// bypassNote is the clause that names the connections which bypassed the proxies. It is empty if there are none.
+func (l ledgers) bypassNote() string {
+	if len(l.bypassed) == 0 {
+		return ""
+	}
+	return "; the proxies were bypassed by " + strings.Join(l.bypassed, ", ")
+}

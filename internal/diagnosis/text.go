@@ -1,0 +1,89 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+const (
+	maxExamples  = 3   // rows, errors or proposed rules in one message
+	maxTextBytes = 200 // of a text from a target or a server
+)
+
+const fixUnreadable = "turn TLS off for the trial (sslmode=disable, and no tls:// for the broker): the proxies listen on loopback and must be able to read the traffic"
+
+// fixAddress tells the user to connect a role to a server through its proxy.
+func fixAddress(role faults.Role, server faults.Server) string {
+	return fmt.Sprintf("connect the %s to the address that it is given: %s", role, addressOf(server))
+}
+
+// addressOf says where a process finds the address of a server.
+func addressOf(server faults.Server) string {
+	if server == faults.Postgres {
+		return "{{.Postgres.URL}} in the role's env or start, or the variable " + targets.EnvPostgresURL
+	}
+	return "{{.Broker.URL}} in the role's env or start, or the variable " + targets.EnvBrokerURL
+}
+
+func serverName(server faults.Server) string {
+	if server == faults.Postgres {
+		return "Postgres"
+	}
+	return "the broker"
+}
+
+// showFirst formats the first few items of a list, or returns the line ifEmpty.
+func showFirst[T any](list []T, ifEmpty string, format func(T) string) []string {
+	if len(list) == 0 {
+		return []string{ifEmpty}
+	}
+	return mapSlice(list[:min(len(list), maxExamples)], format)
+}
+
+func mapSlice[T any](list []T, format func(T) string) (texts []string) {
+	for _, item := range list {
+		texts = append(texts, format(item))
+	}
+	return texts
+}
+
+func quoteAll(list []string) string { return strings.Join(mapSlice(list, strconv.Quote), ", ") }
+
+func appendUnique(list []string, text string) []string {
+	if slices.Contains(list, text) {
+		return list
+	}
+	return append(list, text)
+}
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+func truncate(text string) string {
+	text = strings.ToValidUTF8(text, "?")
+	if len(text) <= maxTextBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxTextBytes], "") + "..."
+}
+
+// shortDuration rounds a duration to two or three digits.
+func shortDuration(d time.Duration) time.Duration {
+	switch {
+	case d >= 10*time.Second:
+		return d.Round(time.Second)
+	case d >= time.Second:
+		return d.Round(100 * time.Millisecond)
+	}
+	return d.Round(time.Millisecond)
+}
