@@ -34,37 +34,37 @@ func causeRules(c checks) []causeRule {
 	app, publisher, consumer := c.app, c.publisher, c.consumer
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
-	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the transaction of the effect."
-	timeout := Cause{"no-timeout", "A call waits for ever on a connection that has fallen silent, or its timeout ends the loop.", "Give every call a deadline on the client's side, and connect anew when it passes."}
-	position := Cause{"position-before-publish", "The slot's position is confirmed before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
-	loop := Cause{"crash-loop", "Every new process ends at what the fault has left behind.", "Let a start cope with half-done work, and take a repeat for no error. The process's log says where it ends."}
+	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the same transaction as the effect."
+	timeout := Cause{"no-timeout", "A call waits forever on a silent connection, or its timeout error ends the loop.", "Set a client-side timeout on every call, and reconnect when it expires."}
+	position := Cause{"position-before-publish", "The relay confirms the slot's position before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
+	loop := Cause{"crash-loop", "Every restarted process exits because of the state that the fault left behind.", "Handle half-finished work at startup, and do not treat a duplicate as an error. The process's log shows where it exits."}
 	return []causeRule{
 		{lost, publisher.inCrashLoop, loop},
-		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", "The broker acknowledges the event as a repeat of another message, and drops it.", "Give each event a deduplication id or sequence number of its own, which a batch or a customer does not share."}},
-		{lost, app.omittedOutboxRow, Cause{"row-left-out", "The order commits without the outbox row that other orders have.", "Fail the order where its row is not written: after a caught error, an inner rollback, an insert that adds nothing."}},
-		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits by itself, and only the app's memory knows that an event is owed.", useOneTransaction}},
-		{lost, publisher.markedBeforePublish, Cause{"marked-before-publish", "The row is marked before the broker has the event.", "Publish first, wait for the acknowledgement, then mark. A claim needs an expiry."}},
-		{lost, publisher.markedBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked while its event is in an open transaction of the broker.", "Commit the broker's transaction first, then mark."}},
-		{lost, publisher.markedWithoutAck, Cause{"marked-without-ack", "The row is marked though the broker never acknowledged the event.", "Mark only what the broker has acknowledged, and keep trying the rest."}},
-		{lost, publisher.claimNeverExpires, Cause{"claim-never-ends", "No relay takes up a row that was claimed before the fault.", "Let claims expire within drain.seconds, by a loop that outlives errors, and let no crash use up the last attempt."}},
-		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay passes over a row that commits after a younger one.", "Select the rows that are not marked: ids and times are not in the order of commits."}},
+		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", "The broker treats the event as a duplicate of another message, so it acknowledges and drops it.", "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
+		{lost, app.omittedOutboxRow, Cause{"row-left-out", "The order commits without the outbox row that other orders have.", "Fail the order if its row is not written, for example after a caught error, an inner rollback, or an insert that adds nothing."}},
+		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}},
+		{lost, publisher.markedBeforePublish, Cause{"marked-before-publish", "The row is marked as sent before the broker has the event.", "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
+		{lost, publisher.markedBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", "Commit the broker transaction first, then mark the row."}},
+		{lost, publisher.markedWithoutAck, Cause{"marked-without-ack", "The row is marked as sent although the broker never acknowledged the event.", "Mark only the rows that the broker has acknowledged, and retry the others."}},
+		{lost, publisher.claimNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Expire claims within drain.seconds, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
+		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
 		{lost, publisher.confirmedPosition, position},
-		{lost, publisher.readsLateSlot, Cause{"slot-made-too-late", "The replication slot is made after the order's commit, and reads only what comes later.", "Make one lasting slot before the first order, and never make it anew."}},
+		{lost, publisher.readsLateSlot, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
 		{lost, publisher.waitsOnSilentLink, timeout},
-		{lost, publisher.stoppedPolling, Cause{"stopped-for-good", "After a broken connection the relay lives, and asks Postgres nothing any more.", "Let no error end or block the loop: release what it holds and look again, or exit."}},
-		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The event's row commits, and its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
+		{lost, publisher.stoppedPolling, Cause{"stopped-for-good", "After a broken connection the relay keeps running, but never queries Postgres again.", "Do not let an error end or block the polling loop. Release what the loop holds and poll again, or exit the process."}},
+		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, consumer.inCrashLoop, loop},
-		{once, func() bool { return consumer.name == "" && app.wroteRowTwice() }, Cause{"row-written-twice", "The app repeats a transaction that had committed, and adds a second row for the order.", "Add the event's row only where the order's row is new, or make the event's id of the order."}},
-		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() }, Cause{"new-id-for-a-repeat", "A repeated event gets a new id, so no consumer can know it.", "Make the id when the row is written, and send that one every time, also from a copy of the row."}},
-		{once, consumer.deletedDedupRecord, Cause{"record-deleted", "The consumer deletes its record of an event, and the event comes again.", "Keep the record for as long as an event can come again, also at a start and after an error."}},
-		{once, consumer.appliedRedelivery, Cause{"repeat-applied", "The consumer does not know an event that comes again.", "Know it by the event's own id, not by one that the broker gives each copy, and not from memory. Insert that id and the consumer's name under a unique key, in the transaction of the effect."}},
-		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer takes another consumer's record of the event for its own.", recordWithEffect}},
-		{once, consumer.recordedBeforeEffect, Cause{"recorded-before-effect", "The event is recorded as seen in another transaction than its effect.", recordWithEffect}},
-		{once, consumer.ackedBeforeEffect, Cause{"ack-before-effect", "The message is acknowledged though its effect has not committed.", "Commit the effect first, then acknowledge; never after an error."}},
+		{once, func() bool { return consumer.name == "" && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
+		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},
+		{once, consumer.deletedDedupRecord, Cause{"record-deleted", "The consumer deletes its deduplication record, and then the event is redelivered.", "Keep the record as long as the event can be redelivered, including at startup and after an error."}},
+		{once, consumer.appliedRedelivery, Cause{"repeat-applied", "The consumer does not recognize a duplicate event, and applies it again.", "Deduplicate by the event's own id, not by the id that the broker gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect."}},
+		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer mistakes another consumer's deduplication record for its own, and skips the event.", recordWithEffect}},
+		{once, consumer.recordedBeforeEffect, Cause{"recorded-before-effect", "The consumer records the event as seen in one transaction, and applies it in another.", recordWithEffect}},
+		{once, consumer.ackedBeforeEffect, Cause{"ack-before-effect", "The consumer acknowledges the message although its effect has not committed.", "Commit the effect first, then acknowledge. Never acknowledge after an error."}},
 		{once, consumer.waitsOnSilentLink, timeout},
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug
-		{properties.PerCustomerOrder, publisher.publishedOutOfOrder, Cause{"published-out-of-turn", "The relay publishes an event while an earlier one of its customer still waits.", "Take only a customer's oldest waiting row, also where that row is locked or has failed."}},
+		{properties.PerCustomerOrder, publisher.publishedOutOfOrder, Cause{"published-out-of-turn", "The relay publishes an event while an earlier event of the same customer is still unpublished.", "Take only a customer's oldest unpublished row, even if that row is locked or has failed."}},
 	}
 }
 

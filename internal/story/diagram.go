@@ -41,9 +41,9 @@ const (
 
 // The narrator recognizes steps by these texts.
 const (
-	replyLost   = ", answer lost"
-	restartText = "was started again"
-	backlogText = "was taken down by the harness, so that orders pile up"
+	replyLost   = ", reply lost"
+	restartText = "was restarted"
+	backlogText = "was stopped by the harness, to build a backlog of orders"
 )
 
 // action is a candidate for a step of the diagram.

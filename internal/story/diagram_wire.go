@@ -93,13 +93,13 @@ func (d diagram) effectOf(x exchange) string {
 	case orders != "" && l == label.Publish && x.sent.Batch != nil:
 		return "added " + orders + " to a batch"
 	case orders != "" && l == label.Publish && x.sent.Transaction != "":
-		return "added " + orders + " to a transaction of the broker"
+		return "added " + orders + " to a broker transaction"
 	case l == label.TxCommit && !t.exchanges.any(func(y exchange) bool {
 		return y.Conn == x.Conn && (y.sentLabel == label.Publish || y.sentLabel == label.Ack) && y.at <= x.at
 	}):
-		return "committed an empty transaction of the broker"
+		return "committed an empty broker transaction"
 	case l == label.TxCommit:
-		return "committed a transaction of the broker"
+		return "committed a broker transaction"
 	case strings.HasPrefix(string(l), string(label.PrepareTransaction)):
 		return "prepared a transaction"
 	case strings.HasPrefix(string(l), string(label.RollbackPrepared)):
@@ -107,7 +107,7 @@ func (d diagram) effectOf(x exchange) string {
 	case orders != "" && l == label.Publish:
 		return "published " + orders
 	case l == label.Publish && x.Answer != nil && !x.Heard():
-		return "published a message of no order"
+		return "published a message that names no order"
 	case orders != "" && l == label.XLogData:
 		return "read " + orders + " from its slot"
 	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sent.Consumer):
@@ -123,17 +123,17 @@ func (d diagram) effectOf(x exchange) string {
 	case l == label.Nack && x.ArrivedFrom(faults.Consumer):
 		return "rejected a message"
 	case l == startReplication && len(t.faults) > 0 && x.at > t.faults[0].At:
-		return "began to read its slot anew"
+		return "started to read its slot again"
 	case l == label.RollbackTo:
 		return "rolled back to a savepoint"
 	case l == label.Status:
 		return "confirmed a position on its slot"
 	case l.CreatesSlot():
-		return "made a replication slot"
+		return "created a replication slot"
 	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && t.exchanges.undoesWork(x) || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
 		return "rolled back"
 	case x.insertsNothing():
-		return "added no row by " + x.sent.Label
+		return "added no row with " + x.sent.Label
 	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.Idle():
 		return "committed"
 	}

@@ -27,7 +27,7 @@ func describeFault(f *history.Fault) string {
 		}
 		return "was cut off from " + server
 	case faults.Silence:
-		return "had its connections to " + server + " fall silent"
+		return "had its connections to " + server + " go silent"
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:

@@ -51,7 +51,7 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 	for _, a := range actions {
 		if a.Who == who && a.effect != "" && a.At <= first.At {
 			if lastEffect = ", after it had " + a.effect; strings.HasSuffix(a.Text, replyLost) && faults.Kind(first.Fault.Do) != faults.Kill {
-				lastEffect += " and before it heard so"
+				lastEffect += " but before it got the reply"
 			}
 		}
 	}
@@ -73,13 +73,13 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 func (n narrator) noFaultSentence(processActions []action) string {
 	t, text := n.t, "Nothing crashed and no connection broke"
 	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == backlogText }); i >= 0 {
-		text = "No fault struck, but " + processActions[i].Who + " " + processActions[i].Text
+		text = "No fault fired, but " + processActions[i].Who + " " + processActions[i].Text
 	}
 	if other := t.overtakingOrder(); other != "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
 	if len(t.view.Trial.Faults) > 0 && len(t.view.Fired) == 0 {
-		text += "; the planned fault never struck, so a timeout or a race of the target's own is enough"
+		text += "; the planned fault never fired, so a timeout or a race in the target itself caused this"
 	}
 	return text + "."
 }
@@ -90,39 +90,39 @@ func (n narrator) outcomeSentence() string {
 	lost := t.property == properties.NoLostEvent
 	switch {
 	case lost && publisher.inCrashLoop():
-		return fmt.Sprintf("From then on %s exited after every start, and %s's event never came.", t.drain.Looping, t.order)
+		return fmt.Sprintf("From then on %s exited after every start, and %s's event never arrived.", t.drain.Looping, t.order)
 	case consumer.inCrashLoop():
 		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, n.summary)
 	case lost && publisher.droppedAsDuplicate():
-		return fmt.Sprintf("%s's event was published, and the broker dropped it as a repeat of another.", t.order)
+		return fmt.Sprintf("%s's event was published, but the broker dropped it as a duplicate of another event.", t.order)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
 		return n.lossSentence()
 	case t.property == properties.NoGhostEvent:
-		return t.order + "'s event is in the broker's log all the same."
+		return "But " + t.order + "'s event is in the broker's log."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
-		applied := "has no effect of it"
+		applied := "did not apply it"
 		if consumer.effects > 0 {
 			applied = "applied it " + howOften(consumer.effects)
 		}
-		return fmt.Sprintf("The consumer %s was given the event %s and %s.", consumer.name, howOften(len(consumer.deliveries)), applied)
+		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, howOften(len(consumer.deliveries)), applied)
 	}
 	return "In the end " + n.summary + "."
 }
 
 // lossSentence says how long the harness waited for a lost event, and what the outbox held then.
 func (n narrator) lossSentence() string {
-	t, text := n.t, n.t.order+"'s event never came"
+	t, text := n.t, n.t.order+"'s event did not arrive"
 	if t.ledgers.hasEvent(t.order) {
-		text = "Not all of " + t.order + "'s events came"
+		text = "Not all of " + t.order + "'s events arrived"
 	}
-	text += fmt.Sprintf(", in %v with everything up", t.drain.Time.Round(100*time.Millisecond))
+	text += fmt.Sprintf(" within %v, with everything running", t.drain.Time.Round(100*time.Millisecond))
 	if t.drain.Polls > 1 && !t.exchanges.usesReplication() {
-		text += fmt.Sprintf(" and %d polls that found nothing new", t.drain.Polls)
+		text += fmt.Sprintf(" and %d empty polls", t.drain.Polls)
 	}
 	if t.ledgers.nothingPending() {
 		text += "; nothing is pending"
 	} else if t.ledgers.pending != nil {
-		text += fmt.Sprintf("; pending is still %d", *t.ledgers.pending)
+		text += fmt.Sprintf("; the pending query still returns %d", *t.ledgers.pending)
 	}
 	return text + "."
 }

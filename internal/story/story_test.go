@@ -132,7 +132,7 @@ func TestAKillThatComesLaterIsDrawnWhenItComes(t *testing.T) {
 	at := func(text string) int {
 		return slices.IndexFunc(steps, func(s Step) bool { return strings.HasPrefix(s.Text, text) })
 	}
-	if order := []int{0, at("was kept waiting"), at("committed update"), at("was killed"), at("was started again")}; !slices.IsSorted(order) {
+	if order := []int{0, at("was kept waiting"), at("committed update"), at("was killed"), at("was restarted")}; !slices.IsSorted(order) {
 		t.Errorf("%v of %v", order, steps)
 	}
 }
@@ -141,7 +141,7 @@ func TestAFaultThatNeverStruckIsNotBlamed(t *testing.T) {
 	for name, want := range map[string]bool{"save-then-send": true, "last-id-cursor": false} {
 		h, property, v := recorded(t, name)
 		h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil })
-		if got := Tell(h, property, v).Sentences[1]; strings.Contains(got, "never struck") != want {
+		if got := Tell(h, property, v).Sentences[1]; strings.Contains(got, "never fired") != want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
@@ -158,15 +158,15 @@ func TestAStory(t *testing.T) {
 		Sentences: []string{
 			"o1 was committed at +127 ms (insert orders, insert outbox).",
 			"At +278 ms relay.0 was killed, after it had committed update outbox (o1).",
-			"o1's event never came, in 2s with everything up and 153 polls that found nothing new; nothing is pending.",
+			"o1's event did not arrive within 2s, with everything running and 153 empty polls; nothing is pending.",
 		},
 		Cause: got.Cause,
 		Steps: []Step{
 			{70 * ms, "app.0", "app", "app", "was asked to place o1", ""},
 			{127 * ms, "app.0", "app", "postgres", "committed insert orders, insert outbox (o1)", ""},
-			{277 * ms, "relay.0", "relay", "postgres", "committed update outbox (o1), answer lost", ""},
+			{277 * ms, "relay.0", "relay", "postgres", "committed update outbox (o1), reply lost", ""},
 			{278 * ms, "relay.0", "relay", "relay", "was killed", Fault},
-			{299 * ms, "relay.0", "relay", "relay", "was started again", ""},
+			{299 * ms, "relay.0", "relay", "relay", "was restarted", ""},
 		},
 		Ledgers: []Account{{"o1", true, 0, none}, {"x1", false, 0, none}},
 	}
@@ -194,13 +194,13 @@ func TestAnUpsertAsksForAnUpdate(t *testing.T) {
 func TestTheStepsThatDecideAreTold(t *testing.T) {
 	for name, c := range map[string]struct{ told, untold string }{
 		"inner-rollback":             {"rolled back to a savepoint", "deallocate"},
-		"lock-timeout-as-repeat":     {"Postgres kept its sessions and locks", "before it heard so"},
-		"reaper-ends":                {"was cut off from Postgres for 8s, after it had committed update outbox (o1) and before it heard so", "nothing is pending"},
+		"lock-timeout-as-repeat":     {"Postgres kept its sessions and locks", "before it got the reply"},
+		"reaper-ends":                {"was cut off from Postgres for 8s, after it had committed update outbox (o1) but before it got the reply", "nothing is pending"},
 		"send-inside-transaction":    {"o1 was never committed", "Before that"},
 		"two-consumers-in-a-process": {"after it had committed insert effects (o1) as kitchen.", "effects (o1) as billing"},
-		"slot-made-after-a-batch":    {"No fault struck, but relay.0 was taken down by the harness", "polls"},
-		"flush-cut-short":            {"was killed", "taken down"},
-		"second-event-of-a-row":      {"Not all of o1's events came", "failed to insert orders"},
+		"slot-made-after-a-batch":    {"No fault fired, but relay.0 was stopped by the harness", "polls"},
+		"flush-cut-short":            {"was killed", "stopped by the harness"},
+		"second-event-of-a-row":      {"Not all of o1's events arrived", "failed to insert orders"},
 		"late-confirm":               {"ms, relay.0 was kept waiting for the broker.", "Before that"},
 		"mark-before-publish":        {"was killed, after it had committed update outbox (o1).", "earlier"},
 		"rejects-then-dies":          {"consumer.0 broker consumer received o1 }", "pending"},
