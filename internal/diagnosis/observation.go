@@ -106,9 +106,10 @@ func (l ledgers) effectEvidence() []string {
 }
 
 // bypassNote is the clause that names the connections which bypassed the proxies. It is empty if there are none.
+// The table of third-party targets looks for the words "past the proxies" in results.
 func (l ledgers) bypassNote() string {
 	if len(l.bypassed) == 0 {
 		return ""
 	}
-	return "; the proxies were bypassed by " + strings.Join(l.bypassed, ", ")
+	return "; some connections went past the proxies: " + strings.Join(l.bypassed, ", ")
 }

@@ -108,7 +108,7 @@ func (e missingEvent) explainPublished() Step {
 		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
 		// The mistake is certain if these messages name the order, and the relays are idle or send them again and again.
 		ofOrder := len(slices.DeleteFunc(misrouted, func(m Message) bool { return len(e.o.ruleAdvisor().orderRules(m)) == 0 }))
-		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, but the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
+		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, and the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
 			fixTopics("subjects", subjects)).certainIf(ofOrder >= minRepeats || ofOrder > 0 && f.Idle)
 	}
 	subjects, fix := quoteAll(subjectsOf(f.Published)), "check what the broker answered"

@@ -183,7 +183,7 @@ var cases = []struct {
 	{"a relay past its proxy", func(h []properties.Event, f *Facts) []properties.Event {
 		h = withLedger(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "relay"`} })(h, f)
 		return without(noLog(h, f), onLink("relay.0/postgres"))
-	}, Event, []string{"nothing passed between the relay and its proxy to Postgres", `the proxies were bypassed by a connection to Postgres by "relay"`}},
+	}, Event, []string{"nothing passed between the relay and its proxy to Postgres", `some connections went past the proxies: a connection to Postgres by "relay"`}},
 	{"a relay that has nothing to publish", func(h []properties.Event, f *Facts) []properties.Event {
 		for _, e := range noLog(h, f) {
 			if e.Wire != nil && e.Wire.Label == "publish" {
@@ -251,7 +251,7 @@ var cases = []struct {
 		return h
 	}, Links, []string{"consumer.0/postgres could not be read", "turn TLS off"}},
 	{"a connection past the proxies", withLedger(properties.LedgerBackends, func(l *properties.Ledger) { l.Bypassed = []string{`a connection to Postgres by "x"`} }),
-		Links, []string{`the proxies were bypassed by a connection to Postgres by "x"`}},
+		Links, []string{`some connections went past the proxies: a connection to Postgres by "x"`}},
 }
 
 func TestSteps(t *testing.T) {

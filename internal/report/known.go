@@ -94,7 +94,7 @@ func Known(r Result) (lines []string) {
 		}
 	}
 	for _, gone := range r.Gone {
-		lines = append(lines, Fold("", "no longer found, so remove it from the list: "+gone)...)
+		lines = append(lines, Fold("", "gone, so remove it from the list: "+gone)...)
 	}
 	switch withoutKnown := Excuse(r); {
 	case withoutKnown.Verdict == r.Verdict:

@@ -81,10 +81,10 @@ func footerLines(v Violation) []string {
 		lines = append(lines, Fold("  ", "not saved: "+v.Unkept)...)
 	}
 	if v.History != "" {
-		lines = append(lines, "  check the history again: outboxtest check "+shellQuote(v.History))
+		lines = append(lines, "  judge this history again: outboxtest check "+shellQuote(v.History))
 	}
 	if v.Logs != "" {
-		lines = append(lines, "  process logs: "+shellQuote(v.Logs))
+		lines = append(lines, "  logs of the processes: "+shellQuote(v.Logs))
 	}
 	return lines
 }
