@@ -9,7 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // Pace holds the timings of a target, measured in fault-free trials. A value that could not be measured is 0.
@@ -40,8 +39,8 @@ type Pace struct {
 	AckWait time.Duration `json:"ack_wait_ns,omitempty"`
 }
 
-// PaceOf measures the histories of fault-free trials.
-func PaceOf(histories [][]history.Event, _ targets.Manifest) (p Pace) {
+// MeasurePace measures the histories of fault-free trials.
+func MeasurePace(histories [][]history.Event) (p Pace) {
 	starts := map[faults.Role][]time.Duration{}
 	var polls, events, orders []time.Duration
 	for _, h := range histories {

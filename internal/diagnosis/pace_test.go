@@ -25,7 +25,7 @@ func TestPace(t *testing.T) {
 		at(time.Duration(2+2*i)*time.Second + 100*time.Millisecond)
 	}
 	b.exchange("commit idle", nil)
-	p := PaceOf([][]properties.Event{b.events}, targets.Manifest{})
+	p := MeasurePace([][]properties.Event{b.events})
 	if p.Poll != 1900*time.Millisecond || p.Starts["relay"] != 500*time.Millisecond {
 		t.Errorf("got %+v, want a poll every 1.9 s, and a start of 0.5 s", p)
 	}
@@ -71,7 +71,7 @@ func TestPaceOfEvents(t *testing.T) {
 	if got := publishDelays(b.events); !slices.Equal(got, []time.Duration{100 * time.Millisecond, 400 * time.Millisecond}) {
 		t.Errorf("the events took %v", got)
 	}
-	p := PaceOf([][]properties.Event{b.events}, targets.Manifest{})
+	p := MeasurePace([][]properties.Event{b.events})
 	if p.Event != 400*time.Millisecond || p.Slowest != 400*time.Millisecond || p.Order != time.Second || p.Orders != 2 || p.Poll != 0 {
 		t.Errorf("got %+v", p)
 	}
@@ -164,7 +164,7 @@ func TestPaceOfNotifiedPolls(t *testing.T) {
 		poll(last)
 		poll(time.Duration(6+5*i) * time.Second)
 	}
-	if p := PaceOf([][]properties.Event{b.events}, targets.Manifest{}); p.Poll != 4798*time.Millisecond {
+	if p := MeasurePace([][]properties.Event{b.events}); p.Poll != 4798*time.Millisecond {
 		t.Errorf("got a poll every %v, want one every 4.798 s", p.Poll)
 	}
 }
