@@ -39,6 +39,8 @@ type Traits struct {
 	For Parameter
 	// BreaksConnections is true when the fault closes connections, so that it can drop messages on their way.
 	BreaksConnections bool
+	// EndsProcess is true when the instance's process exits because of the fault.
+	EndsProcess bool
 	// OnlyReorders is true when the fault does no damage and only changes the order of messages.
 	OnlyReorders bool
 	// Slow is true when every trial with the fault takes seconds.
@@ -82,7 +84,7 @@ const (
 // allTraits is the one table of fault kinds, in the order of the manual.
 func allTraits() []Traits {
 	return []Traits{
-		{Kind: Kill, ActsOn: AProcess, Ends: AtRestart, BreaksConnections: true, Default: true, Random: true,
+		{Kind: Kill, ActsOn: AProcess, Ends: AtRestart, EndsProcess: true, BreaksConnections: true, Default: true, Random: true,
 			About: "The instance gets SIGKILL. Its messages that are still on their way are dropped"},
 		{Kind: Cut, ActsOn: ALink, Ends: AtReconnect, For: Optional, BreaksConnections: true, Default: true, Random: true,
 			About: "Every connection of the link is closed. New connections are accepted at once"},
@@ -94,7 +96,7 @@ func allTraits() []Traits {
 			About: "The open connections of the link stop carrying traffic. New connections work"},
 		{Kind: Pause, ActsOn: AProcess, For: Required, Slow: true, Default: true,
 			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
-		{Kind: Stop, ActsOn: AProcess, Slow: true, Default: true,
+		{Kind: Stop, ActsOn: AProcess, EndsProcess: true, Slow: true, Default: true,
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
 	}
 }

@@ -44,6 +44,7 @@ const (
 	Delete             Label = "delete"
 	Merge              Label = "merge"
 	Truncate           Label = "truncate"
+	StartReplication   Label = "start_replication"
 	XLogData           Label = "xlogdata" // a replication stream carries a change
 	Status             Label = "status"   // a replication client confirms its position
 )
@@ -83,7 +84,9 @@ func (l Label) Statements() (statements []Label) {
 }
 
 // EndsTransaction reports whether the exchange is a plain commit or rollback, idle or not.
-func (l Label) EndsTransaction() bool { return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback }
+func (l Label) EndsTransaction() bool {
+	return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback
+}
 
 // IsSetup reports whether the exchange only prepares a session: it changes nothing on the server that outlives the connection.
 func (l Label) IsSetup() bool {
