@@ -1,8 +1,16 @@
-// Package trial executes one scenario against one target: it starts the roles
-// behind proxies of their own, drives the workload, lets the faults fire,
-// waits on evidence until the outbox has drained, reads the three ledgers and
-// returns everything as one history. It judges nothing.
+// Package trial executes one scenario against one target. It starts the roles behind proxies, places the
+// orders, lets the faults fire, waits until the outbox has drained, reads the ledgers, and returns everything
+// as one history. It judges nothing.
 //
-// A [Job] is a stack and a template database; it executes one trial after
-// another, each on a fresh database and a fresh stream.
+// A [Job] owns a stack of servers and a template database. It executes one trial after another, each on a fresh
+// database and a fresh stream. To read one trial from start to end, see the method run in trial.go.
+// The packages below this one do the work:
+//
+//   - target starts and stops the processes, and sends orders to the app. ports gives them their ports.
+//   - workload runs the steps of the scenario.
+//   - nemesis carries out the faults, and restarts processes.
+//   - drain decides how long to wait for events and effects.
+//   - ledger reads the orders, the broker's log and the effects. connections watches the servers' backends.
+//   - recorder writes the history. notes keeps extra observations for a diagnosis.
+//   - wait has the timing policy that these packages share.
 package trial

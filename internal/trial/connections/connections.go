@@ -1,0 +1,172 @@
+// Package connections watches the target's connections from the side of the servers: which transactions are
+// open, which backend waits for a lock, and which connections bypass the proxies.
+package connections
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// LockPollInterval is how often PostgreSQL is asked whether one backend waits for another.
+const LockPollInterval = 50 * time.Millisecond
+
+// Monitor compares what the servers of one trial report with what its proxies carry.
+type Monitor struct {
+	DB        *postgres.Database
+	Broker    broker.Broker
+	Board     *wire.Board
+	Instances *target.Group
+	Recorder  *recorder.Recorder
+	Log       *slog.Logger
+}
+
+// Backends returns the process ids of the PostgreSQL backends that have served the instance so far.
+func (m *Monitor) Backends(id faults.Instance) []uint64 {
+	return m.Board.State(id.To(faults.Postgres)).Backends
+}
+
+// Quiesce waits until no backend of the trial's database is in a transaction, and records that.
+// A backend can commit seconds after its client has died.
+func (m *Monitor) Quiesce(ctx context.Context) error {
+	const timeout = 60 * time.Second
+	busy, err := m.AwaitNone(ctx, timeout, func(b postgres.Backend) bool { return b.XactStart != nil })
+	if err != nil {
+		return fmt.Errorf("wait for the backends to finish: %w", err)
+	}
+	if busy > 0 {
+		return fmt.Errorf("%d backends of the trial's database still had a transaction %v after every process was dead", busy, timeout)
+	}
+	prepared, err := m.CountPrepared(ctx)
+	if err != nil {
+		return err
+	}
+	if prepared > 0 {
+		m.Recorder.AddProblem(fmt.Sprintf("the target's recovery did not end %d prepared transactions: the harness rolls them back and does not judge what they wrote", prepared))
+	}
+	m.Recorder.Add(properties.Event{Kind: properties.KindQuiesced})
+	return nil
+}
+
+// CountPrepared counts the prepared transactions in the trial's database.
+func (m *Monitor) CountPrepared(ctx context.Context) (int, error) {
+	prepared, err := m.DB.PreparedTransactions(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("look for prepared transactions: %w", err)
+	}
+	return len(prepared), nil
+}
+
+// HasOrphanTransaction reports whether a backend whose connection a fault has broken is still in a
+// transaction. That transaction may still commit.
+func (m *Monitor) HasOrphanTransaction(ctx context.Context) (bool, error) {
+	backends, err := m.DB.Backends(ctx)
+	if err != nil {
+		return false, fmt.Errorf("look for transactions of dead processes: %w", err)
+	}
+	connected := m.Board.Living()[faults.Postgres]
+	return slices.ContainsFunc(backends, func(b postgres.Backend) bool {
+		return b.XactStart != nil && !slices.Contains(connected, uint64(b.PID))
+	}), nil
+}
+
+// AwaitGone waits until the backends with these process ids have ended.
+func (m *Monitor) AwaitGone(ctx context.Context, pids []uint64) error {
+	const timeout = 30 * time.Second
+	left, err := m.AwaitNone(ctx, timeout, func(b postgres.Backend) bool { return slices.Contains(pids, uint64(b.PID)) })
+	if err != nil {
+		return fmt.Errorf("wait until the dead process's backends are gone: %w", err)
+	}
+	if left > 0 {
+		return fmt.Errorf("%d backends of a dead process were still there after %v", left, timeout)
+	}
+	return nil
+}
+
+// AwaitNone waits until no backend of the trial's database matches. After the timeout it returns how many still do.
+func (m *Monitor) AwaitNone(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
+	for clock := m.Recorder.NewStopwatch(); ; clock.Tick() {
+		backends, err := m.DB.Backends(ctx)
+		if err != nil {
+			return 0, err
+		}
+		left = len(slices.DeleteFunc(backends, func(b postgres.Backend) bool { return !matches(b) }))
+		if left == 0 || clock.Expired(timeout) {
+			return left, nil
+		}
+		if err := wait.Sleep(ctx, min(time.Millisecond+clock.Elapsed()/4, LockPollInterval)); err != nil {
+			return left, err
+		}
+	}
+}
+
+// AwaitBlocked waits until another instance, for which isWaiter is true, waits for a lock of the holder.
+// It returns false if the context ends or keepWaiting returns false first.
+func (m *Monitor) AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool {
+	for wait.Sleep(ctx, LockPollInterval) == nil && keepWaiting() {
+		var waiters []uint64
+		for _, other := range m.Instances.All() {
+			if other.ID != holder && isWaiter(other.ID) {
+				waiters = append(waiters, m.Backends(other.ID)...)
+			}
+		}
+		blocked, err := m.DB.Waits(ctx, waiters, m.Backends(holder))
+		if err != nil && ctx.Err() == nil {
+			m.Log.Debug("PostgreSQL did not say which backends wait for locks", "error", err)
+		}
+		if blocked {
+			return true
+		}
+	}
+	return false
+}
+
+// RecordBypasses records the connections to the servers that no proxy carries.
+func (m *Monitor) RecordBypasses(ctx context.Context) error {
+	// If a client dies during its handshake, the proxy never learns the server's id for that connection, so it
+	// looks like a bypass. NATS closes such a connection after two seconds.
+	const handshakeTimeout = 3 * time.Second
+	begin := m.Recorder.Now()
+	return m.Recorder.Until(ctx, func() (bool, error) {
+		bypasses, err := m.findBypasses(ctx)
+		if err != nil {
+			return false, fmt.Errorf("look for connections that bypass the proxies: %w", err)
+		}
+		done := len(bypasses) == 0 || m.Recorder.Now().Sub(begin) > handshakeTimeout
+		if done {
+			m.Recorder.AddLedger(properties.Ledger{Name: properties.LedgerBackends, Bypassed: bypasses})
+		}
+		return done, nil
+	})
+}
+
+func (m *Monitor) findBypasses(ctx context.Context) (list []string, err error) {
+	backends, err := m.DB.Backends(ctx)
+	if err != nil {
+		return nil, err
+	}
+	proxied := m.Board.Backends()
+	for _, b := range backends {
+		if !slices.Contains(proxied[faults.Postgres], uint64(b.PID)) {
+			list = append(list, fmt.Sprintf("a connection to Postgres by %q", b.ApplicationName))
+		}
+	}
+	atBroker, err := m.Broker.Strangers(ctx, proxied[faults.Broker])
+	if err != nil && !errors.Is(err, server.ErrUnknown) {
+		return nil, err
+	}
+	return append(list, atBroker...), nil
+}

@@ -1,0 +1,241 @@
+package drain
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// decide reports whether the wait can end, and writes the evidence into out.
+func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) (bool, error) {
+	if waits, err := w.awaitsPrepared(ctx, healthy); waits || err != nil {
+		return false, err
+	}
+	missing, unapplied := w.Ledgers.Outstanding()
+	// An overdue event stays overdue when the next wait starts counting from zero.
+	overdue := &w.drain.Overdue
+	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().Longest) > w.Policy.Deadline.Time))
+	if w.clock.Now.Sub(w.loggedAt) > time.Second {
+		w.loggedAt = w.clock.Now
+		w.Log.Debug("draining", "missing", missing, "unapplied", unapplied, "polls", out.Polls, "time", out.Time,
+			"healthy", out.Healthy, "backlog", w.Ledgers.Last.Backlog, "pending", w.Ledgers.Last.Pending, "relays in flight", w.relays.inFlight(),
+			"silence", w.clock.Since(w.Recorder.Activity.Tally().LastExchange))
+	}
+	budget := w.budget()
+	if missing == 0 {
+		w.emptySince = time.Time{}
+		endless, checkAgainIn := w.republishing()
+		if endless != "" {
+			out.Basis, out.Restless = properties.BasisComplete, endless
+			return true, nil
+		}
+		if unapplied == 0 && checkAgainIn > 0 && !w.clock.Expired(budget) {
+			return false, wait.Sleep(ctx, checkAgainIn)
+		}
+		if unapplied == 0 {
+			if out.Basis = properties.BasisComplete; healthy && w.isSettled(*out) {
+				return w.confirmComplete(ctx, budget)
+			}
+			if out.Time <= 2*budget {
+				return false, nil
+			}
+			out.Basis = properties.BasisNone
+			out.Why = fmt.Sprintf("every event and effect arrived, but the relays and consumers did not become idle within %v: a duplicate may still have been due", 2*budget)
+			w.Recorder.AddProblem(out.Why) // the ledgers alone would pass
+			return true, nil
+		}
+		if w.consumersStuck(unapplied) {
+			out.Basis, out.Stuck, out.Grace = properties.BasisComplete, w.clock.Since(w.consumers.stuckSince), w.Ledgers.DescribeBacklog()
+			return true, nil
+		}
+		if w.consumersTimedOut(healthy) {
+			out.Basis, out.Consumers = properties.BasisComplete, true
+			out.Grace = "the broker held nothing for the consumers, and their time to apply the events had passed"
+			return true, nil
+		}
+	} else if basis := w.lossEvidence(*out, healthy); basis != "" {
+		out.Basis = basis
+		out.Consumers = w.consumersTimedOut(healthy)
+		if unapplied == 0 || out.Consumers || w.clock.Elapsed() > budget {
+			return true, nil
+		}
+	}
+	return w.givesUp(out, budget, missing, unapplied), nil
+}
+
+// budget returns how long the wait may take before it ends without evidence.
+func (w *Wait) budget() time.Duration {
+	// With the clients' defaults, the broker aborts the open transaction of a dead client after a minute.
+	const openTransactionTimeout = 70 * time.Second
+	last := &w.Ledgers.Last
+	budget := max(minBudget, 20*w.Policy.Deadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().Longest
+	if last.OpenTransaction {
+		budget += openTransactionTimeout
+	}
+	return budget + min(last.Delay, ledger.MaxBrokerDelay) + w.Health.SilenceTimeout(w.Publisher) + w.Health.SilenceTimeout(faults.Consumer)
+}
+
+// givesUp reports whether the wait ends without evidence, and writes the reason into out.
+func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
+	elapsed, stuckSince := w.clock.Elapsed(), w.consumers.stuckSince
+	switch {
+	case !out.Healthy && out.Time > max(history.SilentLeast, w.Policy.LossTimeout()) && !w.Recorder.Activity.Tally().Seen:
+		out.Why = "no relay has talked to Postgres or to the broker through its proxy: the relay is not running correctly, or it does not use the addresses that the harness gave it" + w.Instances.DescribeProblems()
+	case w.clock.TooManyStalls():
+		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.StallLeast)
+	// The time until a consumer counts as stuck restarts with each effect, and at the end of a fault.
+	case elapsed > budget && (stuckSince.IsZero() || w.clock.Since(stuckSince) > budget || elapsed > 2*budget):
+		out.Why = fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and no evidence shows why", budget, missing, unapplied) + w.Instances.DescribeProblems()
+		if needed := wait.DeadlineFactor * w.Policy.Deadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
+			out.Why += fmt.Sprintf("; the relay polled %d times, and proving a loss takes %d polls: shorten its interval, or lower drain.polls", out.Polls, needed)
+		}
+		out.Grace = w.Ledgers.DescribeBacklog()
+	default:
+		return false
+	}
+	out.Basis = properties.BasisNone
+	return true
+}
+
+// isSettled is asked when nothing is missing. It reports whether the relays are idle and the broker holds
+// nothing for the consumers. The wait lasts until then because duplicates come late. If a row stays pending
+// forever, or a request is never answered, the delivery deadline ends the wait.
+func (w *Wait) isSettled(out properties.Drain) bool {
+	tally, deadline, pending := w.Recorder.Activity.Tally(), w.Policy.Deadline, w.Ledgers.Last.Pending
+	silence, minSilence := w.clock.Since(tally.LastExchange), max(history.SilentLeast, deadline.Time)
+	// If the relay shows no polls, only time can tell. A slow machine needs extra time, for the start too.
+	long := max(history.SilentLeast, 3*deadline.Time)
+	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
+		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
+	idle := w.relays.inFlight() == 0 && (tally.IdlePollsSinceWork > 0 || silence > quietTime)
+	if pending != nil {
+		idle = w.relays.inFlight() == 0 && *pending == 0
+	}
+	final := w.occasion != betweenSteps
+	switch applyDelay := w.ApplyDelay; {
+	case final && !deadlinePassed && w.drain.HasUnfiredFault():
+		return false // the fault may be waiting for an idle poll
+	case !(w.relays.haveBegun() && w.relays.haveResumed()) && min(out.Time, w.relayUptime()) < minSilence:
+		return false
+	case final && pending == nil && w.Recorder.Activity.MayRepublish(!w.Policy.HasFaults) && out.Time < deadline.Time:
+		return false // an event that is published and not marked will be published again
+	case final && !w.lastClaim.IsZero() && w.clock.Since(w.lastClaim) < deadline.Time:
+		return false
+	case final && applyDelay > 0 && w.clock.Since(w.Recorder.Deliveries.LastDelivery()) < max(minApplyTime, deadline.Time, 2*applyDelay):
+		return false // a consumer with an inbox table handles a duplicate only when it next reads that table
+	}
+	return (idle || deadlinePassed) && (w.Ledgers.BacklogEmpty() || w.consumersAvailableTime() > w.redeliveryTimeout())
+}
+
+// confirmComplete checks a wait that looks complete. No backend of a dead process may still be able to commit,
+// and every order that has committed until now must have its events and effects too.
+func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool, error) {
+	if !w.Policy.HasFaults || w.clock.Elapsed() > budget {
+		return true, nil
+	}
+	if orphan, err := w.Connections.HasOrphanTransaction(ctx); err != nil || orphan {
+		return false, err
+	}
+	if err := w.Ledgers.ReadNow(ctx); err != nil {
+		return false, err
+	}
+	missing, unapplied := w.Ledgers.Outstanding()
+	return missing == 0 && unapplied == 0, nil
+}
+
+// lossEvidence returns the evidence that a missing event is lost, or an empty basis if there is none yet.
+//
+// Only a recheck trusts a pending count of 0 after a single deadline. A pending query can easily overlook rows
+// that a relay has claimed. If that relay has died, another one publishes them when their lease expires.
+func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis {
+	deadline, tally, last := w.Policy.ScaledDeadline(), w.Recorder.Activity.Tally(), &w.Ledgers.Last
+	empty := last.Pending != nil && *last.Pending == 0 && w.relays.publishesInFlight() == 0 &&
+		len(last.Log) == w.logLength && tally.LastWork.Equal(w.lastWork)
+	w.logLength, w.lastWork = len(last.Log), tally.LastWork
+	if !empty || !healthy || !out.Healthy {
+		w.emptySince = time.Time{}
+	} else if w.emptySince.IsZero() {
+		w.emptySince, w.pollsBeforeEmpty = w.Recorder.Now(), tally.IdlePolls
+	}
+	// An open transaction on the broker may hide the missing event.
+	if !out.Healthy || last.OpenTransaction || out.Time < w.Policy.Scale(w.Health.SilenceTimeout(w.Publisher)) {
+		return ""
+	}
+	timeout := wait.DeadlineFactor * deadline.Time
+	if !w.emptySince.IsZero() {
+		emptyFor := w.clock.Since(w.emptySince)
+		enoughForRecheck := w.Policy.Recheck && emptyFor >= deadline.Time && tally.IdlePolls-w.pollsBeforeEmpty >= deadline.Polls
+		if (emptyFor >= timeout || enoughForRecheck) && w.relayUptime() >= deadline.Time {
+			return properties.BasisPendingZero
+		}
+	}
+	timeout = max(timeout, wait.BackoffFactor*w.Policy.Outage)
+	if !w.Policy.Recheck && w.clock.Since(tally.LastDial) < timeout {
+		timeout = max(timeout, wait.MinDialTime)
+	}
+	// The outlook reads the whole history, so the cheap conditions come first.
+	if out.Time >= timeout && w.relayUptime() >= timeout && w.outlook(out).Shortfall() == history.NoShortfall {
+		return properties.BasisPromise
+	}
+	return ""
+}
+
+// outlook returns what the checker will see of the wait if it ends now. The checker counts back from the end
+// of this round, so the outlook has a margin for the longest time that a round can take.
+func (w *Wait) outlook(out properties.Drain) history.Outlook {
+	return history.Outlook{
+		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: string(w.Publisher),
+		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.StallLeast,
+	}
+}
+
+// relayUptime returns how long all relays have been able to work since they were started.
+func (w *Wait) relayUptime() time.Duration {
+	return history.TimeAtWork(w.Recorder.History(), w.clock.Stalls, w.Publisher, w.clock.Now.Sub(w.Recorder.Start))
+}
+
+// republishing returns the id of an event that the relays will never stop publishing, if there is one.
+// While they have recently published a duplicate, or are about to, it also returns when to check again.
+// It applies only at the end of a segment.
+func (w *Wait) republishing() (endless string, checkAgainIn time.Duration) {
+	const (
+		// minDuration is how long the duplicates must continue. A relay that looks a few seconds back for
+		// late commits publishes the events in that window again.
+		minDuration = 15 * time.Second
+		// After so many duplicates one delivery deadline is enough, because the history is almost full.
+		flood = recorder.MaxEvents / 40
+		// readInterval slows down the readings of a growing log, because each is recorded in full.
+		readInterval = 250 * time.Millisecond
+	)
+	if w.occasion != endOfSegment {
+		return "", 0
+	}
+	deadline, timeout := w.Policy.Deadline.Time, w.Policy.Scale(max(minDuration, w.Policy.LossTimeout()))
+	streaks, duplicates, unmarked := w.Recorder.Activity.PublishStreaks()
+	most := history.VainLeast - 1
+	for _, s := range streaks {
+		// An unmarked row is published again when its lease expires, which is within the delivery deadline.
+		due := s.WasInLog && unmarked
+		if pending := w.Ledgers.Last.Pending; pending != nil {
+			due = *pending > 0
+		}
+		if s.Duplicates == 0 && !due || w.clock.Since(s.Last) > max(deadline, 3*s.LastGap) {
+			continue
+		}
+		if checkAgainIn = max(checkAgainIn, time.Millisecond); s.Duplicates > 0 {
+			checkAgainIn = readInterval
+		}
+		duration := min(w.clock.Since(s.First), w.clock.HealthyTime()) - w.clock.Since(s.Last)
+		if s.Duplicates > most && (duration >= timeout || duration >= deadline && duplicates >= flood) {
+			endless, most = s.EventID, s.Duplicates
+		}
+	}
+	return endless, checkAgainIn
+}

@@ -1,0 +1,26 @@
+package drain
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+)
+
+func TestSlotsHaveConfirmed(t *testing.T) {
+	before, at := postgres.Slot{Restart: 10, Confirmed: 69}, postgres.Slot{Restart: 10, Confirmed: 70}
+	for _, c := range []struct {
+		name string
+		list []postgres.Slot
+		want bool
+	}{
+		{"no slot yet", nil, false},
+		{"there", []postgres.Slot{at}, true},
+		{"behind", []postgres.Slot{before}, false},
+		{"one of two behind", []postgres.Slot{at, before}, false},
+		{"one that keeps nothing", []postgres.Slot{{Confirmed: 69}}, true},
+	} {
+		if got := (&slotWait{slots: c.list}).confirmed(70); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// dryRun marks a trial that only shows how far the target gets.
+type dryRun struct {
+	progress func(history []properties.Event) // may be nil
+}
+
+// DryRun executes a fault-free scenario to see how far the target gets. Its history proves nothing and is not
+// judged. It differs from [Job.Execute] in three ways. The order is placed before the relays start. An error of
+// a consumer does not end the trial. The wait for the outbox ends after one delivery deadline, once all roles
+// have connected.
+//
+// If progress is not nil, it is called between the steps with the history so far. The events in that history
+// may still name their orders by row id.
+func (j *Job) DryRun(ctx context.Context, s scenario.Scenario, progress func(history []properties.Event)) (Outcome, Observations, error) {
+	if len(s.AllFaults()) > 0 {
+		return Outcome{}, Observations{}, errors.New("a dry run cannot have faults")
+	}
+	out, err := j.execute(ctx, &trial{scenario: s, dryRun: &dryRun{progress}})
+	return out, out.Seen, err
+}
+
+// playDryRun places the order, and starts the relays only if the order was committed.
+func (t *trial) playDryRun(ctx context.Context) error {
+	if err := t.placeDryRunOrder(ctx); err != nil || !t.allOrdersCommitted() {
+		return err
+	}
+	if err := t.awaitConsumersStarted(ctx); err != nil {
+		return err
+	}
+	if err := t.instances.Start(faults.Relay); err != nil {
+		return err
+	}
+	if err := t.health.AwaitReady(ctx, faults.Relay); err != nil {
+		return err
+	}
+	_, err := t.awaitFinalDrain(ctx)
+	return err
+}
+
+func (t *trial) placeDryRunOrder(ctx context.Context) error {
+	if err := t.instances.Start(faults.App); err != nil {
+		return err
+	}
+	if err := t.notes.Postpone(t.instances.Start(faults.Consumer)); err != nil {
+		return err
+	}
+	if err := t.health.AwaitReady(ctx, faults.App); err != nil {
+		return err
+	}
+	t.reportProgress()
+	if t.launcher.Target.Relay.InApp {
+		if err := t.awaitConsumersStarted(ctx); err != nil {
+			return err
+		}
+	}
+	t.board.Start()
+	if err := t.workload.Run(ctx, t.scenario.All()[0]); err != nil {
+		return err
+	}
+	if err := t.awaitAppExit(ctx); err != nil {
+		return err
+	}
+	if err := t.ledgers.Refresh(ctx); err != nil {
+		return err
+	}
+	t.reportProgress()
+	return nil
+}
+
+func (t *trial) reportProgress() {
+	if t.dryRun.progress != nil {
+		t.dryRun.progress(slices.Clip(t.rec.History()))
+	}
+}
+
+// awaitAppExit returns the error of an app that gave no answer because it has exited. It waits a moment,
+// because the harness may not have noticed the exit yet.
+func (t *trial) awaitAppExit(ctx context.Context) error {
+	if t.launcher.Target.Limits.ExitsOnError {
+		return nil // the app is restarted
+	}
+	begin := t.rec.Now()
+	return t.rec.Until(ctx, func() (bool, error) {
+		if t.instances.Any(faults.App, func(in *target.Instance) bool { return in.Status().Exits > 0 }) {
+			return false, t.health.Err()
+		}
+		unanswered := slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
+		return !unanswered || t.rec.Now().Sub(begin) >= time.Second, nil
+	})
+}
+
+// allOrdersCommitted reports whether the app confirmed or accepted every order, and every order is committed.
+func (t *trial) allOrdersCommitted() bool {
+	return !slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool {
+		a := e.Answer
+		return a != nil && (a.Outcome != properties.OK && !a.Accepted || !t.ledgers.Last.Committed.Has(a.Order))
+	})
+}
+
+// awaitConsumersStarted waits until each consumer is ready, has missed its timeout, or has exited.
+func (t *trial) awaitConsumersStarted(ctx context.Context) error {
+	return t.rec.Until(ctx, func() (bool, error) {
+		if t.instances.Any(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.Running && !s.StartOver }) {
+			return false, t.health.Err()
+		}
+		return true, nil
+	})
+}

@@ -1,0 +1,90 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// CommitLog reads a trial's transactions from PostgreSQL's own log, by logical decoding.
+type CommitLog struct {
+	DB *postgres.Database
+	// OrderTable is the result of [OrderTable].
+	OrderTable string
+	Consumers  []string
+	Recorder   *recorder.Recorder
+	// Available is set by Start. It is false if the server does not allow logical decoding, which can happen
+	// on a user's own server. The commits are then known only from the proxies.
+	Available bool
+}
+
+// Start makes the server keep the commits from now on.
+func (c *CommitLog) Start(ctx context.Context) error {
+	c.Available = c.DB.WatchCommits(ctx) == nil
+	return ctx.Err()
+}
+
+// Read returns the transactions so far that changed rows. A row in a partition of the order table is
+// reported as a row of that table.
+func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
+	if !c.Available {
+		return nil, nil
+	}
+	decoded, err := c.DB.Commits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := c.DB.Family(ctx, c.OrderTable)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]properties.Commit, 0, len(decoded))
+	for _, tx := range decoded {
+		commit := properties.Commit{Position: uint64(tx.Position), At: c.Recorder.TimeOf(tx.At)}
+		for _, change := range tx.Changes {
+			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.Row), Consumer: consumerIn(change.Row, c.Consumers)}
+			if slices.Contains(partitions, row.Table) {
+				row.Table = c.OrderTable
+			}
+			switch {
+			case len(row.Orders) > 0:
+				commit.Rows = append(commit.Rows, row)
+			case !slices.ContainsFunc(commit.Others, func(r properties.Changed) bool {
+				return r.Table == row.Table && r.Kind == row.Kind && r.Consumer == row.Consumer
+			}):
+				commit.Others = append(commit.Others, row)
+			}
+		}
+		list = append(list, commit)
+	}
+	return list, nil
+}
+
+// consumerIn returns the consumer whose name is a value in the row. It returns an empty string unless the
+// target has several consumers and the row names exactly one.
+func consumerIn(row string, consumers []string) string {
+	named := slices.DeleteFunc(slices.Clone(consumers), func(name string) bool { return !strings.Contains(row, ":'"+name+"'") })
+	if len(consumers) < 2 || len(named) != 1 {
+		return ""
+	}
+	return named[0]
+}
+
+// Record adds all commits to the history, or the reason why they are unknown.
+func (c *CommitLog) Record(ctx context.Context) (err error) {
+	reading := properties.Ledger{Name: properties.LedgerCommits, Final: true}
+	if !c.Available {
+		reading.Unread = "this PostgreSQL gave the harness no logical slot (a slot needs wal_level = logical, the REPLICATION attribute, a free slot and test_decoding)"
+	} else if err := c.DB.FlushCommits(ctx); err != nil {
+		return err
+	}
+	if reading.Commits, err = c.Read(ctx); err != nil {
+		return err
+	}
+	c.Recorder.AddLedger(reading)
+	return nil
+}

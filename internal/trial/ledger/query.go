@@ -1,0 +1,132 @@
+package ledger
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
+)
+
+// maxRows limits how much of a ledger is read. A trial has few orders, so a query that returns more is wrong.
+const maxRows = 100_000
+
+// query is one of the manifest's queries.
+type query struct {
+	stage                  target.Stage
+	sql                    string
+	minColumns, maxColumns int
+	expected               string // the expected columns, for error messages
+}
+
+// forEachRow runs the query and calls take with the values of each row.
+func (q query) forEachRow(ctx context.Context, conn *postgres.Conn, take func(values []any) error) error {
+	queryError := func(what, fix string) error {
+		return &target.TargetError{Stage: q.stage, What: "the " + string(q.stage) + " query" + what, Mend: fix}
+	}
+	rows, err := conn.Query(ctx, q.sql)
+	if err != nil {
+		return queryError(" fails: "+err.Error(), "it returns "+q.expected)
+	}
+	defer rows.Close()
+	for n := 1; rows.Next(); n++ {
+		switch values, err := rows.Values(); {
+		case err != nil:
+			return queryError("'s rows cannot be read: "+err.Error(), "")
+		case len(values) < q.minColumns || len(values) > q.maxColumns:
+			return queryError(fmt.Sprintf(" returns %d columns", len(values)), "it returns "+q.expected)
+		case n > maxRows:
+			return queryError(fmt.Sprintf(" returns more than %d rows", maxRows), "")
+		default:
+			if err := take(values); err != nil {
+				return err
+			}
+		}
+	}
+	if err := rows.Err(); err != nil {
+		return queryError(" fails: "+err.Error(), "")
+	}
+	return nil
+}
+
+// asText formats a column's value as the fields of an event would spell it.
+func asText(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return ""
+	case string:
+		return v
+	case []byte:
+		return string(v)
+	case [16]byte: // a UUID
+		h := hex.EncodeToString(v[:])
+		return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+	case pgtype.Numeric:
+		if n, err := v.Value(); err == nil {
+			return fmt.Sprint(n)
+		}
+	}
+	return fmt.Sprint(v)
+}
+
+// asCount converts a count of any type that a query may return.
+func asCount(v any) (int64, bool) {
+	switch v := v.(type) {
+	case int64:
+		return v, true
+	case int32:
+		return int64(v), true
+	case int16:
+		return int64(v), true
+	case bool:
+		if v {
+			return 1, true
+		}
+		return 0, true
+	case pgtype.Numeric:
+		n, err := v.Int64Value()
+		return n.Int64, err == nil && n.Valid
+	}
+	n, err := strconv.ParseInt(fmt.Sprint(v), 10, 64)
+	return n, err == nil
+}
+
+var (
+	// severalTables matches the keywords of a query that may read more than one table.
+	severalTables = regexp.MustCompile(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
+	fromKeyword   = regexp.MustCompile(`(?i)\bfrom\b`)
+	afterFrom     = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
+)
+
+// OrderTable returns the table that the committed query reads, spelled as in labels. It returns an empty string if
+// the query reads several tables, or if that is hard to tell.
+func OrderTable(committed string) string {
+	if severalTables.MatchString(committed) {
+		return ""
+	}
+	table, one := strings.CutPrefix(pgwire.Label(committed).Label, "select ")
+	if !one || strings.ContainsAny(table, " ;(.") || listsSeveralTables(committed, table) {
+		return ""
+	}
+	return table
+}
+
+// listsSeveralTables reports whether the query lists tables with commas, or has more than one FROM.
+func listsSeveralTables(query, table string) bool {
+	found := fromKeyword.FindAllStringIndex(query, -1)
+	if len(found) != 1 {
+		return true
+	}
+	rest := query[found[0][1]:]
+	if end := afterFrom.FindStringIndex(rest); end != nil {
+		rest = rest[:end[0]]
+	}
+	return strings.Contains(rest, ",") || !strings.Contains(strings.ToLower(rest), table)
+}

@@ -1,0 +1,138 @@
+package ledger
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Reading is the content of all ledgers at one time.
+type Reading struct {
+	Committed Rows
+	Log       []properties.Message
+	Applied   []properties.Effect
+	// Pending is the result of the pending query, or nil if there is no valid result.
+	Pending *int64
+	// Backlog is what the broker still holds for each consumer.
+	Backlog []properties.Backlog
+	// OpenTransaction is true if an open transaction on the broker may hide messages of the log.
+	OpenTransaction bool
+	// Redelivered counts the unacknowledged messages that consumers have received more than once.
+	Redelivered int
+	// AckWait is the longest time for which the broker waits for an acknowledgement.
+	AckWait time.Duration
+	// Backoff is the longest backoff step that a message has reached.
+	Backoff time.Duration
+	// Delay is the longest time for which the broker has delayed a message that it later sends by itself.
+	Delay time.Duration
+
+	lastPosition uint64
+	lostByBroker int
+	nonEvents    int                  // messages that contain no event
+	unroutable   []properties.Message // events for which the broker had no queue
+}
+
+// Rows are the result of the committed query.
+type Rows []properties.Row
+
+// Has reports whether the order is committed.
+func (rows Rows) Has(order string) bool {
+	return slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order })
+}
+
+// ledgers returns a copy of the reading in the form that a history has.
+func (r *Reading) ledgers() []properties.Ledger {
+	list := []properties.Ledger{
+		{Name: properties.LedgerCommitted, Committed: slices.Clone(r.Committed)},
+		{Name: properties.LedgerLog, Log: slices.Clone(r.Log), Missing: r.lostByBroker, Other: r.nonEvents, Open: r.OpenTransaction, Unroutable: slices.Clone(r.unroutable)},
+		{Name: properties.LedgerApplied, Applied: slices.Clone(r.Applied)},
+		{Name: properties.LedgerBroker, Broker: slices.Clone(r.Backlog)},
+	}
+	if r.Pending != nil {
+		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.Pending})
+	}
+	return list
+}
+
+// BacklogEmpty reports whether the broker knows a consumer, and every consumer has acknowledged all its
+// messages. If the broker uses the manifest's names for the consumers, it must know all of them: a consumer
+// that has not subscribed yet has still to receive everything.
+func (r *Reader) BacklogEmpty() bool {
+	known := 0
+	for _, b := range r.Last.Backlog {
+		if b.Holds() {
+			return false
+		}
+		if slices.Contains(r.Consumers, b.Consumer) {
+			known++
+		}
+	}
+	return len(r.Last.Backlog) > 0 && (known == 0 || known == len(r.Consumers))
+}
+
+// DescribeBacklog says what the broker still holds for each consumer. It is empty if the broker holds nothing.
+func (r *Reader) DescribeBacklog() string {
+	var list []string
+	for _, b := range r.Last.Backlog {
+		if b.Holds() {
+			list = append(list, fmt.Sprintf("%d not delivered and %d not acknowledged for %s", b.Pending, b.Unacked, b.Consumer))
+		}
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return "the broker still held " + strings.Join(list, ", ")
+}
+
+// Outstanding counts the committed orders that lack an event, and the effects that are missing.
+func (r *Reader) Outstanding() (missing, unapplied int) {
+	eventsOfOrder, ordersOfEvent := setMap{}, setMap{}
+	for _, m := range r.Last.Log {
+		eventsOfOrder.add(r.Token(m.Order), m.EventID)
+		ordersOfEvent.add(m.EventID, m.Order)
+	}
+	for _, row := range r.Last.Committed {
+		if len(eventsOfOrder[row.Order]) < max(1, r.EventsPerOrder) {
+			missing++
+		}
+	}
+	effects := map[[2]string]int{}
+	for _, e := range r.Last.Applied {
+		effects[[2]string{e.EventID, e.Consumer}] += e.Count
+	}
+	// If events of different orders share one id, each of them needs its own effect.
+	delete(ordersOfEvent, "")
+	for id, orders := range ordersOfEvent {
+		for _, consumer := range r.Consumers {
+			unapplied += max(0, len(orders)-effects[[2]string{id, consumer}])
+		}
+	}
+	return missing, unapplied
+}
+
+// setMap holds a set of strings for each key.
+type setMap map[string]map[string]bool
+
+func (s setMap) add(key, value string) {
+	if s[key] == nil {
+		s[key] = map[string]bool{}
+	}
+	s[key][value] = true
+}
+
+// volatileValues matches the values that may differ each time an event is published: generated ids, dates,
+// and Unix timestamps.
+var volatileValues = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
+
+// contentHash identifies the content of a message, whenever and under whichever id it was published.
+func contentHash(m broker.Message) string {
+	sum := sha256.Sum256(append([]byte(m.Topic+"\n"), volatileValues.ReplaceAll(m.Data, []byte("*"))...))
+	return hex.EncodeToString(sum[:6])
+}

@@ -1,0 +1,44 @@
+package ledger
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func TestContent(t *testing.T) {
+	const first = `{"id": "0b7b3f1e-0000-4000-8000-000000000001", "at": "2024-05-01T10:00:00.123Z", "sent": 1714557600123, "trace": "0af7651916cd43dd8448eb211c80319c", "state": "placed"}`
+	const again = `{"id": "9c1d2a44-1111-4111-9111-000000000002", "at": "2024-05-01 10:00:07+00:00", "sent": 1714557607, "trace": "ffffffff16cd43dd8448eb211c80319d", "state": "placed"}`
+	of := func(topic, text string) string { return contentHash(broker.Message{Topic: topic, Data: []byte(text)}) }
+	if of("orders", first) != of("orders", again) {
+		t.Error("the same event published again has another content")
+	}
+	for name, other := range map[string]string{
+		"topic": of("invoices", first), "state": of("orders", `{"state": "priced"}`), "version": of("orders", `{"version": 2}`),
+	} {
+		if other == of("orders", first) || other == of("orders", `{"version": 1}`) {
+			t.Errorf("another %s is the same content", name)
+		}
+	}
+}
+
+// A consumer that the broker does not know yet is still to be given everything, where
+// the broker calls the others as the manifest does.
+func TestBacklogEmpty(t *testing.T) {
+	judged := []string{"kitchen", "billing"}
+	for name, c := range map[string]struct {
+		backlog []properties.Backlog
+		want    bool
+	}{
+		"nobody":          {nil, false},
+		"all":             {[]properties.Backlog{{Consumer: "kitchen"}, {Consumer: "billing"}}, true},
+		"one is missing":  {[]properties.Backlog{{Consumer: "kitchen"}}, false},
+		"one has to take": {[]properties.Backlog{{Consumer: "kitchen"}, {Consumer: "billing", Pending: 1}}, false},
+		"other names":     {[]properties.Backlog{{Consumer: "shop"}}, true},
+	} {
+		if got := (&Reader{Config: Config{Consumers: judged}, Last: Reading{Backlog: c.backlog}}).BacklogEmpty(); got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

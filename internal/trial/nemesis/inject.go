@@ -1,0 +1,190 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// These durations only pace the trial. No verdict depends on them, because the delivery deadline counts from
+// the end of the last fault.
+const (
+	// hangTime is how long a hung link stays blocked.
+	hangTime = 250 * time.Millisecond
+	// silenceTime is how long the server, and a client that uses heartbeats, keep a silent connection open.
+	silenceTime = 2 * time.Second
+	// lateRestartDelay is how long an instance stays down after a kill with [faults.Never].
+	lateRestartDelay = 250 * time.Millisecond
+	// stopTimeout is the time between SIGTERM and SIGKILL, as in Docker. A longer time would not protect an
+	// outbox, because SIGKILL can come at any moment.
+	stopTimeout = 10 * time.Second
+	// stopRequestDelay is how long the proxy holds the request that is in flight at SIGTERM. It holds a reply
+	// only for stopReplyDelay, so that a call with a timeout of one second still succeeds after the signal.
+	stopRequestDelay, stopReplyDelay = time.Second, 200 * time.Millisecond
+)
+
+// inject does what the board cannot do for a fault that has fired, and arranges for the fault to end.
+// A new kind of fault needs a case here, and no other change below internal/trial.
+func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
+	in := n.Instances.Get(f.Instance)
+	if in == nil && f.Fault.Do.OnProcess() {
+		n.Health.Fail(fmt.Errorf("fault %s: the trial has no instance %s", f.Fault, f.Instance))
+		return
+	}
+	switch f.Fault.Do {
+	case faults.Pause:
+		n.tasks.Go(func() { n.pause(ctx, f, in) })
+	case faults.Stop:
+		n.tasks.Go(func() { n.stop(ctx, f, in) })
+	case faults.Kill:
+		if f.Fault.Later == 0 {
+			n.kill(ctx, f, in)
+			return
+		}
+		n.after(ctx, f.Fault.Later, func() {
+			n.kill(ctx, f, in)
+			n.Board.Heal(f.Index) // drops the bytes that the proxy held
+		})
+	case faults.Cut:
+		n.healAfter(ctx, f, f.Fault.For)
+	case faults.Hang:
+		n.healAfter(ctx, f, hangTime)
+	case faults.Silence:
+		n.healAfter(ctx, f, silenceTime)
+	case faults.Hold:
+		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the release point may come after a pause
+		n.after(ctx, timeout, func() {
+			n.Board.Heal(f.Index)
+			n.end(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
+		})
+		n.tasks.Go(func() { n.releaseOnDeadlock(ctx, f) })
+	}
+}
+
+// LongestOutage returns the longest time for which one of the faults makes a server unreachable.
+func LongestOutage(list []faults.Fault) (longest time.Duration) {
+	for _, f := range list {
+		if f.Do == faults.Cut {
+			longest = max(longest, f.For)
+		}
+	}
+	return longest
+}
+
+// healAfter ends a fault on a link after the delay.
+func (n *Nemesis) healAfter(ctx context.Context, f wire.Firing, delay time.Duration) {
+	if delay == 0 {
+		n.end(f, history.FaultHealed, "")
+		return
+	}
+	n.after(ctx, delay, func() {
+		n.Board.Heal(f.Index)
+		n.end(f, history.FaultHealed, "")
+	})
+}
+
+// releaseOnDeadlock ends a hold if its release point waits for a PostgreSQL lock of the held instance.
+// The lock has then decided which of the two comes first.
+func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
+	waiter := f.Fault.Until.Link
+	if waiter.Server != faults.Postgres || f.Link.Server != faults.Postgres || waiter.Instance == f.Instance {
+		return
+	}
+	stillHeld := func() bool {
+		return n.Health.anyActive(func(index int, _ faults.Fault) bool { return index == f.Index })
+	}
+	if n.Backends.AwaitBlocked(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
+		n.Board.Heal(f.Index)
+		n.end(f, history.FaultReleased, "")
+	}
+}
+
+// kill kills the instance, closes its connections, and restarts it in the way that the fault names.
+func (n *Nemesis) kill(ctx context.Context, f wire.Firing, in *target.Instance) {
+	if err := in.Kill(); err != nil {
+		n.Health.Fail(err)
+		return
+	}
+	stepsBegun := n.Workload.StepsBegun()
+	backends := n.Backends.Backends(f.Instance)
+	n.Board.Sever(f.Instance, f.Fault.Then.Restart == faults.BackendsLinger)
+	if ctx.Err() != nil {
+		return // the fault fired while the trial was ending
+	}
+	restartAndHeal := func() {
+		n.Health.Fail(in.Start())
+		n.end(f, history.FaultHealed, "")
+	}
+	switch f.Fault.Then.Restart {
+	case faults.BackendsGone:
+		if err := n.Backends.AwaitGone(ctx, backends); ctx.Err() == nil {
+			n.Health.Fail(err)
+			restartAndHeal()
+		}
+	case faults.BackendsLinger:
+		n.Health.Fail(in.Start())
+		n.tasks.Go(func() { n.closeLingeringBackends(ctx, f, in, stepsBegun) })
+	case faults.Never:
+		n.after(ctx, lateRestartDelay, restartAndHeal)
+	default:
+		restartAndHeal()
+	}
+}
+
+// pause suspends the process for the fault's duration. The board has already frozen the instance's links,
+// so for the servers the pause began exactly at the fault's point.
+func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance) {
+	p, _ := in.Process(false)
+	n.signal(in, p, syscall.SIGSTOP)
+	_ = wait.Sleep(ctx, f.Fault.For) // the process must be resumed even if the trial ends meanwhile
+	n.Board.Heal(f.Index)
+	resumed := n.Recorder.Now()
+	n.signal(in, p, syscall.SIGCONT)
+	if in.ID.Is(faults.Consumer) {
+		// Another instance may have done all the work, so the ledgers look complete while this one is about
+		// to apply its event again. A relay needs no wait here, because the drain waits for it.
+		timeout := max(resumeTimeout, n.Policy.Deadline.Time) + n.slowMachineMargin()
+		n.await(ctx, timeout, func() bool { return n.Recorder.Activity.Of(in.ID).LastActive.After(resumed) })
+	}
+	if ctx.Err() == nil {
+		n.end(f, history.FaultHealed, "")
+	}
+}
+
+// stop sends SIGTERM. When the process has exited, or after stopTimeout, it continues as for a kill.
+func (n *Nemesis) stop(ctx context.Context, f wire.Firing, in *target.Instance) {
+	p, exited := in.Process(true)
+	n.signal(in, p, syscall.SIGTERM)
+	delay := stopRequestDelay
+	if at := f.Fault.At; at != nil && at.Moment == faults.Unanswered {
+		delay = stopReplyDelay
+	}
+	n.after(ctx, delay, func() { n.Board.Heal(f.Index) })
+	if p != nil {
+		select {
+		case <-exited:
+		case <-time.After(stopTimeout):
+		case <-ctx.Done():
+			return
+		}
+	}
+	n.kill(ctx, f, in)
+}
+
+func (n *Nemesis) signal(in *target.Instance, p target.Process, signal syscall.Signal) {
+	if p == nil {
+		return
+	}
+	if err := p.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		n.Health.Fail(fmt.Errorf("send a signal to %s: %w", in.ID, err))
+	}
+}

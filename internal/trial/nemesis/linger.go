@@ -1,0 +1,96 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// These durations only pace the trial. No verdict depends on them.
+const (
+	// minLingerTime is how long the backends of a killed process stay open, at least, after its restart.
+	minLingerTime = 250 * time.Millisecond
+	// lockedLingerTime is how long they stay open after a consumer has received its event again.
+	// It is longer than a lock timeout of one second.
+	lockedLingerTime = 1500 * time.Millisecond
+	// resumeTimeout limits the wait for a restarted relay to poll or work. The relay may be blocked by a lock
+	// that its old backends hold.
+	resumeTimeout = time.Second
+	// nextOrderTimeout limits the wait for the next order, or for a redelivery.
+	nextOrderTimeout = 3 * time.Second
+	// startupFactor times the measured duration of a start is added to these timeouts, because everything takes
+	// longer on a busy machine or in a large program.
+	startupFactor = 3
+)
+
+func (n *Nemesis) slowMachineMargin() time.Duration {
+	return startupFactor * n.Recorder.Activity.Tally().FirstReply
+}
+
+// closeLingeringBackends closes the backends that a kill left open, after the restarted process has had the
+// chance to run into their locks. A relay must first resume its work, and then see the first order that was
+// placed after the kill, if there is one. That order is the one that can overtake the locked rows.
+func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
+	activity := n.Recorder.Activity
+	begin, linger := n.Recorder.Now(), minLingerTime
+	if !in.ID.Is(n.Publisher) {
+		// For other roles the harness only sees that they have started, and the old backends may block even that.
+		firstStartup, _ := n.startup(in)
+		n.await(ctx, startupFactor*firstStartup, func() bool {
+			_, done := n.startup(in)
+			return done
+		})
+		if in.ID.Is(faults.Consumer) && n.awaitRedelivery(ctx, f) {
+			linger = lockedLingerTime
+		}
+		begin = n.Recorder.Now()
+	} else if margin := n.slowMachineMargin(); n.await(ctx, resumeTimeout+margin, func() bool { return activity.Of(in.ID).HasResumed() }) {
+		begin = n.Recorder.Now()
+		n.await(ctx, nextOrderTimeout+margin, func() bool { return n.Workload.FinishedStepAfter(stepsBegun) })
+		placed := n.Workload.LastStepEnd()
+		n.await(ctx, max(resumeTimeout, n.Policy.Deadline.Time)+margin, func() bool { return activity.Of(in.ID).LastActive.After(placed) })
+	}
+	n.after(ctx, max(0, linger-n.Recorder.Now().Sub(begin)), func() {
+		n.Board.CloseLingering(f.Instance)
+		n.end(f, history.FaultHealed, "")
+	})
+}
+
+// awaitRedelivery waits until a consumer again receives an event that was delivered before the fault. Only then
+// does the consumer run into the locks. Meanwhile the drain may force the redelivery.
+func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
+	firstDelivery, _ := history.GivenAgain(n.Recorder.History(), f.Index)
+	timeout := nextOrderTimeout + startupFactor*firstDelivery
+	if n.Policy.FullAckWait {
+		timeout += history.PatienceMost
+	}
+	n.Health.AwaitingRedelivery.Store(true)
+	defer n.Health.AwaitingRedelivery.Store(false)
+	return n.await(ctx, timeout, func() bool {
+		_, redelivered := history.GivenAgain(n.Recorder.History(), f.Index)
+		return redelivered
+	})
+}
+
+// startup returns how long the instance's first startup took, and whether its current startup is done.
+// A startup ends when the instance is ready or, without a readiness rule, at its first connection to a server.
+func (n *Nemesis) startup(in *target.Instance) (first time.Duration, done bool) {
+	for _, life := range history.NewView(n.Recorder.History()).Lives {
+		if life.Instance != in.ID.String() {
+			continue
+		}
+		end := life.Connected
+		if in.HasReadyRule() {
+			end = life.Ready
+		}
+		if done = end != nil; done {
+			first = cmp.Or(first, end.At-life.Started.At)
+		}
+	}
+	return first, done
+}

@@ -1,0 +1,149 @@
+// Package nemesis carries out the faults of a trial after the proxies have fired them: it kills, pauses and
+// stops processes, and heals links. It also acts as the supervisor, and is the only part that restarts an
+// instance. [Health] tells the other parts of the trial what state the target is in.
+package nemesis
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Config is what a [Nemesis] needs.
+type Config struct {
+	Policy wait.Policy
+	// ScenarioPause is the time for which the scenario's faults pause processes.
+	ScenarioPause time.Duration
+	// ExitsOnError is true if the target relies on a supervisor to restart it after an error.
+	ExitsOnError bool
+	// Publisher is the role that takes events from the outbox to the broker.
+	Publisher faults.Role
+
+	Board     *wire.Board
+	Instances *target.Group
+	Health    *Health
+	Recorder  *recorder.Recorder
+	Backends  Backends
+	Workload  Workload
+}
+
+// Backends tells what the target's connections do inside PostgreSQL. connections.Monitor implements it.
+type Backends interface {
+	Backends(faults.Instance) []uint64
+	AwaitGone(ctx context.Context, pids []uint64) error
+	AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool
+}
+
+// Workload tells how far the orders have come. workload.Progress implements it.
+type Workload interface {
+	SkipNextWait()
+	StepsBegun() int
+	FinishedStepAfter(begun int) bool
+	LastStepEnd() time.Time
+}
+
+// Nemesis reacts to the faults that fire and the instances that exit in one trial.
+type Nemesis struct {
+	Config
+	firings chan wire.Firing
+	tasks   sync.WaitGroup // the goroutines that end faults and restart instances
+}
+
+// New returns a nemesis that does nothing until [Nemesis.Start].
+func New(c Config) *Nemesis { return &Nemesis{Config: c, firings: make(chan wire.Firing, 64)} }
+
+// Start runs the nemesis in the background. The returned function stops it and waits for its goroutines.
+func (n *Nemesis) Start(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	n.tasks.Go(func() { n.run(ctx) })
+	return func() {
+		cancel()
+		n.tasks.Wait()
+	}
+}
+
+// run ignores the faults and exits that are still queued when ctx ends, because the trial then kills every process.
+func (n *Nemesis) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case f := <-n.firings:
+			if ctx.Err() == nil {
+				n.inject(ctx, f)
+			}
+		case in := <-n.Instances.Exited:
+			if ctx.Err() == nil {
+				n.restartAfterExit(ctx, in)
+			}
+		}
+	}
+}
+
+// OnFired records that a fault has fired, and queues it. The board calls it under its lock, before anything
+// can see the fault's effects.
+func (n *Nemesis) OnFired(f wire.Firing) {
+	h := n.Health
+	h.change(func() {
+		h.active[f.Index], h.anyFired = f.Fault, true
+		if f.Unaware > 0 {
+			h.silentConns[f.Instance] += f.Unaware
+		}
+	})
+	if traits := f.Fault.Do.Traits(); f.Instance.Is(faults.Relay) && (traits.ActsOn == faults.AProcess || traits.BreaksConnections) {
+		n.Workload.SkipNextWait()
+	}
+	n.record(f, properties.Fault{What: history.FaultFired, Unaware: f.Unaware})
+	n.firings <- f
+}
+
+// OnReleased records that the board has released a hold. The board calls it under its lock.
+func (n *Nemesis) OnReleased(f wire.Firing) { n.end(f, history.FaultReleased, "") }
+
+// end records that a fault was healed or released, unless it has already ended.
+func (n *Nemesis) end(f wire.Firing, what, why string) {
+	h := n.Health
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if _, active := h.active[f.Index]; active {
+		delete(h.active, f.Index)
+		h.lastUnhealthy = n.Recorder.Now()
+		n.record(f, properties.Fault{What: what, Why: why})
+	}
+}
+
+// record completes the event with the fault and the instance or link that it hit, and adds it to the history.
+func (n *Nemesis) record(f wire.Firing, e properties.Fault) {
+	e.Index, e.Text, e.Do, e.On = f.Index, f.Fault.String(), string(f.Fault.Do), f.Link.String()
+	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
+		e.On = f.Instance.String()
+	}
+	n.Recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &e})
+}
+
+// after runs do in the background after the delay, unless the trial ends first.
+func (n *Nemesis) after(ctx context.Context, delay time.Duration, do func()) {
+	n.tasks.Go(func() {
+		if wait.Sleep(ctx, delay) == nil && ctx.Err() == nil {
+			do()
+		}
+	})
+}
+
+// await waits until the condition is true, and reports whether that happened within the timeout.
+func (n *Nemesis) await(ctx context.Context, timeout time.Duration, condition func() bool) (met bool) {
+	begin := n.Recorder.Now()
+	err := n.Recorder.Until(ctx, func() (bool, error) {
+		met = condition()
+		return met || n.Recorder.Now().Sub(begin) >= timeout, nil
+	})
+	return met && err == nil
+}

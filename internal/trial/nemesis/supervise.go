@@ -1,0 +1,79 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+)
+
+// maxExits is how often in a row an instance may exit by itself. It matches the delivery limit of a quorum
+// queue, which drops a message after it has crashed its consumer that many times.
+const maxExits = 20
+
+// restartAfterExit restarts an instance that has exited by itself, as a supervisor would. In a fault-free
+// trial an exit is an error of the target, unless its manifest says that it relies on a supervisor.
+func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
+	h := n.Health
+	h.MarkUnhealthy()
+	if err := in.CheckPortFree(); err != nil {
+		h.Fail(err)
+		return
+	}
+	status := in.Status()
+	if !n.Policy.HasFaults && (!n.ExitsOnError || status.Exits > maxExits) {
+		fix := ""
+		if status.Exits > maxExits {
+			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxExits)
+		} else if strings.HasPrefix(status.LastExit, "exited with status 0") {
+			fix = target.RunInForeground // the first process of a daemon exits like this
+		}
+		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExit, fix))
+		return
+	}
+	loop := history.CrashLoopOf(n.Recorder.History(), in.ID.String())
+	if !h.noteExit(in, loop, n.isEndless(loop, faults.Role(in.ID.Role))) {
+		return
+	}
+	backoff := min(time.Duration(status.Exits)*20*time.Millisecond, time.Second)
+	n.after(ctx, backoff, func() {
+		h.Fail(in.Start())
+		h.change(func() { h.down-- })
+	})
+}
+
+// noteExit counts the instance as down, and reports whether it should be restarted.
+func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless bool) (restart bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.down++
+	c := &h.crashLoop
+	c.Longest = max(c.Longest, loop.Time)
+	if endless && len(h.active) == 0 && c.GaveUp == "" {
+		c.GaveUp = fmt.Sprintf("%s keeps exiting by itself, even after %d restarts; %s", in.ID, loop.Exits-1, in.LogTail())
+		if !in.Builtin {
+			c.Instance = in.ID.String()
+		}
+	}
+	return c.GaveUp == ""
+}
+
+// isEndless reports whether a crash loop has lasted as long as the drain would wait for a running instance.
+// A correct instance may keep exiting until the lease of its dead predecessor has expired. The loop must also
+// have enough exits, so that a slow machine cannot fail a target.
+func (n *Nemesis) isEndless(loop history.CrashLoop, role faults.Role) bool {
+	exits, minTime := maxExits, wait.MinDialTime
+	if n.Policy.Recheck {
+		exits /= wait.RecheckDivisor
+	}
+	if role == faults.Consumer {
+		minTime = wait.MinStuckTime
+	}
+	timeout := max(minTime, n.Policy.LossTimeout(), wait.BackoffFactor*n.Policy.Outage, n.Health.SilenceTimeout(role))
+	return loop.Exits > exits && loop.Time >= n.Policy.Scale(timeout)
+}

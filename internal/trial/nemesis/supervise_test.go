@@ -1,0 +1,237 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/trial/ports"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// supervised returns a running nemesis and a relay that has a port and will run the script.
+func supervised(t *testing.T, script string, ready targets.Ready, timeout time.Duration, limits targets.Limits) (*Nemesis, *target.Instance) {
+	t.Helper()
+	port, err := ports.NewPool().Take("relay.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := port.Vacate(); err != nil {
+		t.Fatal(err)
+	}
+	relay := &target.Instance{
+		Spec:  proc.Spec{Argv: []string{"sh", "-c", script}, Log: filepath.Join(t.TempDir(), "relay.0.log"), Secrets: []string{"hunter2"}},
+		Ready: ready, ReadyTimeout: timeout, Port: port, Addresses: manifest.Addresses{Port: port.String()},
+	}
+	n := nemesisOf(t, relay)
+	n.ExitsOnError = limits.ExitsOnError
+	stop := n.Start(t.Context())
+	t.Cleanup(func() {
+		stop()
+		if err := errors.Join(n.Instances.Stop(), n.Instances.Release()); err != nil {
+			t.Error(err)
+		}
+	})
+	return n, relay
+}
+
+// eventually waits until the condition is true.
+func eventually(t *testing.T, what string, is func() bool) {
+	t.Helper()
+	const patience = 30 * time.Second
+	for begin := time.Now(); !is(); {
+		if time.Since(begin) > patience {
+			t.Fatalf("waited %v for %s", patience, what)
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// wantTargetError checks that err blames the relay, has the words, and hides the password.
+func wantTargetError(t *testing.T, err error, words ...string) {
+	t.Helper()
+	var wrong *target.TargetError
+	if !errors.As(err, &wrong) || wrong.Instance != "relay.0" {
+		t.Fatalf("got %v", err)
+	}
+	for _, word := range words {
+		if !strings.Contains(err.Error(), word) {
+			t.Errorf("nothing says %q: %v", word, err)
+		}
+	}
+	if strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("it tells the password: %v", err)
+	}
+}
+
+// A target that is not up in time has no fault to blame.
+func TestNotReadyInTimeWithoutAFault(t *testing.T) {
+	n, relay := supervised(t, "echo connecting with hunter2; exec sleep 1000", targets.Ready{Get: "/healthz"}, 100*time.Millisecond, targets.Limits{})
+	if err := relay.Start(); err != nil {
+		t.Fatal(err)
+	}
+	wantTargetError(t, n.Health.AwaitReady(t.Context(), faults.Relay), "was not ready within 100ms", "GET /healthz on its port "+relay.Port.String(),
+		"last seen: connection refused", "relay.ready-within", "connecting with ***")
+}
+
+func TestAnExitBeforeItWasReady(t *testing.T) {
+	n, relay := supervised(t, "echo no such host; exit 7", targets.Ready{Log: "up"}, time.Hour, targets.Limits{})
+	if err := relay.Start(); err != nil {
+		t.Fatal(err)
+	}
+	wantTargetError(t, n.Health.AwaitReady(t.Context(), faults.Relay), "exited with status 7", `a line of its log that matches "up"`, "no such host")
+}
+
+// With a fault it is the wait for the outbox that looks into it: until the time is
+// spent nothing is promised, and then the relay is not as it should be.
+func TestNotReadyInTimeWithAFault(t *testing.T) {
+	n, relay := supervised(t, "exec sleep 1000", targets.Ready{Port: true}, 300*time.Millisecond, targets.Limits{})
+	withFault(n)
+	if err := relay.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if _, healthy, _ := n.Health.Status(); healthy || n.Instances.AllReady(faults.Relay) || n.Instances.DescribeProblems() != "" {
+		t.Error("it is healthy while it starts")
+	}
+	if err := n.Health.AwaitReady(t.Context(), faults.Relay); err != nil {
+		t.Fatal(err)
+	}
+	if _, healthy, _ := n.Health.Status(); !healthy || n.Instances.AllReady(faults.Relay) || !n.Instances.AnyLate(faults.Relay) {
+		t.Errorf("healthy: %v, the relays are up: %v", healthy, n.Instances.AllReady(faults.Relay))
+	}
+	if late := n.Instances.DescribeProblems(); !strings.Contains(late, "relay.0 was not ready within 300ms: waited for its port") {
+		t.Errorf("told: %q", late)
+	}
+	// It is still looked at.
+	l, err := net.Listen("tcp", "127.0.0.1:"+relay.Port.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the relay to be ready", func() bool { return n.Instances.AllReady(faults.Relay) })
+	if n.Instances.DescribeProblems() != "" {
+		t.Errorf("told: %q", n.Instances.DescribeProblems())
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Every life has to be ready by itself, and nobody is served by one that is not.
+func TestALifeIsReadyByItself(t *testing.T) {
+	flag := filepath.Join(t.TempDir(), "flag") // there before the line: the kill comes right after that
+	n, relay := supervised(t, fmt.Sprintf("[ -e %[1]s ] || { touch %[1]s; echo up; }; exec sleep 1000", flag), targets.Ready{Log: "^up$"}, time.Hour, targets.Limits{})
+	withFault(n)
+	if err := relay.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Health.AwaitReady(t.Context(), faults.Relay); err != nil {
+		t.Fatal(err)
+	}
+	_, ready := relay.Driver()
+	select {
+	case <-ready:
+	default:
+		t.Error("nobody is told that it is up")
+	}
+	if err := errors.Join(relay.Kill(), relay.Start()); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(250 * time.Millisecond) // a mistake would be seen by then; nothing else is decided
+	if s := relay.Status(); s.StartOver || !s.Starting {
+		t.Error("it is ready by the line of the life before")
+	}
+	events := n.Recorder.History()
+	var what []string
+	for _, e := range events {
+		if e.Kind == properties.KindProcess {
+			what = append(what, e.Process.What)
+		}
+	}
+	if got := strings.Join(what, ", "); got != "started, ready, killed, started" {
+		t.Errorf("recorded: %s", got)
+	}
+}
+
+// Who says that it exits when a server fails it is started again, fault or not, and
+// does not use up its restarts while a fault is in force.
+func TestExitsOnError(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the backoff of 20 restarts")
+	}
+	limits := targets.Limits{ExitsOnError: true}
+	lives := func(n *Nemesis) (starts int) {
+		events := n.Recorder.History()
+		for _, e := range events {
+			if e.Process != nil && e.Process.What == "started" {
+				starts++
+			}
+		}
+		return starts
+	}
+	t.Run("without a fault", func(t *testing.T) {
+		n, relay := supervised(t, fmt.Sprintf("[ -e %[1]s ] && exec sleep 1000; touch %[1]s; exit 1", filepath.Join(t.TempDir(), "flag")), targets.Ready{}, 0, limits)
+		if err := relay.Start(); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "a second life", func() bool { return lives(n) == 2 && relay.Status().Running })
+		if _, _, failure := n.Health.Status(); failure != nil {
+			t.Error(failure)
+		}
+	})
+	t.Run("for ever", func(t *testing.T) {
+		t.Parallel()
+		n, relay := supervised(t, "echo cannot; exit 1", targets.Ready{}, 0, limits)
+		if err := relay.Start(); err != nil {
+			t.Fatal(err)
+		}
+		var failure error
+		eventually(t, "the end of patience", func() bool { _, _, failure = n.Health.Status(); return failure != nil })
+		wantTargetError(t, failure, "exited with status 1", "cannot")
+		if got := lives(n); got != maxExits+1 {
+			t.Errorf("%d lives", got)
+		}
+	})
+	t.Run("while a fault is in force", func(t *testing.T) {
+		t.Parallel()
+		n, relay := supervised(t, "exit 1", targets.Ready{}, 0, limits)
+		withFault(n)
+		activate(n, killFiring(faults.Never))
+		if err := relay.Start(); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "more lives than restarts", func() bool { return lives(n) > maxExits+2 })
+		if lost := n.Health.CrashLoop().GaveUp; lost != "" {
+			t.Errorf("given up: %s", lost)
+		}
+	})
+}
+
+// Somebody else on its port is why an instance exits, and not its own mistake.
+func TestAnExitBecauseThePortIsTaken(t *testing.T) {
+	n, relay := supervised(t, "echo address already in use; exit 1", targets.Ready{Port: true}, time.Hour, targets.Limits{})
+	l, err := net.Listen("tcp", "127.0.0.1:"+relay.Port.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	n.Instances.Exited <- relay // as if it had been on its way while the stranger came
+	var failure error
+	eventually(t, "the trouble", func() bool { _, _, failure = n.Health.Status(); return failure != nil })
+	var taken *ports.TakenError
+	var wrong *target.TargetError
+	if !errors.As(failure, &taken) || errors.As(failure, &wrong) || !strings.Contains(failure.Error(), "relay.0") {
+		t.Errorf("got %v", failure)
+	}
+	if err := relay.Start(); !errors.As(err, &taken) {
+		t.Errorf("started: %v", err)
+	}
+}

@@ -1,0 +1,113 @@
+// Package notes collects what a fault-free trial sees in addition to its history: sample messages,
+// settings of the broker, and errors of the target. A diagnosis uses them to say why a target does not work.
+package notes
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+const (
+	// maxSamples is how many published messages, and how many stored ones, are kept.
+	maxSamples = 8
+	// maxSampleBytes is how much of each message body is kept.
+	maxSampleBytes = 64 << 10
+)
+
+// Observations are what a fault-free trial saw in addition to its history.
+type Observations struct {
+	// Published are the first messages that the target sent to the broker. Stored are the first
+	// messages in the broker's log.
+	Published, Stored []history.Sighting
+	// Subjects are the subjects of the trial's stream, on a broker that stores no others.
+	Subjects []string
+	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if there was none.
+	AckWait time.Duration
+	// Wrong are the errors of the target that did not end a dry run.
+	Wrong []*target.TargetError
+	// Idle is true if the relays have finished all the work that they found. Resting is true if they have
+	// not connected to PostgreSQL, and have used almost no processor time for a whole delivery deadline.
+	Idle, Resting bool
+}
+
+// Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.
+type Collector struct {
+	// DryRun turns on [Collector.Postpone].
+	DryRun bool
+
+	mu   sync.Mutex
+	seen Observations
+}
+
+func (c *Collector) locked(do func()) {
+	if c != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		do()
+	}
+}
+
+// Observations returns what was collected so far.
+func (c *Collector) Observations() (seen Observations) {
+	c.locked(func() { seen = c.seen })
+	return seen
+}
+
+// SetSubjects notes the subjects of the trial's stream.
+func (c *Collector) SetSubjects(subjects []string) {
+	c.locked(func() { c.seen.Subjects = subjects })
+}
+
+// AddAckWait notes how long the broker waits for a consumer's acknowledgement.
+func (c *Collector) AddAckWait(timeout time.Duration) {
+	c.locked(func() { c.seen.AckWait = max(c.seen.AckWait, timeout) })
+}
+
+// AddPublished notes a message that passed a proxy on its way to the broker.
+func (c *Collector) AddPublished(o wire.Observation) {
+	c.locked(func() {
+		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.seen.Published) < maxSamples {
+			c.seen.Published = append(c.seen.Published, history.Sighting{
+				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: bodyStart(m.Data),
+			})
+		}
+	})
+}
+
+// AddStored notes a message of the broker's log. A message that is read twice is noted once.
+func (c *Collector) AddStored(m broker.Message) {
+	c.locked(func() {
+		known := slices.ContainsFunc(c.seen.Stored, func(s history.Sighting) bool { return s.Position == m.Sequence })
+		if !known && len(c.seen.Stored) < maxSamples {
+			c.seen.Stored = append(c.seen.Stored, history.Sighting{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
+		}
+	})
+}
+
+func bodyStart(data []byte) []byte { return bytes.Clone(data[:min(len(data), maxSampleBytes)]) }
+
+// Postpone lets a dry run continue after an error of a consumer, of the pending query or of the applied
+// query. It notes the first such error of each stage and instance, and returns nil. It returns every
+// other error unchanged, and outside a dry run it returns all errors.
+func (c *Collector) Postpone(err error) error {
+	e, ok := errors.AsType[*target.TargetError](err)
+	if c == nil || !c.DryRun || !ok || e.Stage != target.StagePending && e.Stage != target.StageApplied && faults.Role(e.Role()) != faults.Consumer {
+		return err
+	}
+	c.locked(func() {
+		if !slices.ContainsFunc(c.seen.Wrong, func(known *target.TargetError) bool { return known.Stage == e.Stage && known.Instance == e.Instance }) {
+			c.seen.Wrong = append(c.seen.Wrong, e)
+		}
+	})
+	return nil
+}

@@ -1,0 +1,101 @@
+package ports
+
+import (
+	"errors"
+	"net"
+	"strconv"
+	"testing"
+)
+
+func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		high int
+	}{
+		{"32768\t60999\n", 32768},
+		{"49152 65535", 49152},
+		{"1024\t65535\n", minPort},  // nothing is below it
+		{"12000\t65535\n", minPort}, // too little is
+		{"", minPort},
+		{"many", minPort},
+		{"low high", minPort},
+	} {
+		p := newPool(c.text)
+		if p.low != minPort || p.high != c.high {
+			t.Errorf("%q: from %d to %d, want %d to %d", c.text, p.low, p.high, minPort, c.high)
+		}
+		port, err := p.Take("app.0")
+		if err != nil {
+			t.Fatalf("%q: %v", c.text, err)
+		}
+		if c.high > minPort && (port.number < p.low || port.number >= p.high) {
+			t.Errorf("%q: got port %d", c.text, port.number)
+		}
+		if err := port.Release(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// No two instances share a port, though it is long since held by nobody.
+func TestNoPortIsGivenTwice(t *testing.T) {
+	const room = 40
+	p := newPool("")
+	p.low, p.high = 20011, 20011+room
+	seen := map[int]bool{}
+	var all []*Port
+	for range room / 2 {
+		port, err := p.Take("app.0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if seen[port.number] {
+			t.Errorf("port %d is given twice", port.number)
+		}
+		seen[port.number] = true
+		all = append(all, port)
+		if err := port.Vacate(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, port := range all {
+		if err := port.Release(); err != nil {
+			t.Error(err)
+		}
+	}
+	if len(p.inUse) != 0 {
+		t.Errorf("%d ports are still given", len(p.inUse))
+	}
+}
+
+// A port is held until its first life begins. A stranger that takes it later is
+// told of, and is not the instance.
+func TestAnotherProgramOnAPort(t *testing.T) {
+	port, err := NewPool().Take("app.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if l, err := net.Listen("tcp", loopback(port.number)); err == nil {
+		_ = l.Close()
+		t.Error("the port is not held")
+	}
+	for range 3 { // lives that do not listen
+		if err := port.Vacate(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stranger, err := net.Listen("tcp", loopback(port.number))
+	if err != nil {
+		t.Fatalf("the port is not free for its instance: %v", err)
+	}
+	var taken *TakenError
+	if err := port.Vacate(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
+		t.Errorf("with a stranger there: %v", err)
+	}
+	if err := stranger.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(port.Vacate(), port.Release()); err != nil {
+		t.Error(err)
+	}
+}

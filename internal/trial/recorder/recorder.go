@@ -1,0 +1,209 @@
+// Package recorder writes the history of a trial. It puts all events in one total order, and keeps
+// running summaries of them, [Activity] and [Deliveries], so that a wait need not read the whole history.
+package recorder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// MaxEvents limits the size of a history, so that a target that floods its links cannot fill our memory.
+// Past the limit the recorder drops wire events, and the trial records that as a problem.
+const MaxEvents = 200_000
+
+// Recorder holds the history of one trial. It is safe for concurrent use.
+type Recorder struct {
+	// Now reads the trial's clock. The times in the history count from Start.
+	Now   func() time.Time
+	Start time.Time
+	// The summaries share the recorder's lock, so they always agree with the history.
+	Activity   *Activity
+	Deliveries *Deliveries
+
+	reader *manifest.EventReader
+	orders *manifest.OrderFinder
+
+	mu        sync.Mutex
+	events    []properties.Event
+	wall      wallClock
+	changed   chan struct{}
+	publishes publishResults
+	// ledgerChanges counts the events that may have changed a ledger.
+	ledgerChanges int
+}
+
+// New returns an empty recorder. The reader finds events in broker messages, and orders finds the trial's
+// orders in database rows. The publisher is the role that takes events from the outbox to the broker.
+func New(reader *manifest.EventReader, orders *manifest.OrderFinder, publisher faults.Role, now func() time.Time) *Recorder {
+	r := &Recorder{Now: now, Start: now(), reader: reader, orders: orders, changed: make(chan struct{})}
+	r.Activity, r.Deliveries = newActivity(&r.mu, publisher, r.Start, now), newDeliveries(&r.mu, now)
+	return r
+}
+
+// ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream needs that.
+// Call it before the first [Recorder.Observe].
+func (r *Recorder) ReportPublishesTo(stream broker.Stream) { r.publishes = newPublishResults(stream) }
+
+// Add appends an event to the history.
+func (r *Recorder) Add(e properties.Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e.Kind != properties.KindLedger {
+		r.ledgerChanges++
+	}
+	r.append(e)
+	r.Activity.add(e)
+	if e.Process != nil && e.Process.What == history.ProcessStarted {
+		if id, err := faults.ParseInstance(e.Process.Instance); err == nil && r.Deliveries.countStart(id) > 1 {
+			r.Activity.noteRestart(id)
+		}
+	}
+}
+
+// append needs the lock. It wakes the goroutines that wait for a change, even if it drops the event.
+func (r *Recorder) append(e properties.Event) {
+	close(r.changed)
+	r.changed = make(chan struct{})
+	if len(r.events) >= MaxEvents && e.Kind == properties.KindWire {
+		return
+	}
+	now := r.Now()
+	e.Seq, e.At = len(r.events)+1, now.Sub(r.Start)
+	r.wall.note(now, e.At)
+	r.events = append(r.events, e)
+}
+
+// AddProblem records a reason why the trial cannot pass.
+func (r *Recorder) AddProblem(text string) {
+	r.Add(properties.Event{Kind: properties.KindProblem, Problem: text})
+}
+
+// AddLedger records a reading of a ledger.
+func (r *Recorder) AddLedger(reading properties.Ledger) {
+	r.Add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
+}
+
+// History returns all events so far. The caller must not append to the slice.
+func (r *Recorder) History() []properties.Event {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.events
+}
+
+// Changed returns a channel that is closed at the next event.
+func (r *Recorder) Changed() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.changed
+}
+
+// Until calls done after new events and at short intervals, until done returns true or an error.
+func (r *Recorder) Until(ctx context.Context, done func() (bool, error)) error {
+	for {
+		changed := r.Changed()
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		if err := wait.NextPoll(ctx, changed); err != nil {
+			return err
+		}
+	}
+}
+
+// LedgerChanges counts the events so far that may have changed a ledger.
+func (r *Recorder) LedgerChanges() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ledgerChanges
+}
+
+// TimeOf converts a time of day to a time in the history.
+func (r *Recorder) TimeOf(wall time.Time) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.wall.at(wall)
+}
+
+// Observe records what a proxy saw. It runs under the board's lock, so it must not call the board.
+func (r *Recorder) Observe(o wire.Observation) {
+	w := r.wireEvent(o)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.Activity.observe(o, w)
+	r.Deliveries.observe(o)
+	r.publishes.observe(o)
+	if o.Event.Ended == history.EndedCommit && !o.Event.Idle || o.What == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
+		r.ledgerChanges++
+	}
+	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
+}
+
+// wireEvent converts an observation to its form in the history. Of a message or a replicated row it keeps
+// only the orders and events that they name.
+func (r *Recorder) wireEvent(o wire.Observation) *properties.Wire {
+	w := &properties.Wire{
+		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,
+		Ended: o.Event.Ended, Write: o.Event.Write, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.Stored,
+		Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch),
+	}
+	if m := o.Event.Message; m != nil {
+		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.Tag
+		if l := label.Of(o.Label); l == label.Publish || l == label.Deliver || l == label.Get {
+			w.Carry(r.eventsIn(m))
+		}
+	}
+	if m := o.Event.Replication; m != nil {
+		w.Slot, w.Unread, w.Position = m.Slot, m.Unread, m.Position
+		if m.Text != "" {
+			w.Orders = r.OrdersIn(m.Text)
+		}
+	}
+	return w
+}
+
+func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
+	for _, e := range r.reader.Events(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}) {
+		if e.Err == nil && e.Event {
+			events = append(events, properties.Carried{Order: e.Order, EventID: e.ID})
+		}
+	}
+	return events
+}
+
+// OrdersIn returns the trial's orders that the text names.
+func (r *Recorder) OrdersIn(text string) []string {
+	token, err := r.orders.Find(text)
+	if several, ok := errors.AsType[*manifest.AmbiguousError](err); ok {
+		return several.Tokens
+	}
+	if token == "" {
+		return nil
+	}
+	return []string{token}
+}
+
+// IsPublish reports whether the observation is a publish on its way to the broker, and not the reply to one.
+func IsPublish(o wire.Observation) bool {
+	return label.Of(o.Label) == label.Publish && (o.What == properties.WireRequest || o.What == properties.WireOneWay)
+}
+
+// innerMap returns the map that is stored under the key, and creates it first if there is none.
+func innerMap[Outer, Inner comparable, V any](m map[Outer]map[Inner]V, key Outer) map[Inner]V {
+	if m[key] == nil {
+		m[key] = map[Inner]V{}
+	}
+	return m[key]
+}

@@ -1,0 +1,78 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Build runs the target's build commands one after another. Each gets its own process group, which ends with the
+// context. Their output goes to logs in dir, which Build creates. If progress is not nil, Build calls it before
+// each command. If a command fails, the error is a [*TargetError] with the end of its log.
+func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir string, progress func(done, total int)) error {
+	if len(target.Build) == 0 {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("make a folder for the logs of the build: %w", err)
+	}
+	for i, c := range target.Build {
+		if progress != nil {
+			progress(i, len(target.Build))
+		}
+		env := cleanEnvironment()
+		for name, value := range c.Env {
+			env = append(env, name+"="+value)
+		}
+		err := runCommand(ctx, StageBuild, proc.Spec{
+			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: env, Guard: guard,
+			Log: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)),
+		}, 0)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runCommand runs a command until it exits, and returns an error unless it succeeds. A timeout of 0 means no
+// timeout.
+func runCommand(ctx context.Context, stage Stage, s proc.Spec, timeout time.Duration) error {
+	commandLine := strings.Join(s.Argv, " ")
+	// The log must hold only this command's output.
+	if err := os.Remove(s.Log); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s: %w", s.Name, err)
+	}
+	p, err := proc.Start(ctx, s)
+	if err != nil {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return &TargetError{Stage: stage, What: maskSecrets(err.Error(), s.Secrets), Mend: fmt.Sprintf("check %s in the manifest", s.Name)}
+	}
+	var timedOut <-chan time.Time
+	if timeout > 0 {
+		timedOut = time.After(timeout)
+	}
+	select {
+	case <-p.Done():
+	case <-ctx.Done():
+		return errors.Join(ctx.Err(), p.Kill())
+	case <-timedOut:
+		if err := p.Kill(); err != nil {
+			return err
+		}
+		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) did not end within %v", s.Name, commandLine, timeout), s.Secrets), Log: logTail(s.Log)}
+	}
+	if state := p.State(); state.Code != 0 || state.Err != nil {
+		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) %s", s.Name, commandLine, state), s.Secrets), Log: logTail(s.Log)}
+	}
+	return nil
+}

@@ -1,0 +1,202 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Process is one run of an instance, either a local process or a container. The methods are those of
+// [proc.Process].
+type Process interface {
+	Done() <-chan struct{}
+	State() proc.State
+	Kill() error
+	Signal(signal syscall.Signal) error
+	Stdin() io.WriteCloser
+	ReadLine(ctx context.Context) (proc.Line, error)
+	Tail() string
+}
+
+// startProcess starts a run, in the container if c is not nil.
+func startProcess(ctx context.Context, s proc.Spec, c *container) (Process, error) {
+	if c != nil {
+		return c.start(ctx, s)
+	}
+	p, err := proc.Start(ctx, s)
+	if err != nil {
+		return nil, err // a nil *proc.Process would make a non-nil interface value
+	}
+	return p, nil
+}
+
+// container is the container of one instance, with its network. Each restart of the instance reuses it.
+type container struct {
+	shared  *Containers
+	engine  *engine.Engine
+	network *engine.Network
+	role    targets.Container
+	image   string
+	files   folder            // the path is inside the container
+	hosts   map[string]string // the address of each host name
+
+	created *engine.Container // nil before the first start
+	watch   atomic.Pointer[func(line string)]
+	ip      atomic.Pointer[string]
+}
+
+// newContainer prepares the container of an instance, or returns nil for a role that runs as a local process. The
+// caller must remove the container.
+func (l *Launcher) newContainer(ctx context.Context, role string) (*container, error) {
+	if !l.Target.Process(role).InContainer() {
+		return nil, nil
+	}
+	c := &container{shared: l.Containers, role: l.Target.Process(role).Container, hosts: map[string]string{}}
+	var err error
+	if c.image, err = l.Containers.image(ctx, l.Target, role, c.role); err != nil {
+		return nil, err
+	}
+	if c.engine, c.network, err = l.Containers.takeNetwork(ctx); err != nil {
+		return nil, fmt.Errorf("run %s in a container: %w", role, err)
+	}
+	return c, nil
+}
+
+// start creates and starts the container, or restarts it.
+func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
+	c.watch.Store(&s.Watch)
+	files := map[string]engine.File{}
+	for name, text := range c.files.texts {
+		// The image may run as any user. Nobody outside the container can read the file.
+		files[path.Join(c.files.path, name)] = engine.File{Text: []byte(text), Mode: 0o644}
+	}
+	if c.created == nil {
+		started, err := c.engine.StartRole(ctx, engine.Spec{
+			Name: s.Name, Image: c.image, Entrypoint: c.role.Entrypoint, Command: s.Argv, Env: s.Env, Dir: s.Dir, User: c.role.User,
+			Network: c.network, Hosts: c.hosts, Mounts: c.role.Mounts, Files: files,
+			Log: s.Log, MaxLog: s.MaxLog, Secrets: s.Secrets, Stdin: s.Stdin, Stdout: s.Stdout, Watch: c.onLine,
+		})
+		if err != nil {
+			return nil, err
+		}
+		c.created = started
+	} else {
+		if err := c.created.PutAll(ctx, files); err != nil {
+			return nil, err
+		}
+		if err := c.created.Restart(ctx); err != nil {
+			return nil, err
+		}
+	}
+	run := newContainerRun(c.created)
+	ip, err := c.created.IP(ctx)
+	if err != nil {
+		ip = "" // the container has already exited
+	}
+	c.ip.Store(&ip)
+	return run, nil
+}
+
+func (c *container) onLine(line string) {
+	if watch := c.watch.Load(); watch != nil && *watch != nil {
+		(*watch)(line)
+	}
+}
+
+// dial connects to the container's port from this machine's address on the container's network. If that network is
+// gone, the dial fails and cannot reach another host by mistake.
+func (c *container) dial(ctx context.Context) (net.Conn, error) {
+	ip := c.ip.Load()
+	if ip == nil || *ip == "" {
+		return nil, errors.New("the container has no address")
+	}
+	from := &net.TCPAddr{IP: net.ParseIP(c.network.Gateway)}
+	return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", net.JoinHostPort(*ip, c.role.Listens()))
+}
+
+// remove removes the container and releases its network.
+func (c *container) remove() error {
+	if c.created != nil {
+		if err := c.created.Remove(); err != nil {
+			return fmt.Errorf("remove a container: %w", err)
+		}
+	}
+	c.shared.releaseNetwork(c.network)
+	return nil
+}
+
+// containerRun is one run of a container. It keeps its final state after the container is restarted.
+type containerRun struct {
+	*engine.Container
+	stdin io.WriteCloser
+	done  chan struct{}
+	state proc.State // valid after done is closed
+}
+
+func newContainerRun(c *engine.Container) *containerRun {
+	r := &containerRun{Container: c, stdin: c.Stdin(), done: make(chan struct{})}
+	ended := c.Done()
+	go func() {
+		<-ended
+		r.state = c.State()
+		close(r.done)
+	}()
+	return r
+}
+
+func (r *containerRun) hasEnded() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (r *containerRun) Done() <-chan struct{} { return r.done }
+func (r *containerRun) Stdin() io.WriteCloser { return r.stdin }
+
+func (r *containerRun) State() proc.State {
+	if r.hasEnded() {
+		return r.state
+	}
+	return r.Container.State()
+}
+
+// Kill does nothing after this run has ended, so it cannot hit the next run.
+func (r *containerRun) Kill() error {
+	if r.hasEnded() {
+		return nil
+	}
+	return r.Container.Kill()
+}
+
+// Signal fails after this run has ended, as it does for a dead process.
+func (r *containerRun) Signal(signal syscall.Signal) error {
+	if r.hasEnded() {
+		return os.ErrProcessDone
+	}
+	return r.Container.Signal(signal)
+}
+
+// removeContainers removes the containers in parallel, because each removal is slow.
+func removeContainers(list []*container) error {
+	errs := make([]error, len(list))
+	var removing sync.WaitGroup
+	for i, c := range list {
+		removing.Go(func() { errs[i] = c.remove() })
+	}
+	removing.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,113 @@
+package target
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Containers holds what trials share when roles run in containers: the engine, the built images and a pool of
+// networks. Only one instance uses a network at a time. The jobs of a run share one Containers. Closing the engine
+// removes everything that it created.
+type Containers struct {
+	connect func(ctx context.Context) (*engine.Engine, error)
+
+	mu           sync.Mutex
+	freeNetworks []*engine.Network
+	images       map[string]string // by build folder, Dockerfile and arguments
+}
+
+// NewContainers creates nothing yet. It calls connect each time that a role needs a container. connect must return
+// the same engine until that engine is closed.
+func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *Containers {
+	return &Containers{connect: connect, images: map[string]string{}}
+}
+
+// prepareImage detects, before the first trial, that no engine is available or that the role's image cannot be
+// built.
+func (l *Launcher) prepareImage(ctx context.Context, role string) error {
+	config := l.Target.Process(role).Container
+	if !config.InContainer() {
+		return nil
+	}
+	if l.Containers == nil {
+		return fmt.Errorf("run %s in a container: the job has no container engine", role)
+	}
+	if _, err := l.Containers.connect(ctx); err != nil {
+		return fmt.Errorf("run %s in a container: %w", role, err)
+	}
+	_, err := l.Containers.image(ctx, l.Target, role, config)
+	return err
+}
+
+// image returns the name of the role's image, and builds it first if the manifest names a Dockerfile. The error is
+// a [*TargetError] if the build fails.
+func (c *Containers) image(ctx context.Context, target targets.Target, role string, config targets.Container) (string, error) {
+	if config.Dockerfile == "" {
+		return config.Image, nil
+	}
+	e, err := c.connect(ctx)
+	if err != nil {
+		return "", fmt.Errorf("build the image of %s: %w", role, err)
+	}
+	dir, file := target.BuildFolder(config)
+	key := fmt.Sprintf("%q %q %q", dir, file, config.Arguments) // fmt prints a map in the order of its keys
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.images[key] != "" {
+		return c.images[key], nil
+	}
+	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments})
+	if err != nil {
+		if ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		return "", &TargetError{
+			Stage: StageBuild, What: fmt.Sprintf("the image of %s cannot be built from %s: %v", role, config.Dockerfile, err),
+			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + buildCommand(dir, file, config.Arguments),
+		}
+	}
+	c.images[key] = name
+	return name, nil
+}
+
+// buildCommand returns the docker command with which a user can repeat the build. It leaves out the values of the
+// arguments, which may be secret. Docker then reads them from the environment.
+func buildCommand(dir, file string, arguments map[string]string) string {
+	words := []string{"docker", "build", "--file", filepath.Join(dir, filepath.FromSlash(file))}
+	for _, name := range slices.Sorted(maps.Keys(arguments)) {
+		words = append(words, "--build-arg", name)
+	}
+	return strings.Join(append(words, dir), " ")
+}
+
+// takeNetwork returns a network that no instance uses. The caller must release it.
+func (c *Containers) takeNetwork(ctx context.Context) (*engine.Engine, *engine.Network, error) {
+	e, err := c.connect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.mu.Lock()
+	if last := len(c.freeNetworks) - 1; last >= 0 {
+		n := c.freeNetworks[last]
+		c.freeNetworks = c.freeNetworks[:last]
+		c.mu.Unlock()
+		return e, n, nil
+	}
+	c.mu.Unlock()
+	n, err := e.Network(ctx)
+	return e, n, err
+}
+
+func (c *Containers) releaseNetwork(n *engine.Network) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.freeNetworks = append(c.freeNetworks, n)
+}

@@ -1,0 +1,96 @@
+package target
+
+import (
+	"context"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// OpIntroduce sends the requests that make an order's customer known to the app. The other operations of a
+// [Call] are [history.OpPlace] and [history.OpAbort].
+const OpIntroduce = "introduce"
+
+// Driver sends orders to one run of the app.
+type Driver interface {
+	// Open prepares a call. It returns an error if the process does not take orders at the moment.
+	Open(ctx context.Context) (Call, error)
+	// OutputClosed reports, after a call has ended without an answer, whether the process is still alive
+	// and has only closed its output.
+	OutputClosed() bool
+	// close is called when the process has died. It waits for the answers that the process sent before that.
+	// All other calls end with an unknown outcome.
+	close()
+}
+
+// Call is one request for an order. The caller calls either Send or Discard, once.
+type Call interface {
+	// Send sends the request. The channel yields the answer, or is closed if the process dies first.
+	Send(op string, o scenario.Order) <-chan Answer
+	Discard()
+}
+
+// Answer says how a call ended.
+type Answer struct {
+	Outcome properties.Outcome
+	Reason  string
+	// Accepted is true if the app has taken the order and may commit it later.
+	Accepted bool
+	// TargetError is the error to report if the trial has no fault that could explain this answer. It may be nil.
+	TargetError *TargetError
+}
+
+// UnknownAnswer returns the answer for an order that the app may or may not have received.
+func UnknownAnswer(reason string) Answer { return Answer{Outcome: properties.Unknown, Reason: reason} }
+
+// newDriver returns nil unless the instance is an app.
+func (in *Instance) newDriver(p Process) Driver {
+	switch {
+	case in.Spec.Stdin:
+		return newStdioDriver(p)
+	case in.ID.Is(faults.App) && in.group.http != nil:
+		return newHTTPDriver(in.group.ctx, in.group.http, in)
+	}
+	return nil
+}
+
+// Driver returns the driver of the running process, or nil if the instance is not ready.
+// The channel is closed when the instance is ready.
+func (in *Instance) Driver() (Driver, <-chan struct{}) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if !in.isReady {
+		return nil, in.ready
+	}
+	return in.driver, in.ready
+}
+
+// RecordCall records a call that is about to be sent through d. If the process of d has died, it records
+// nothing and returns false. So the death of a process always follows its calls in the history.
+func (in *Instance) RecordCall(d Driver, call properties.Event) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.driver != d {
+		return false
+	}
+	in.group.Record(call)
+	return true
+}
+
+// NeedsIntroduction reports whether the app needs [OpIntroduce] before it can take an order of the customer.
+func (g *Group) NeedsIntroduction(customer string) bool {
+	return g.http != nil && g.http.needsIntroduction(customer)
+}
+
+// NoAnswerError returns the error for an app that does not answer its calls.
+func (in *Instance) NoAnswerError(what string) *TargetError {
+	fix := "the app must answer each JSON line with one JSON line, see docs/stdio.md"
+	switch {
+	case in.group.http != nil:
+		fix = "the harness places an order with the requests in app.place"
+	case !in.HasReadyRule():
+		fix += "; if the app starts slowly, set app.ready, see docs/manifest.md"
+	}
+	return in.NewError(StageOrder, what, fix)
+}

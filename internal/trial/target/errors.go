@@ -1,0 +1,100 @@
+package target
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// TargetError says that the target or its manifest is unfit for a trial. It reports bad input, and is not a verdict.
+type TargetError struct {
+	Stage    Stage
+	Instance string // may be empty
+	What     string
+	// Mend tells the user how to fix the problem. It may be empty.
+	Mend string
+	// Log is the end of the output of the instance or the command. It may be empty.
+	Log string
+}
+
+func (e *TargetError) Error() string {
+	text := e.What
+	if e.Instance != "" {
+		text = e.Instance + " " + text
+	}
+	if e.Mend != "" {
+		text += "; " + e.Mend
+	}
+	if e.Log != "" {
+		text += "; " + e.Log
+	}
+	return text
+}
+
+// Role returns the role of the instance, or an empty string if the error is not about an instance.
+func (e *TargetError) Role() string {
+	role, _, _ := strings.Cut(e.Instance, ".")
+	return role
+}
+
+// Stage names the step, between reading the manifest and the first effect, at which a [TargetError] happened.
+type Stage string
+
+// The stages, in the order in which a trial reaches them.
+const (
+	StageManifest  Stage = "manifest"  // a part of the manifest does not compile
+	StageBuild     Stage = "build"     // a build command fails
+	StageSchema    Stage = "schema"    // the template database cannot be created
+	StageStart     Stage = "start"     // a program cannot be started
+	StageReady     Stage = "ready"     // an instance is not ready in time
+	StageExit      Stage = "exit"      // an instance exited by itself
+	StageOrder     Stage = "order"     // the app does not take an order
+	StageCommitted Stage = "committed" // the committed query fails
+	StagePending   Stage = "pending"   // the pending query fails
+	StageLog       Stage = "log"       // the broker's log is too long
+	StageApplied   Stage = "applied"   // the applied query fails
+)
+
+// RunInForeground is the fix for a role that leaves a process behind.
+const RunInForeground = "start it in the foreground: it must not daemonize, or hand its work to a process outside its process group"
+
+// maxTailBytes is how much of the end of a log an error shows.
+const maxTailBytes = 2000
+
+// deepFrames matches the frames of a stack trace after the first three. They would push the error message out of view.
+var deepFrames = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
+
+func logTail(path string) string {
+	text, _ := os.ReadFile(path) // a missing log counts as empty
+	return formatTail(filepath.Base(path), text)
+}
+
+func formatTail(name string, text []byte) string {
+	if len(text) == 0 {
+		return "its log is empty"
+	}
+	lines := bytes.SplitAfter(deepFrames.ReplaceAll(text, []byte("$1\t...\n")), []byte("\n"))
+	// A crash loop writes the same line many times, so show it once. Keep indented lines: they are the frames of a recursion.
+	lines = slices.CompactFunc(lines, func(a, b []byte) bool { return bytes.Equal(a, b) && !bytes.ContainsAny(a[:min(1, len(a))], " \t") })
+	if text = bytes.Join(lines, nil); len(text) > maxTailBytes {
+		text = text[len(text)-maxTailBytes:]
+		if _, wholeLines, ok := bytes.Cut(text, []byte("\n")); ok {
+			text = wholeLines
+		}
+	}
+	return fmt.Sprintf("the end of its log (%s):\n%s", name, text)
+}
+
+// maskSecrets replaces each secret in the text with asterisks.
+func maskSecrets(text string, secrets []string) string {
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "***")
+		}
+	}
+	return text
+}

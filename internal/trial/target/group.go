@@ -1,0 +1,237 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Health takes the news of a group that matters for the whole trial.
+type Health interface {
+	// MarkUnhealthy notes that the target was not healthy until now.
+	MarkUnhealthy()
+	// Fail ends the trial with an error.
+	Fail(error)
+}
+
+// Group holds the instances of one trial. The caller sets the exported fields before it starts an instance.
+type Group struct {
+	// Board holds the instances' proxies.
+	Board *wire.Board
+	// Record adds an event to the history.
+	Record func(properties.Event)
+	Health Health
+	// HasFaults is true if the scenario has a fault.
+	HasFaults bool
+	Log       *slog.Logger
+	// Exited receives each instance that exits although the harness did not end it. [NewGroup] sets it.
+	Exited chan *Instance
+
+	ctx       context.Context // of the whole trial
+	http      *httpApp        // nil if the app does not take orders by HTTP
+	filesDir  string
+	instances []*Instance // in the order in which they start
+	watchers  sync.WaitGroup
+}
+
+// NewGroup returns a group without instances, for a target with the given app. The context must last for the
+// whole trial. The caller must call [Group.Release].
+func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
+	http, err := newHTTPApp(app)
+	return &Group{ctx: ctx, http: http, Exited: make(chan *Instance, 64)}, err
+}
+
+// Replicas returns how many instances of each role a scenario runs, by the role's name.
+func Replicas(t targets.Target, s scenario.Scenario) map[string]int {
+	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: t.Relays(s.Replicas), targets.RoleConsumer: 1}
+	if s.Overlaps() {
+		n[targets.RoleApp] = 2
+	}
+	if t.Consumer != nil {
+		n[targets.RoleConsumer] = max(1, t.Consumer.Replicas)
+	}
+	return n
+}
+
+// Populate adds the scenario's instances to the group, each with its proxies. It starts nothing.
+func (l *Launcher) Populate(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
+	g.filesDir = filepath.Join(l.Files, filepath.Base(logsDir))
+	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
+		for i := range Replicas(l.Target, s)[string(role)] {
+			in := &Instance{ID: role.Instance(i)}
+			g.Add(in) // now, so that Release finds its container and its port after an error
+			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
+				return err
+			}
+			postgresAddr, brokerAddr, err := l.addProxies(g.Board, in)
+			if err != nil {
+				return err
+			}
+			in.Addresses = l.addresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			if err := l.configure(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Add adds an instance that has not been started.
+func (g *Group) Add(in *Instance) {
+	in.group, in.ready = g, make(chan struct{})
+	g.instances = append(g.instances, in)
+}
+
+// All returns all instances, in the order in which they start.
+func (g *Group) All() []*Instance { return g.instances }
+
+// WithRole returns the instances that have one of the roles, in the order in which they start.
+func (g *Group) WithRole(roles ...faults.Role) []*Instance {
+	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return !slices.ContainsFunc(roles, in.ID.Is) })
+}
+
+// Any reports whether an instance of the role meets the condition.
+func (g *Group) Any(role faults.Role, condition func(*Instance) bool) bool {
+	return slices.ContainsFunc(g.WithRole(role), condition)
+}
+
+// Get returns the instance with the ID, or nil.
+func (g *Group) Get(id faults.Instance) *Instance {
+	if i := slices.IndexFunc(g.instances, func(in *Instance) bool { return in.ID == id }); i >= 0 {
+		return g.instances[i]
+	}
+	return nil
+}
+
+// Start starts the instances of the roles. The error is a [*TargetError] if a program does not start.
+func (g *Group) Start(roles ...faults.Role) error {
+	for _, in := range g.WithRole(roles...) {
+		err := in.Start()
+		if failed, ok := errors.AsType[*startError](err); ok {
+			fix := "check " + in.ID.Role + ".start in the manifest"
+			if in.container != nil {
+				fix = "check that docker run starts it, and check the container settings of " + in.ID.Role + " in the manifest"
+			}
+			return &TargetError{Stage: StageStart, Instance: in.ID.String(), What: "does not start: " + failed.err.Error(), Mend: fix}
+		} else if err != nil {
+			return err // a problem of the machine
+		}
+	}
+	return nil
+}
+
+// AllReady reports whether every instance of the role is running and ready.
+func (g *Group) AllReady(role faults.Role) bool {
+	return !g.Any(role, func(in *Instance) bool {
+		s := in.Status()
+		return !s.Running || !s.StartOver || s.LateReason != ""
+	})
+}
+
+// AnyLate reports whether an instance of the role has missed its timeout and is still not ready.
+func (g *Group) AnyLate(role faults.Role) bool {
+	return g.Any(role, func(in *Instance) bool { return in.Status().LateReason != "" })
+}
+
+// DescribeProblems lists the instances that are late or keep exiting. Each entry begins with a semicolon,
+// so that the text can be appended to a sentence.
+func (g *Group) DescribeProblems() (text string) {
+	for _, in := range g.instances {
+		s := in.Status()
+		if s.LateReason != "" {
+			text += "; " + in.ID.String() + " " + s.LateReason
+		}
+		if s.Exits > 1 {
+			text += fmt.Sprintf("; %s exited by itself %d times; %s", in.ID, s.Exits, in.LogTail())
+		}
+	}
+	return text
+}
+
+// LongestReadyTimeout returns the longest time that an instance may take to become ready, or 0 if no
+// instance has a readiness rule.
+func (g *Group) LongestReadyTimeout() (longest time.Duration) {
+	for _, in := range g.instances {
+		if in.HasReadyRule() {
+			longest = max(longest, in.ReadyTimeout)
+		}
+	}
+	return longest
+}
+
+// Link returns the state of the instance's link to the server.
+func (in *Instance) Link(server faults.Server) wire.LinkState {
+	return in.group.Board.State(in.ID.To(server))
+}
+
+// IsConnected reports whether the instance has an open connection to the server.
+func (in *Instance) IsConnected(server faults.Server) bool {
+	s := in.Link(server)
+	return s.Readable+s.Opaque > 0
+}
+
+// AwaitDisconnected waits until the connections of dead instances are closed. If one stays open, the instance
+// has left a process behind that a kill does not reach. No fault would then do what its name says, so the
+// error is a [*TargetError].
+func (g *Group) AwaitDisconnected(dead []*Instance) error {
+	const timeout = 10 * time.Second // the kernel closes the connections at once, and the proxy sees that at once
+	timedOut := time.After(timeout)
+	for _, in := range dead {
+		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
+			for changed := g.Board.Changed(); in.IsConnected(server); changed = g.Board.Changed() {
+				select {
+				case <-changed:
+				case <-timedOut:
+					name := map[faults.Server]string{faults.Postgres: "PostgreSQL", faults.Broker: "the broker"}[server]
+					return in.NewError(StageExit, fmt.Sprintf("left a process behind that holds its connections: those to %s were still open %v after it was dead", name, timeout), RunInForeground)
+				case <-g.ctx.Done():
+					return g.ctx.Err()
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// Stop kills all instances, closes the board, and waits for the goroutines that watch the instances.
+func (g *Group) Stop() (err error) {
+	for _, in := range g.instances {
+		err = errors.Join(err, in.Kill())
+	}
+	if err == nil && !g.HasFaults {
+		err = g.AwaitDisconnected(g.instances)
+	}
+	err = errors.Join(err, g.Board.Close())
+	g.watchers.Wait()
+	return err
+}
+
+// Release releases the instances' ports, and removes their containers and their files.
+func (g *Group) Release() error {
+	var errs []error
+	var containers []*container
+	for _, in := range g.instances {
+		errs = append(errs, in.releasePort())
+		if in.container != nil {
+			containers = append(containers, in.container)
+		}
+	}
+	errs = append(errs, removeContainers(containers))
+	if err := os.RemoveAll(g.filesDir); err != nil {
+		errs = append(errs, fmt.Errorf("remove the files of the trial's instances: %w", err))
+	}
+	return errors.Join(errs...)
+}

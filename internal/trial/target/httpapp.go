@@ -1,0 +1,98 @@
+package target
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// httpApp holds the requests that place an order by HTTP, and the values that the app has given to each customer
+// during the trial.
+type httpApp struct {
+	place, abort    []httpRequest
+	hasIntroduction bool // a request is sent only before a customer's first order
+
+	mu        sync.Mutex
+	customers map[string]map[string]string // the values that those requests saved
+}
+
+// httpRequest is a request of the manifest, with the reader for the values that it saves.
+type httpRequest struct {
+	targets.Request
+	reader *manifest.AnswerReader
+	// accepts reports whether a status means success.
+	accepts func(status int) bool
+}
+
+// newHTTPApp returns nil if the app does not take orders by HTTP.
+func newHTTPApp(app targets.App) (*httpApp, error) {
+	if len(app.Place) == 0 {
+		return nil, nil
+	}
+	h := &httpApp{customers: map[string]map[string]string{}}
+	compile := func(key string, list []targets.Request, accepts func(i, status int) bool) (out []httpRequest, err error) {
+		for i, r := range list {
+			reader, err := manifest.CompileSave(r)
+			if err != nil {
+				return nil, &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s[%d].%v", key, i, err)}
+			}
+			out = append(out, httpRequest{Request: r, reader: reader, accepts: func(status int) bool { return accepts(i, status) }})
+			h.hasIntroduction = h.hasIntroduction || r.ForCustomer()
+		}
+		return out, nil
+	}
+	var err error
+	if h.place, err = compile("app.place", app.Place, func(i, status int) bool { return app.Place[i].Accepts(status) }); err != nil {
+		return nil, err
+	}
+	if h.abort, err = compile("app.abort", app.AbortBy, app.AbortAccepts); err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// requests returns the requests of an operation, in order.
+func (h *httpApp) requests(op string) []httpRequest {
+	list := h.place
+	if op == history.OpAbort {
+		list = h.abort
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(r httpRequest) bool { return r.ForCustomer() != (op == OpIntroduce) })
+}
+
+func (h *httpApp) needsIntroduction(customer string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.hasIntroduction && h.customers[customer] == nil
+}
+
+// customerVars returns a copy of the values that were saved for the customer.
+func (h *httpApp) customerVars(customer string) map[string]string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	vars := map[string]string{}
+	maps.Copy(vars, h.customers[customer])
+	return vars
+}
+
+func (h *httpApp) saveCustomerVars(customer string, vars map[string]string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.customers[customer] = vars
+}
+
+// noteRefusal forgets the customer after a 401 or 403, so that the next order begins with a new introduction.
+func (h *httpApp) noteRefusal(customer string, status int) {
+	if status != http.StatusUnauthorized && status != http.StatusForbidden {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.customers, customer)
+}

@@ -1,0 +1,320 @@
+package target
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/trial/ports"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Instance is one replica of a role during one trial, across restarts. It runs as a process or as a container.
+// The exported fields do not change after [Group.Add].
+type Instance struct {
+	ID        faults.Instance
+	Spec      proc.Spec
+	Addresses manifest.Addresses
+	// Port is nil for a built-in role and for a container.
+	Port *ports.Port
+	// Builtin is true if the harness implements the role.
+	Builtin bool
+	// Ready is the rule that says when the process is ready. ReadyTimeout limits how long each start may take.
+	Ready        targets.Ready
+	ReadyTimeout time.Duration
+
+	files     folder
+	container *container // nil for a local process
+	group     *Group
+
+	mu      sync.Mutex
+	process Process
+	launch  chan struct{} // closed when the start that is in progress has finished; nil if none is
+	driver  Driver        // nil unless the instance is a running app
+	// exits counts the exits that the harness did not cause, since the last [Instance.ResetExits].
+	exits    int
+	lastExit string // how the last run ended
+	// exitExpected is set before the harness ends the process, so that this exit does not count as the target's own.
+	exitExpected bool
+	isReady      bool
+	ready        chan struct{} // closed while isReady is true
+	lateReason   string        // set while the process is not ready although ReadyTimeout has passed
+	exitRecorded chan struct{} // closed when the end of the current run is in the history
+}
+
+// startError says that the program of an instance does not start.
+type startError struct {
+	id  faults.Instance
+	err error
+}
+
+func (e *startError) Error() string { return fmt.Sprintf("start %s: %v", e.id, e.err) }
+func (e *startError) Unwrap() error { return e.err }
+
+// Start starts the instance, unless it is running. It does not wait until the instance is ready.
+// The error is a [*ports.TakenError] if another program listens on the instance's port.
+func (in *Instance) Start() error {
+	in.lockAfterLaunch()
+	if in.process != nil {
+		in.mu.Unlock()
+		return nil
+	}
+	in.launch = make(chan struct{})
+	in.mu.Unlock()
+	p, probe, err := in.launchProcess()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	close(in.launch)
+	in.launch = nil
+	if err != nil {
+		return err
+	}
+	exitRecorded := make(chan struct{})
+	in.process, in.exitExpected, in.exitRecorded, in.driver = p, false, exitRecorded, in.newDriver(p)
+	in.group.watchers.Go(func() { in.watchExit(p, probe, exitRecorded) })
+	if probe == nil {
+		in.isReady = true
+		close(in.ready)
+	} else {
+		in.group.watchers.Go(func() { in.watchReadiness(p, probe) })
+	}
+	return nil
+}
+
+// lockAfterLaunch takes the lock at a time when no start is in progress. A start does not hold the lock itself,
+// because a container starts slowly, and callers that only read the state must not wait for it.
+func (in *Instance) lockAfterLaunch() {
+	in.mu.Lock()
+	for in.launch != nil {
+		launched := in.launch
+		in.mu.Unlock()
+		<-launched
+		in.mu.Lock()
+	}
+}
+
+func (in *Instance) launchProcess() (Process, *probe, error) {
+	spec, probe, err := in.prepareStart()
+	if err != nil {
+		return nil, nil, fmt.Errorf("start %s: %w", in.ID, err)
+	}
+	in.record(history.ProcessStarted, "")
+	p, err := startProcess(in.group.ctx, spec, in.container)
+	if err != nil {
+		in.record(history.ProcessFailedToStart, err.Error())
+		return nil, nil, &startError{in.ID, err}
+	}
+	return p, probe, nil
+}
+
+// prepareStart writes the instance's files and frees its port. It returns the spec and the probe for one run.
+func (in *Instance) prepareStart() (proc.Spec, *probe, error) {
+	spec := in.Spec
+	if err := in.files.write(); err != nil {
+		return spec, nil, err
+	}
+	if in.Port != nil {
+		if err := in.Port.Vacate(); err != nil {
+			return spec, nil, err
+		}
+	}
+	probe, err := newProbe(in)
+	spec.Watch = probe.lineWatcher()
+	return spec, probe, err
+}
+
+func (in *Instance) record(what, status string) {
+	in.group.Record(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
+}
+
+// watchExit waits for the end of one run and records it.
+func (in *Instance) watchExit(p Process, probe *probe, exitRecorded chan struct{}) {
+	defer close(exitRecorded)
+	<-p.Done()
+	in.mu.Lock()
+	expected, driver := in.exitExpected, in.driver
+	in.lastExit = p.State().String()
+	if in.isReady {
+		in.ready = make(chan struct{})
+	} else if probe != nil {
+		in.lastExit += ", before it was ready: the harness waited for " + in.describe(probe)
+	}
+	in.process, in.driver, in.isReady, in.lateReason = nil, nil, false, ""
+	if !expected {
+		in.exits++
+	}
+	in.mu.Unlock()
+	if driver != nil {
+		driver.close()
+	}
+	if expected {
+		in.record(history.ProcessKilled, p.State().String())
+		return
+	}
+	in.record(history.ProcessExited, p.State().String())
+	_ = p.Kill() // the process may have left children that hold its connections
+	in.group.Exited <- in
+}
+
+// Process returns the running process, or nil, and a channel that is closed when its exit has been recorded.
+// With expectExit, that exit will count as caused by the harness.
+func (in *Instance) Process(expectExit bool) (Process, <-chan struct{}) {
+	in.lockAfterLaunch()
+	defer in.mu.Unlock()
+	in.exitExpected = in.exitExpected || expectExit
+	return in.process, in.exitRecorded
+}
+
+// Kill sends SIGKILL to the process group and waits until the exit has been recorded.
+// It does nothing if the instance is not running.
+func (in *Instance) Kill() error {
+	p, exitRecorded := in.Process(true)
+	if p == nil {
+		return nil
+	}
+	if err := p.Kill(); err != nil {
+		return fmt.Errorf("kill %s: %w", in.ID, err)
+	}
+	<-exitRecorded
+	return nil
+}
+
+// Status is a snapshot of an instance.
+type Status struct {
+	Running bool
+	// Starting is true while the instance is not ready and its timeout has not passed.
+	Starting bool
+	// StartOver is true if there is no reason to wait for the instance to become ready: it is ready, or it
+	// has missed its timeout, or it has no readiness rule.
+	StartOver bool
+	// LateReason says how the instance has missed its timeout. It is empty again when the instance is ready.
+	LateReason string
+	// Exits counts the exits that the harness did not cause. LastExit says how the last run ended.
+	Exits    int
+	LastExit string
+
+	process Process
+}
+
+// Status returns the current state. It does not wait for a start that is in progress.
+func (in *Instance) Status() Status {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	over := in.isReady || in.lateReason != ""
+	return Status{
+		Running: in.process != nil, Starting: in.launch != nil || in.process != nil && !over, StartOver: over || !in.HasReadyRule(),
+		LateReason: in.lateReason, Exits: in.exits, LastExit: in.lastExit, process: in.process,
+	}
+}
+
+// ResetExits sets the count of exits to 0, at the start of a segment.
+func (in *Instance) ResetExits() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.exits = 0
+}
+
+// BusyTime returns how long the process has had work to do. It returns false if that is unknown, as for a container.
+func (in *Instance) BusyTime() (time.Duration, bool) {
+	if p, ok := in.Status().process.(*proc.Process); ok {
+		return p.Toil()
+	}
+	return 0, false
+}
+
+// LogTail returns the end of the instance's log, formatted for an error message.
+func (in *Instance) LogTail() string {
+	if p := in.Status().process; p != nil {
+		// The end of a long log reaches the file only when the process exits.
+		return formatTail(filepath.Base(in.Spec.Log), []byte(p.Tail()))
+	}
+	return logTail(in.Spec.Log)
+}
+
+// NewError returns an error about this instance, with the end of its log.
+func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
+	return &TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix, Log: in.LogTail()}
+}
+
+// CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on
+// its port. That may be why the instance exited.
+func (in *Instance) CheckPortFree() error {
+	if in.Port == nil || in.Status().Running {
+		return nil
+	}
+	return in.Port.CheckFree()
+}
+
+// dial connects to the instance's own port.
+func (in *Instance) dial(ctx context.Context) (net.Conn, error) {
+	if in.container != nil {
+		return in.container.dial(ctx)
+	}
+	return (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", in.Addresses.Port))
+}
+
+func (in *Instance) releasePort() error {
+	if in.Port == nil {
+		return nil
+	}
+	return in.Port.Release()
+}
+
+// HasReadyRule reports whether the manifest says how to tell that the instance is ready.
+func (in *Instance) HasReadyRule() bool { return in.Ready != (targets.Ready{}) }
+
+// watchReadiness follows one run until the process is ready or has exited.
+func (in *Instance) watchReadiness(p Process, probe *probe) {
+	if !probe.awaitReady(in.group.ctx, p, in.ReadyTimeout, func() { in.reportLate(p, probe) }) {
+		return
+	}
+	in.mu.Lock()
+	if in.process == p && !in.exitExpected {
+		in.record(history.ProcessReady, "")
+		in.isReady, in.lateReason = true, ""
+		close(in.ready)
+	}
+	in.mu.Unlock()
+	in.group.Health.MarkUnhealthy() // the delivery deadline counts from now
+}
+
+// reportLate notes that the process has missed its timeout. It keeps running, and may still become ready.
+// In a fault-free trial this is an error of the target. With faults, the drain decides what it means.
+func (in *Instance) reportLate(p Process, probe *probe) {
+	late := in.notReadyError(probe)
+	isCurrent := func() bool { return in.process == p && !in.exitExpected }
+	in.mu.Lock()
+	current := isCurrent()
+	in.mu.Unlock()
+	if !current {
+		return
+	}
+	// Health must know first: a wait that ends because an instance is late must also find the failure.
+	if g := in.group; g.HasFaults {
+		g.Log.Info("an instance is not ready in time", "instance", in.ID, "why", late.What)
+		g.Health.MarkUnhealthy()
+	} else {
+		g.Health.Fail(late)
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if isCurrent() {
+		in.lateReason = late.What
+	}
+}
+
+func (in *Instance) notReadyError(p *probe) *TargetError {
+	return in.NewError(StageReady, fmt.Sprintf("was not ready within %v: waited for %s", in.ReadyTimeout, in.describe(p)),
+		fmt.Sprintf("check that it starts and that %[1]s.ready in the manifest describes when it is ready, or raise %[1]s.ready-within", in.ID.Role))
+}
+
+// describe says what the probe waits for. It masks the passwords that a response may contain.
+func (in *Instance) describe(p *probe) string { return maskSecrets(p.String(), in.Spec.Secrets) }

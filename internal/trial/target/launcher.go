@@ -1,0 +1,109 @@
+// Package target runs the system under test. A [Launcher] prepares its schema and images once, a [Group]
+// holds the processes or containers of one trial, and a [Driver] sends orders to the app.
+package target
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/trial/ports"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Launcher knows how to start the roles of one target on one stack of servers.
+// Its fields are those of the same names in trial.Config.
+type Launcher struct {
+	Target     targets.Target
+	Stack      *stack.Stack
+	Guard      *proc.Guard
+	Self       func(role string) (argv, env []string)
+	Dir, Files string
+	Ports      *ports.Pool
+	Containers *Containers
+	Log        *slog.Logger
+}
+
+// Prepare builds the target's images and creates its schema in the template database.
+func (l *Launcher) Prepare(ctx context.Context) error {
+	for _, role := range l.TestedRoles() {
+		if err := l.prepareImage(ctx, role); err != nil {
+			return err
+		}
+	}
+	if err := l.Stack.Postgres.Template(ctx, l.createSchema); err != nil {
+		return fmt.Errorf("prepare the template database: %w", err)
+	}
+	return nil
+}
+
+// TestedRoles returns the names of the roles that are under test. The harness's built-in consumer is not.
+func (l *Launcher) TestedRoles() []string {
+	list := []string{targets.RoleApp}
+	if !l.Target.Relay.InApp {
+		list = append(list, targets.RoleRelay)
+	}
+	if l.Target.Consumer != nil {
+		list = append(list, targets.RoleConsumer)
+	}
+	return list
+}
+
+// Publisher returns the role that takes events from the outbox to the broker.
+func (l *Launcher) Publisher() faults.Role {
+	if l.Target.Relay.InApp {
+		return faults.App
+	}
+	return faults.Relay
+}
+
+// Consumers returns the names of the consumers whose effects are judged, and the query that lists the effects.
+func (l *Launcher) Consumers() (names []string, appliedQuery string) {
+	if c := l.Target.Consumer; c != nil {
+		return c.Names, c.Applied
+	}
+	return []string{roles.ConsumerName}, roles.ConsumerApplied
+}
+
+// Layout returns what the broker must have before the roles start: the topics and queues of the manifest,
+// and a queue for the built-in consumer.
+func (l *Launcher) Layout() broker.Layout {
+	b := l.Target.Broker
+	layout := broker.Layout{Topics: b.Topics, Stream: b.Stream, ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope}
+	if l.Target.Consumer == nil {
+		layout.Queues = append(layout.Queues, roles.ConsumerName)
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {
+		layout.Queues = append(layout.Queues, name)
+		if q := b.QueuesAs[name]; q.Type == manifest.QueueQuorum {
+			if layout.Quorum == nil {
+				layout.Quorum = map[string]int{}
+			}
+			layout.Quorum[name] = q.DeliveryLimit
+		}
+	}
+	return layout
+}
+
+// EmptyLogFolder creates an empty folder for logs below Dir. The job of another target may have left one
+// with the same name.
+func (l *Launcher) EmptyLogFolder(name string) (string, error) {
+	dir := filepath.Join(l.Dir, name)
+	if err := os.RemoveAll(dir); err != nil {
+		return "", fmt.Errorf("remove another target's logs: %w", err)
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", fmt.Errorf("make a folder for logs: %w", err)
+	}
+	return dir, nil
+}

@@ -1,0 +1,230 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+const (
+	// The time between two tries grows from minProbeInterval to maxProbeInterval, because each try may cost the
+	// process a query.
+	minProbeInterval = 10 * time.Millisecond
+	maxProbeInterval = 250 * time.Millisecond
+	// probeTimeout is how long one try waits for an answer.
+	probeTimeout = 5 * time.Second
+	// maxShownBytes is how much of a response body an error shows.
+	maxShownBytes = 200
+	// readyTick is how often the start time of a process is counted.
+	readyTick = 50 * time.Millisecond
+	// A process that waits for a processor may take up to maxStarvedFactor times its timeout to start.
+	// starvedCheckInterval is how often the probe asks how long the process has waited.
+	maxStarvedFactor     = 5
+	starvedCheckInterval = time.Second
+)
+
+// probe finds out whether one run of a process is ready. It talks to the process directly, so the history does not
+// contain its requests.
+type probe struct {
+	ready   targets.Ready
+	pattern *regexp.Regexp
+	port    string
+	connect func(ctx context.Context) (net.Conn, error)
+	matched chan struct{} // closed by the first line that matches
+	once    sync.Once
+
+	mu         sync.Mutex
+	lastResult string
+}
+
+// newProbe returns nil if the role has no readiness rule.
+func newProbe(in *Instance) (*probe, error) {
+	if !in.HasReadyRule() {
+		return nil, nil
+	}
+	p := &probe{ready: in.Ready, port: in.Addresses.Port, connect: in.dial, matched: make(chan struct{})}
+	if in.Ready.Log != "" {
+		pattern, err := regexp.Compile(in.Ready.Log)
+		if err != nil {
+			return nil, fmt.Errorf("ready.log: %w", err)
+		}
+		p.pattern = pattern
+	}
+	return p, nil
+}
+
+// lineWatcher returns the function that takes each line of the process's output, or nil if the probe does not read
+// the log.
+func (p *probe) lineWatcher() func(string) {
+	if p == nil || p.pattern == nil {
+		return nil
+	}
+	return func(lineWatcher string) {
+		select {
+		case <-p.matched:
+		default:
+			if p.pattern.MatchString(lineWatcher) {
+				p.once.Do(func() { close(p.matched) })
+			}
+		}
+	}
+}
+
+// String says what the probe waits for, and what it last saw instead.
+func (p *probe) String() string {
+	text := fmt.Sprintf("a line of its log that matches %q", p.ready.Log)
+	switch {
+	case p.ready.Get != "":
+		text = fmt.Sprintf("a 2xx to GET %s on its port %s", p.ready.Get, p.port)
+	case p.ready.Port:
+		text = fmt.Sprintf("its port %s to take connections", p.port)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lastResult != "" {
+		text += "; last seen: " + p.lastResult
+	}
+	return text
+}
+
+// poll returns nil when the process is ready, or the context's error.
+func (p *probe) poll(ctx context.Context) error {
+	if p.pattern != nil {
+		select {
+		case <-p.matched:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	try := p.dial
+	if p.ready.Get != "" {
+		try = p.get
+	}
+	for pause := minProbeInterval; ; pause = min(2*pause, maxProbeInterval) {
+		attempt, cancel := context.WithTimeout(ctx, probeTimeout)
+		result, up := try(attempt)
+		cancel()
+		if up {
+			return nil
+		}
+		if ctx.Err() == nil { // otherwise the result only shows our own cancellation
+			p.mu.Lock()
+			p.lastResult = result
+			p.mu.Unlock()
+		}
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+func (p *probe) dial(ctx context.Context) (result string, up bool) {
+	conn, err := p.connect(ctx)
+	if err != nil {
+		return probeFailure(err), false
+	}
+	_ = conn.Close()
+	return "", true
+}
+
+func (p *probe) get(ctx context.Context) (result string, up bool) {
+	// This transport ignores proxy settings of the environment, and keeps no connection open.
+	transport := &http.Transport{
+		DisableKeepAlives: true,
+		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return p.connect(ctx) },
+	}
+	defer transport.CloseIdleConnections()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort("127.0.0.1", p.port)+p.ready.Get, nil)
+	if err != nil {
+		return err.Error(), false
+	}
+	response, err := transport.RoundTrip(request) // RoundTrip follows no redirect, so a 3xx means not ready
+	if err != nil {
+		return probeFailure(err), false
+	}
+	defer func() { _ = response.Body.Close() }()
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxShownBytes)) // a partial body is shown too
+	if response.StatusCode/100 == 2 {
+		return "", true
+	}
+	result = fmt.Sprintf("status %d", response.StatusCode)
+	if text := strings.TrimSpace(strings.ToValidUTF8(string(body), "?")); text != "" {
+		result += fmt.Sprintf(": %q", text)
+	}
+	return result, false
+}
+
+// probeFailure says why a try got no answer, without the address.
+func probeFailure(err error) string {
+	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
+		return fmt.Sprintf("no answer within %v", probeTimeout)
+	}
+	return failureReason(err)
+}
+
+// awaitReady waits until the process is ready. It returns false if the process or the context ends first. When the
+// timeout has passed, it calls onLate once, if that is not nil, and keeps waiting. Stalls of the harness do not
+// count toward the timeout, because the process may have stalled too. Time in which the process waited for a
+// processor does not count either, up to a limit.
+func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Duration, onLate func()) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	up := make(chan struct{})
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	defer cancel()
+	polling.Go(func() {
+		if p.poll(ctx) == nil {
+			close(up)
+		}
+	})
+	ticker := time.NewTicker(readyTick)
+	defer ticker.Stop()
+	begin := time.Now()
+	var turns history.Turns
+	var counted, previous time.Duration
+	nextCheck := timeout
+	for {
+		select {
+		case <-up:
+			return true
+		case <-process.Done():
+			return false
+		case <-ctx.Done():
+			return false
+		case <-ticker.C:
+		}
+		now := time.Since(begin)
+		if _, stalled := turns.Turn(now); !stalled {
+			counted += now - previous
+		}
+		previous = now
+		if onLate == nil || counted <= nextCheck {
+			continue
+		}
+		if nextCheck = counted + starvedCheckInterval; counted > timeout+min(starvedTime(process), (maxStarvedFactor-1)*timeout) {
+			onLate()
+			onLate = nil
+		}
+	}
+}
+
+// starvedTime returns how long the process has waited for a processor. It returns 0 if that is unknown, as for a
+// container.
+func starvedTime(p Process) time.Duration {
+	if reporter, ok := p.(interface{ Starved() time.Duration }); ok {
+		return reporter.Starved()
+	}
+	return 0
+}

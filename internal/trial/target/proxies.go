@@ -1,0 +1,71 @@
+package target
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"syscall"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
+)
+
+// addProxies creates the instance's proxies and returns their addresses. They listen on loopback, or for a
+// container on this machine's address in the container's network.
+func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, brokerAddr string, err error) {
+	add := func(server faults.Server, usualPort, upstream string, protocol wire.Protocol) (string, error) {
+		if in.container == nil {
+			return board.Link(in.ID.To(server), upstream, protocol)
+		}
+		return in.container.addProxy(board, in.ID.To(server), usualPort, upstream, protocol)
+	}
+	if postgresAddr, err = add(faults.Postgres, "5432", l.Stack.Postgres.Addr(), func() frame.Conversation { return pgwire.New() }); err != nil {
+		return "", "", fmt.Errorf("make the proxy of %s to Postgres: %w", in.ID, err)
+	}
+	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).Port, l.Stack.Broker.Addr(), l.Stack.Broker.Codec()); err != nil {
+		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", in.ID, err)
+	}
+	return postgresAddr, brokerAddr, nil
+}
+
+// addProxy creates one proxy on the container's network. The proxy listens on the server's usual port, so that the
+// host names in the manifest lead to it. If a local program already listens on that port on all interfaces, the
+// proxy takes any free port, unless a host name needs the usual one.
+func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream string, protocol wire.Protocol) (string, error) {
+	server := manifest.HostPostgres
+	if name.Server == faults.Broker {
+		server = manifest.HostBroker
+	}
+	namesOfServer := func(names map[string]string) (list []string) {
+		for _, host := range slices.Sorted(maps.Keys(names)) {
+			if names[host] == server {
+				list = append(list, host)
+			}
+		}
+		return list
+	}
+	addr, err := board.LinkAt(name, net.JoinHostPort(c.network.Gateway, port), upstream, protocol)
+	switch {
+	case err == nil:
+		for _, host := range append(namesOfServer(c.role.Hosts), namesOfServer(c.role.Aliases)...) {
+			c.hosts[host] = c.network.Gateway
+		}
+		return addr, nil
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return "", fmt.Errorf("the networks of the container engine do not end on this machine, as those of Docker Desktop and of engines elsewhere: "+
+			"a role in a container needs an engine on the same Linux machine as outboxtest: %w", err)
+	case !errors.Is(err, syscall.EADDRINUSE):
+		return "", err
+	}
+	if names := namesOfServer(c.role.Hosts); len(names) > 0 {
+		return "", fmt.Errorf("%s.hosts has %s lead to port %s, where another program of this machine listens for all networks (ss -ltnp shows it): "+
+			"stop it, or leave the name out and hand over the address by env: %w", name.Role, names[0], port, err)
+	}
+	return board.LinkAt(name, net.JoinHostPort(c.network.Gateway, "0"), upstream, protocol)
+}

@@ -1,0 +1,229 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+const (
+	// migrationTimeout ends a migration command that waits for input.
+	migrationTimeout = 10 * time.Minute
+	// terminateTimeout is how long the app that created the schema gets to exit after SIGTERM.
+	terminateTimeout = 10 * time.Second
+	// disconnectTimeout is how long the backends of the migration, or of that app, get to end after it has exited.
+	disconnectTimeout = 30 * time.Second
+)
+
+// createSchema creates the schema in the template database, of which each trial gets a copy.
+func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
+	for i, sql := range l.Target.SchemaSQL {
+		if _, err := conn.Exec(ctx, sql); err != nil {
+			return l.schemaError(i, err)
+		}
+	}
+	if schema := l.Target.Schema; len(schema.Run) > 0 || schema.ByApp {
+		if err := l.runSchemaProgram(ctx, conn); err != nil {
+			return err
+		}
+	}
+	if l.Target.Consumer != nil {
+		return nil
+	}
+	if _, err := conn.Exec(ctx, roles.ConsumerSchema); err != nil {
+		return fmt.Errorf("make the tables of the harness's own consumer: %w", err)
+	}
+	return nil
+}
+
+// runSchemaProgram runs the migration command, or else the app, and waits until its connections are gone.
+func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
+	logs, err := l.EmptyLogFolder("template")
+	if err != nil {
+		return err
+	}
+	run := l.createSchemaByApp
+	if len(l.Target.Schema.Run) > 0 {
+		run = l.migrate
+	}
+	if err := run(ctx, conn.Config().Database, logs); err != nil {
+		return err
+	}
+	return awaitOnlyConnection(ctx, conn)
+}
+
+// migrate runs the migration command. It connects without a proxy, because no trial has begun.
+func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
+	c := l.Target.Schema.Command()
+	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}
+	s := proc.Spec{
+		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: secrets(a),
+		Env: append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
+		Log: filepath.Join(logs, "migration.log"),
+	}
+	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
+		return err
+	}
+	return runCommand(ctx, StageSchema, s, migrationTimeout)
+}
+
+// createSchemaByApp starts the app, waits until it is ready, and stops it. Anything that the app publishes
+// meanwhile goes to a stream that no trial reads.
+func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string) (err error) {
+	stream, err := l.Stack.Broker.Stream(ctx, l.Layout())
+	if err != nil {
+		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
+	}
+	defer func() { err = errors.Join(err, stream.Drop(context.WithoutCancel(ctx))) }()
+	app := &Instance{ID: faults.App.Instance(0)}
+	if app.container, err = l.newContainer(ctx, app.ID.Role); err != nil {
+		return err
+	}
+	postgresAddr, brokerAddr := l.Stack.Postgres.Addr(), l.Stack.Broker.Addr()
+	if app.container != nil { // a container reaches the servers only through proxies
+		defer func() { err = errors.Join(err, app.container.remove()) }()
+		board := wire.New(wire.Options{Log: l.Log})
+		defer func() { err = errors.Join(err, board.Close()) }()
+		if postgresAddr, brokerAddr, err = l.addProxies(board, app); err != nil {
+			return err
+		}
+	}
+	app.Addresses = l.addresses(app.ID, database, postgresAddr, brokerAddr, stream)
+	files := filepath.Join(l.Files, "template")
+	defer func() { err = errors.Join(err, app.releasePort(), os.RemoveAll(files)) }()
+	if err := l.configure(app, files, logs); err != nil {
+		return err
+	}
+	return startAndStop(ctx, app)
+}
+
+// startAndStop runs the app until it is ready. It records nothing.
+func startAndStop(ctx context.Context, app *Instance) error {
+	s, probe, err := app.prepareStart()
+	if err != nil {
+		return err
+	}
+	name := s.Name + ", to make the schema,"
+	process, err := startProcess(ctx, s, app.container)
+	if err != nil {
+		return cmp.Or[error](ctx.Err(), &TargetError{Stage: StageSchema, Instance: name, What: "does not start: " + err.Error(), Mend: "check app.start in the manifest"})
+	}
+	var output *stdioDriver
+	if s.Stdout {
+		output = newStdioDriver(process) // without a reader the app's output would fill the pipe
+	}
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	ready := probe.awaitReady(waiting, process, app.ReadyTimeout, stop)
+	exited := process.State().Exited
+	err = terminate(process)
+	if output != nil {
+		output.close()
+	}
+	switch {
+	case err != nil || ctx.Err() != nil:
+		return errors.Join(ctx.Err(), err)
+	case ready:
+		return nil
+	case exited:
+		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describe(probe))
+		return cmp.Or[error](app.CheckPortFree(), &TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.Log)})
+	}
+	notReady := app.notReadyError(probe)
+	notReady.Stage, notReady.Instance = StageSchema, name
+	return notReady
+}
+
+// terminate sends SIGTERM, and SIGKILL if the process does not exit in time.
+func terminate(p Process) error {
+	if err := p.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		return err
+	}
+	select {
+	case <-p.Done():
+		return nil
+	case <-time.After(terminateTimeout):
+		return p.Kill()
+	}
+}
+
+// awaitOnlyConnection waits until conn is the only connection to its database. PostgreSQL cannot copy a
+// database that has connections, and a remaining backend could still write.
+func awaitOnlyConnection(ctx context.Context, conn *pgx.Conn) error {
+	begin := time.Now()
+	for {
+		others := 0
+		err := conn.QueryRow(ctx, `SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()
+			AND pid <> pg_backend_pid() AND backend_type IN ('client backend', 'walsender')`).Scan(&others)
+		if err != nil {
+			return fmt.Errorf("look for connections of the program that made the schema: %w", err)
+		}
+		if others == 0 {
+			return nil
+		}
+		if time.Since(begin) > disconnectTimeout {
+			return fmt.Errorf("%d connections of the program that made the schema were still open %v after it had exited", others, disconnectTimeout)
+		}
+		if err := wait.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// schemaError returns the error for schema file i, which PostgreSQL has rejected. It includes the line and column
+// if PostgreSQL gave a position.
+func (l *Launcher) schemaError(i int, err error) *TargetError {
+	where := ""
+	if names := l.Target.Schema.Files; len(names) == len(l.Target.SchemaSQL) {
+		where = names[i]
+	}
+	message := err.Error()
+	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
+		if pgErr.Position > 0 {
+			line, column := lineAndColumn(l.Target.SchemaSQL[i], int(pgErr.Position))
+			where += fmt.Sprintf(":%d:%d", line, column)
+		}
+		message = fmt.Sprintf("%s (SQLSTATE %s)", pgErr.Message, pgErr.Code)
+		for _, detail := range []string{pgErr.Detail, pgErr.Hint} {
+			if detail != "" {
+				message += ": " + detail
+			}
+		}
+	}
+	if where != "" {
+		where = " (" + strings.TrimPrefix(where, ":") + ")"
+	}
+	return &TargetError{Stage: StageSchema, What: fmt.Sprintf("schema file %d of %d%s cannot be applied: %s", i+1, len(l.Target.SchemaSQL), where, message),
+		Mend: "correct the SQL: psql must be able to apply the files, in this order, to an empty database"}
+}
+
+// lineAndColumn returns the position of the n-th character of the text. All three numbers count from 1.
+func lineAndColumn(text string, n int) (line, column int) {
+	line, column = 1, 1
+	for _, r := range text {
+		if n--; n == 0 {
+			break
+		}
+		if column++; r == '\n' {
+			line, column = line+1, 1
+		}
+	}
+	return line, column
+}

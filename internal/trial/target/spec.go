@@ -1,0 +1,178 @@
+package target
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+)
+
+// addresses returns what an instance is told about the servers. postgresAddr and brokerAddr are host:port.
+func (l *Launcher) addresses(id faults.Instance, database, postgresAddr, brokerAddr string, stream broker.Stream) manifest.Addresses {
+	host, port, _ := net.SplitHostPort(brokerAddr)
+	b := stream.Address(brokerAddr)
+	return manifest.Addresses{
+		Instance: id.String(), Postgres: l.databaseAddress(database, postgresAddr), Topic: stream.Topic(), Stream: stream.Name(),
+		Broker: manifest.BrokerAddress{URL: b.URL, Addr: brokerAddr, Host: host, Port: port, User: b.User, Password: b.Password},
+	}
+}
+
+func (l *Launcher) databaseAddress(database, addr string) manifest.PostgresAddress {
+	host, port, _ := net.SplitHostPort(addr)
+	user, password := l.Stack.Postgres.Credentials()
+	return manifest.PostgresAddress{
+		URL: l.Stack.Postgres.URL(database, addr), Host: host, Port: port, User: user, Password: password, Database: database}
+}
+
+// configure completes an instance that has its ID, its addresses and its container, if any. The instance
+// gets its port, its files, its readiness rule and its command. The caller must release the port, even after an error.
+func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
+	p := l.Target.Process(in.ID.Role)
+	in.Ready, in.ReadyTimeout = p.Ready, p.StartBudget()
+	builtin, settings := l.builtinRole(in.ID)
+	if in.Builtin = builtin != ""; !in.Builtin {
+		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {
+			return err
+		}
+	}
+	a, usesStdio := in.Addresses, in.ID.Is(faults.App) && len(l.Target.App.Place) == 0
+	s := &in.Spec
+	*s = proc.Spec{
+		Name: in.ID.String(), Dir: l.Target.WorkDir(p), Log: filepath.Join(logsDir, in.ID.String()+".log"),
+		Stdin: usesStdio, Stdout: usesStdio, Guard: l.Guard, Secrets: secrets(a),
+		Env: append(cleanEnvironment(), manifest.Environment(a)...),
+	}
+	if p.InContainer() { // a container inherits nothing from this machine
+		s.Dir, s.Env = p.Dir, manifest.Environment(a)
+	}
+	var command []string
+	switch {
+	case in.Builtin:
+		text, err := json.Marshal(settings)
+		if err != nil {
+			return fmt.Errorf("write the settings of the role %s: %w", builtin, err)
+		}
+		l.runSelf(s, builtin)
+		s.Env = append(s.Env, roles.SettingsVariable+"="+string(text))
+	case l.Target.Go[in.ID.Role] != nil:
+		l.runSelf(s, roles.Target(l.Target.Name, in.ID.Role))
+	default:
+		command = p.Start
+	}
+	return expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
+}
+
+// builtinRole returns the name and the settings of the harness's own implementation of the instance's role.
+// The name is empty if the target implements the role.
+func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
+	switch {
+	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
+		return roles.SQLApp, roles.SQLSettings{Statements: l.Target.App.SQL}
+	case id.Is(faults.Consumer) && l.Target.Consumer == nil:
+		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.Event, Queues: l.Layout().Queues}
+	}
+	return "", nil
+}
+
+// runSelf makes s start the harness's own binary as the named role.
+func (l *Launcher) runSelf(s *proc.Spec, role string) {
+	argv, env := l.Self(role)
+	s.Argv, s.Dir, s.Env = argv, "", append(s.Env, env...)
+}
+
+// assignPortAndFiles gives the instance a port and its files, and adds both to its addresses. A container
+// has a fixed port of its own, and gets the files inside.
+func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string, dir string) (err error) {
+	files := &in.files
+	if c := in.container; c != nil {
+		in.Addresses.Port, dir, files = c.role.Listens(), c.role.FilesInside(), &c.files
+	} else if in.Port, err = l.Ports.Take(in.ID.String()); err != nil {
+		return fmt.Errorf("prepare %s: %w", in.ID, err)
+	} else {
+		in.Addresses.Port = in.Port.String()
+	}
+	if len(templates) == 0 {
+		return nil
+	}
+	in.Addresses.Files = dir
+	*files = folder{path: dir, texts: map[string]string{}}
+	for name, template := range templates {
+		if files.texts[name], err = manifest.Expand(template, in.Addresses); err != nil {
+			return fmt.Errorf("%s.files.%s: %w", in.ID.Role, name, err)
+		}
+	}
+	return nil
+}
+
+// secrets returns the passwords in an instance's addresses, both plain and escaped as in a URL.
+func secrets(a manifest.Addresses) []string {
+	var list []string
+	for _, password := range []string{a.Postgres.Password, a.Broker.Password} {
+		list = append(list, password)
+		_, inURL, _ := strings.Cut(url.UserPassword("", password).String(), ":")
+		if escaped := url.QueryEscape(password); inURL != password || escaped != password {
+			list = append(list, inURL, escaped)
+		}
+	}
+	return list
+}
+
+// expandCommand fills in the templates of a command's arguments and environment variables, and appends the
+// results to s. argsKey and envKey are their keys in the manifest, for errors.
+func expandCommand(s *proc.Spec, argsKey string, args []string, envKey string, env map[string]string, a manifest.Addresses) error {
+	for _, arg := range args {
+		expanded, err := manifest.Expand(arg, a)
+		if err != nil {
+			return fmt.Errorf("%s: %w", argsKey, err)
+		}
+		s.Argv = append(s.Argv, expanded)
+	}
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		expanded, err := manifest.Expand(env[name], a)
+		if err != nil {
+			return fmt.Errorf("%s.%s: %w", envKey, name, err)
+		}
+		s.Env = append(s.Env, name+"="+expanded)
+	}
+	return nil
+}
+
+// cleanEnvironment returns this process's environment without the variables that an outer harness may have set.
+func cleanEnvironment() []string {
+	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
+}
+
+// folder holds the files that the manifest defines for one instance.
+type folder struct {
+	path  string
+	texts map[string]string // by relative path, with slashes
+}
+
+// write creates the files, and restores those that have changed. It does not touch files that the instance has
+// added. The files may contain passwords, so only the current user can read them.
+func (f folder) write() error {
+	for _, name := range slices.Sorted(maps.Keys(f.texts)) {
+		path := filepath.Join(f.path, filepath.FromSlash(name))
+		if text, err := os.ReadFile(path); err == nil && string(text) == f.texts[name] {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			return fmt.Errorf("make the folder of the file %s: %w", name, err)
+		}
+		if err := os.WriteFile(path, []byte(f.texts[name]), 0o600); err != nil {
+			return fmt.Errorf("write the file %s: %w", name, err)
+		}
+	}
+	return nil
+}

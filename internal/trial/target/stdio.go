@@ -1,0 +1,126 @@
+package target
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// stdioRequest is one line to an app that speaks the stdio protocol (docs/stdio.md).
+type stdioRequest struct {
+	ID       int    `json:"id"`
+	Op       string `json:"op"`
+	Order    string `json:"order"`
+	Customer string `json:"customer,omitempty"`
+}
+
+// stdioResponse is one line from such an app.
+type stdioResponse struct {
+	ID    int    `json:"id"`
+	OK    *bool  `json:"ok"`
+	Error string `json:"error,omitempty"`
+}
+
+// stdioDriver sends orders to the standard input of one run of the app. Answers may arrive in any order.
+type stdioDriver struct {
+	process Process
+
+	mu      sync.Mutex
+	lastID  int
+	waiting map[int]chan Answer
+	closed  bool
+	done    chan struct{}
+}
+
+func newStdioDriver(p Process) *stdioDriver {
+	d := &stdioDriver{process: p, waiting: map[int]chan Answer{}, done: make(chan struct{})}
+	go d.readAnswers()
+	return d
+}
+
+// readAnswers returns when the process has closed its output.
+func (d *stdioDriver) readAnswers() {
+	defer close(d.done)
+	defer d.endCalls()
+	for {
+		output, err := d.process.ReadLine(context.Background())
+		if err != nil {
+			return
+		}
+		var r stdioResponse
+		if err := json.Unmarshal([]byte(output.Text), &r); err != nil || r.OK == nil {
+			continue // not an answer: an app may print other things
+		}
+		d.mu.Lock()
+		ch := d.waiting[r.ID]
+		delete(d.waiting, r.ID)
+		d.mu.Unlock()
+		if ch != nil {
+			ch <- r.toAnswer()
+		}
+	}
+}
+
+func (r stdioResponse) toAnswer() Answer {
+	if *r.OK {
+		return Answer{Outcome: properties.OK}
+	}
+	return Answer{Outcome: properties.Failed, Reason: r.Error}
+}
+
+// Open returns the driver itself, because all calls share one pipe.
+func (d *stdioDriver) Open(context.Context) (Call, error) { return d, nil }
+
+// Send implements [Call].
+func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
+	ch := make(chan Answer, 1)
+	d.mu.Lock()
+	if d.closed {
+		d.mu.Unlock()
+		close(ch)
+		return ch
+	}
+	d.lastID++
+	r := stdioRequest{ID: d.lastID, Op: op, Order: o.Order, Customer: o.Customer}
+	d.waiting[r.ID] = ch
+	d.mu.Unlock()
+	text, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // three strings and a number always encode
+	}
+	// A failed write means that the process is dying, and readAnswers will then end the call.
+	_, _ = d.process.Stdin().Write(append(text, '\n'))
+	return ch
+}
+
+// Discard has nothing to close.
+func (d *stdioDriver) Discard() {}
+
+func (d *stdioDriver) close() { <-d.done }
+
+// endCalls ends every call that still waits, because no more answers will arrive.
+func (d *stdioDriver) endCalls() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.closed = true
+	for id, ch := range d.waiting {
+		close(ch)
+		delete(d.waiting, id)
+	}
+}
+
+// OutputClosed implements [Driver]. It waits a moment, because a dying process also closes its output shortly
+// before it exits.
+func (d *stdioDriver) OutputClosed() bool {
+	const exitTimeout = 5 * time.Second
+	select {
+	case <-d.process.Done():
+		return false
+	case <-time.After(exitTimeout):
+		return true
+	}
+}

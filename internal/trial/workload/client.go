@@ -1,0 +1,277 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// answerTimeout limits the wait for an answer. An app that is silent for so long makes the verdict unknown.
+	// It never causes a violation.
+	answerTimeout = 30 * time.Second
+	// faultTimeout is how long a caller waits while a fault is active on its app. The outcome is then unknown,
+	// as it is for any client that times out.
+	faultTimeout = 200 * time.Millisecond
+	// silenceTimeout is how long a caller waits for an app that has a silent connection. An order that hangs is
+	// not committed, so it breaks no rule.
+	silenceTimeout = 3 * time.Second
+)
+
+// client plays the app's user: it sends one request, waits for the answer, and records both.
+type client struct {
+	Config
+	// isHeld reports whether the harness is holding one of the app's requests to PostgreSQL.
+	isHeld func(app faults.Instance) bool
+}
+
+// call sends the request to one instance of the app, and records the answer.
+func (c *client) call(ctx context.Context, app faults.Instance, r request) {
+	a := c.send(ctx, c.Instances.Get(app), r)
+	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
+		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.Accepted}})
+}
+
+func (c *client) send(ctx context.Context, in *target.Instance, r request) target.Answer {
+	timeout := time.NewTimer(answerTimeout)
+	defer timeout.Stop()
+	o := r.order
+	event := properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: r.op, Order: o.Order, Customer: o.Customer, Instance: in.ID.String()}}
+	if a := c.introduce(ctx, in, o, timeout); a.Outcome != properties.OK {
+		c.Recorder.Add(event)
+		c.failIfUnexplained(ctx, o, a)
+		return a
+	}
+	driver, call, err := c.open(ctx, in, &event, timeout)
+	if err != nil {
+		c.Recorder.Add(event)
+		return target.UnknownAnswer(err.Error())
+	}
+	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
+	c.failIfUnexplained(ctx, o, a)
+	if !a.Accepted {
+		return a
+	}
+	if err := c.awaitCommitted(ctx, in.ID, o.Order); err != nil {
+		return target.Answer{Outcome: properties.Unknown, Reason: err.Error(), Accepted: true}
+	}
+	return target.Answer{Outcome: properties.OK, Accepted: true}
+}
+
+// introduce makes the order's customer known to the app, if the app needs that and does not know the customer yet.
+func (c *client) introduce(ctx context.Context, in *target.Instance, o scenario.Order, timeout *time.Timer) target.Answer {
+	if !c.Instances.NeedsIntroduction(o.Customer) {
+		return target.Answer{Outcome: properties.OK}
+	}
+	driver, call, err := c.open(ctx, in, nil, timeout)
+	if err != nil {
+		return target.UnknownAnswer(err.Error())
+	}
+	a := c.awaitAnswer(ctx, in, driver, "the requests for customer "+o.Customer, call.Send(target.OpIntroduce, o), timeout)
+	if a.Outcome == properties.Unknown {
+		a.Outcome = properties.Failed // the order itself was never sent
+	}
+	return a
+}
+
+// introduceBoth introduces the customers of two concurrent orders in advance, so that a hold cannot catch an
+// introduction in place of an order. If an introduction fails, the order's own call reports that.
+func (c *client) introduceBoth(ctx context.Context, firstApp faults.Instance, first scenario.Order, secondApp faults.Instance, second scenario.Order) {
+	timeout := time.NewTimer(answerTimeout)
+	defer timeout.Stop()
+	c.introduce(ctx, c.Instances.Get(firstApp), first, timeout)
+	c.introduce(ctx, c.Instances.Get(secondApp), second, timeout)
+}
+
+// failIfUnexplained ends the trial if the answer is an error that neither a fault nor a competing order explains.
+func (c *client) failIfUnexplained(ctx context.Context, o scenario.Order, a target.Answer) {
+	if a.TargetError != nil && !c.Policy.HasFaults && !hasCompetitor(c.Scenario, o) && ctx.Err() == nil {
+		c.Health.Fail(a.TargetError)
+	}
+}
+
+// hasCompetitor reports whether the app may refuse the order because of another one. That is so if both are
+// sent together, or if they overlap for a long time or for the same customer.
+func hasCompetitor(s scenario.Scenario, o scenario.Order) bool {
+	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
+		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool {
+			return step.Has(o.Order) && (len(step.Together) == 2 || step.Open > 0 || len(step.Overlap) == 2 && step.Overlap[0].Customer == step.Overlap[1].Customer)
+		})
+	})
+}
+
+// open waits until the instance has a process that takes a call. If event is not nil, open records it as a call
+// to that process. The timeout does not run out while the instance is starting: each start has its own timeout,
+// and a fault can cause a second start.
+func (c *client) open(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
+	const retryInterval = 10 * time.Millisecond
+	for {
+		changed := c.Recorder.Changed()
+		driver, ready := in.Driver()
+		timeoutErr := fmt.Errorf("%s was not running for %v", in.ID, answerTimeout)
+		if late := in.Status().LateReason; late != "" {
+			timeoutErr = fmt.Errorf("%s %s", in.ID, late)
+		}
+		var retry <-chan time.Time
+		if driver != nil {
+			call, err := driver.Open(ctx)
+			if err == nil {
+				if event == nil || in.RecordCall(driver, *event) {
+					return driver, call, nil
+				}
+				call.Discard()
+				continue
+			}
+			timeoutErr = fmt.Errorf("%s took no order for %v: %w", in.ID, answerTimeout, err)
+			ready, changed, retry = nil, nil, time.After(retryInterval)
+		}
+		if err := c.trialEnded(); err != nil {
+			return nil, nil, err
+		}
+		select {
+		case <-ready:
+			timeout.Reset(answerTimeout)
+		case <-changed:
+		case <-retry:
+		case <-timeout.C:
+			if in.Status().Starting {
+				timeout.Reset(answerTimeout)
+				continue
+			}
+			c.Recorder.AddProblem(timeoutErr.Error())
+			return nil, nil, timeoutErr
+		case <-ctx.Done():
+			return nil, nil, ctx.Err()
+		}
+	}
+}
+
+// trialEnded returns an error if the trial has failed, or if an instance is no longer restarted.
+func (c *client) trialEnded() error {
+	err := c.Health.Err()
+	if gaveUp := c.Health.CrashLoop().GaveUp; err == nil && gaveUp != "" {
+		return errors.New(gaveUp)
+	}
+	return err
+}
+
+// awaitAnswer waits for the answer to a call. what names the call in errors.
+func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver target.Driver, what string, answers <-chan target.Answer, timeout *time.Timer) target.Answer {
+	var faultSince time.Time
+	for {
+		changed := c.Recorder.Changed()
+		if limit := c.timeoutUnderFault(in.ID); limit == 0 {
+			faultSince = time.Time{}
+		} else if faultSince.IsZero() {
+			faultSince = time.Now()
+		} else if time.Since(faultSince) >= limit {
+			return target.UnknownAnswer("the caller timed out while a fault was active on " + in.ID.String())
+		}
+		select {
+		case a, answered := <-answers:
+			switch {
+			case answered:
+				return a
+			case driver.OutputClosed():
+				c.reportNoAnswer(in, "closed its standard output, where its answers should come")
+				return target.UnknownAnswer("the app closed its output before it answered")
+			}
+			return target.UnknownAnswer("the app's process died before it answered")
+		case <-changed:
+		case <-time.After(faultTimeout):
+		case <-timeout.C:
+			if c.isHeld(in.ID) { // the app is waiting for the harness
+				timeout.Reset(answerTimeout)
+				continue
+			}
+			if !c.Health.AnyFaultFired() { // after a fault, a timeout is only an unknown outcome
+				c.reportNoAnswer(in, fmt.Sprintf("did not answer %s within %v", what, answerTimeout))
+			}
+			return target.UnknownAnswer(fmt.Sprintf("no answer within %v", answerTimeout))
+		case <-ctx.Done():
+			return target.UnknownAnswer(ctx.Err().Error())
+		}
+	}
+}
+
+// timeoutUnderFault returns how long a caller waits for an app that a fault blocks, or 0 if no fault does.
+func (c *client) timeoutUnderFault(app faults.Instance) time.Duration {
+	switch {
+	case c.Health.SilenceTimeout(faults.App) > 0:
+		return silenceTimeout
+	case c.Health.HasActiveFault(app):
+		return faultTimeout
+	}
+	return 0
+}
+
+// reportNoAnswer reports an app that does not answer. In a fault-free trial that is an error of the target.
+func (c *client) reportNoAnswer(in *target.Instance, what string) {
+	if c.Policy.HasFaults {
+		c.Recorder.AddProblem(in.ID.String() + " " + what)
+	} else {
+		c.Health.Fail(in.NoAnswerError(what))
+	}
+}
+
+// awaitCommitted waits until an order that the app has accepted is committed. The error says why it stopped
+// waiting. The timeout is ten delivery deadlines, or one in a dry run or if a fault may have made the app
+// drop the order.
+func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order string) error {
+	begin, deadline := time.Now(), c.Policy.Deadline.Time
+	var faultSince time.Time
+	return c.Recorder.Until(ctx, func() (bool, error) {
+		rows, err := c.Ledgers.CommittedRows(ctx)
+		if err != nil {
+			if ctx.Err() == nil {
+				c.Health.Fail(err)
+			}
+			return false, err
+		}
+		if rows.Has(order) {
+			c.Recorder.AddLedger(properties.Ledger{Name: properties.LedgerCommitted, Committed: rows})
+			return true, nil
+		}
+		if !c.Health.HasActiveFault(app) {
+			faultSince = time.Time{}
+		} else if faultSince.IsZero() {
+			faultSince = time.Now()
+		}
+		switch err := c.trialEnded(); {
+		case err != nil:
+			return false, err
+		case !faultSince.IsZero() && time.Since(faultSince) >= faultTimeout:
+			return false, fmt.Errorf("accepted, but the caller timed out while a fault was active on %s", app)
+		case time.Since(begin) > c.Policy.LossTimeout():
+			return false, fmt.Errorf("accepted, and not committed within %v", c.Policy.LossTimeout())
+		case time.Since(begin) > deadline && (c.Policy.DryRun || mayHaveDropped(c.Recorder.History(), app, order)):
+			return false, fmt.Errorf("accepted, and not committed within %v", deadline)
+		}
+		return false, nil
+	})
+}
+
+// mayHaveDropped reports whether the app was restarted after the call for the order, or whether a fault has
+// fired since the start of the process that took the call.
+func mayHaveDropped(events []properties.Event, app faults.Instance, order string) (dropped bool) {
+	called := false
+	for _, e := range events {
+		switch {
+		case e.Call != nil && e.Call.Order == order:
+			called = true
+		case e.Process != nil && e.Process.What == history.ProcessStarted && e.Process.Instance == app.String():
+			dropped = called
+		case e.Fault != nil && e.Fault.What == history.FaultFired:
+			dropped = true
+		}
+	}
+	return dropped
+}

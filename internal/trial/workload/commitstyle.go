@@ -1,0 +1,116 @@
+package workload
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// CommitStyle describes how the app commits an order, so that the commit can be recognised and held.
+type CommitStyle struct {
+	// label is the label of the request that commits. skip counts the earlier requests with that label in one call.
+	label string
+	skip  int
+	// change and table identify a write of the transaction, such as an insert into the order table.
+	change, table string
+	// racy is true if another connection of the app sends a request with the same label, so either may come first.
+	racy bool
+	// confirmed is true if the style was seen on the late order of an overlap. Other orders then do not change it.
+	confirmed bool
+}
+
+// NewCommitStyle returns the style to assume before any order was seen: a plain COMMIT.
+func NewCommitStyle() *CommitStyle { return &CommitStyle{label: string(label.Commit)} }
+
+// findStyle finds out how the order was committed. If order is empty, it uses the last order during whose call
+// there was no other call and no fault.
+func (h *commitHolder) findStyle(view *history.View, commits []history.Transaction, order string) (style CommitStyle, found bool) {
+	undisturbed := ""
+	calledAt := map[string]int{} // the index in the history of each unanswered call
+	for i, e := range view.Events {
+		switch {
+		case e.Fault != nil:
+			undisturbed = ""
+		case e.Call != nil && e.Call.Op == history.OpPlace:
+			calledAt[e.Call.Order] = i
+			if undisturbed = e.Call.Order; len(calledAt) > 1 {
+				undisturbed = ""
+			}
+		case e.Answer != nil:
+			if o := e.Answer.Order; o == cmp.Or(order, undisturbed) {
+				call := view.Events[calledAt[o] : i+1]
+				if s := styleOfCall(call, h.eventTransaction(view, commits, o), h.Commits.OrderTable); s.label != "" || !found {
+					style, found = s, s.label != ""
+				}
+			}
+			delete(calledAt, e.Answer.Order)
+		}
+	}
+	return style, found
+}
+
+// eventTransaction returns the app's transaction that wrote the order's event, or else the one that wrote the
+// order. If they differ, the event's transaction is the one that the relay sees. It returns nil if the server's
+// log does not name the order.
+func (h *commitHolder) eventTransaction(view *history.View, commits []history.Transaction, order string) *history.Transaction {
+	tables := view.Tables(h.Commits.OrderTable, h.PendingQuery)
+	own := make([]properties.Commit, len(commits))
+	for i, tx := range commits {
+		if tx.Names(order) && tx.By.ArrivedFrom(faults.App) {
+			own[i] = tx.Commit
+		}
+	}
+	at, _, sure := tables.OutboxRow(own)
+	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.OfOrders) }); !sure && placed >= 0 {
+		at = placed
+	} else if at < 0 {
+		at = slices.IndexFunc(own, func(c properties.Commit) bool { return c.Names(order) })
+	}
+	if at < 0 {
+		return nil
+	}
+	return &commits[at]
+}
+
+// styleOfCall finds out how the app committed tx in the events from a call to its answer. If tx is nil, it takes
+// the first reply that reports a commit.
+func styleOfCall(call []properties.Event, tx *history.Transaction, orderTable string) CommitStyle {
+	link := call[0].Call.Instance + "/" + string(faults.Postgres)
+	style := CommitStyle{change: history.ChangeInsert, table: orderTable}
+	var commit *properties.Wire
+	if tx != nil && tx.By.Request.Wire.Link == link {
+		commit = tx.By.Request.Wire
+		// Later candidates win. A relay inside the app also updates rows, and other transactions of the call
+		// may insert into an audit table.
+		for _, candidate := range []properties.Changed{{Kind: history.ChangeUpdate}, {Kind: history.ChangeInsert}, {Kind: history.ChangeInsert, Table: orderTable}} {
+			if at := slices.IndexFunc(tx.Rows, func(r properties.Changed) bool {
+				return r.Kind == candidate.Kind && r.Table == cmp.Or(candidate.Table, r.Table)
+			}); at >= 0 {
+				style.change, style.table = candidate.Kind, tx.Rows[at].Table
+			}
+		}
+	}
+	for _, plainCommit := range []bool{true, false} {
+		for _, e := range call {
+			if w := e.Wire; commit == nil && w != nil && w.Link == link && w.Ended == history.EndedCommit && history.OnlyCommits(w.Label) == plainCommit {
+				commit = w
+			}
+		}
+	}
+	if commit == nil {
+		return style
+	}
+	style.label = commit.Label
+	for _, e := range call {
+		if w := e.Wire; w != nil && w.What == properties.WireRequest && w.Link == link && w.Label == style.label {
+			if style.racy = style.racy || w.Conn != commit.Conn; w.N < commit.N {
+				style.skip++
+			}
+		}
+	}
+	return style
+}

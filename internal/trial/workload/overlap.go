@@ -1,0 +1,167 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/connections"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// placeOverlapping places two orders on two instances of the app. The commit of the first (late) order is held
+// until the second (early) order has committed and the relay has had the chance to publish its event. If a lock
+// makes one transaction wait for the other, the orders simply follow each other.
+//
+// In a crossed step the early order begins first, and has made its first write when the late order arrives.
+// PostgreSQL then numbers the transactions in one order and the outbox rows in the other. An app that writes
+// everything in one statement cannot be crossed.
+func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
+	late, early := request{history.OpPlace, step.Overlap[0]}, request{history.OpPlace, step.Overlap[1]}
+	lateApp, earlyApp := faults.App.Instance(0), faults.App.Instance(1)
+	w.client.introduceBoth(ctx, lateApp, late.order, earlyApp, early.order)
+
+	// A hold inside the server briefly locks a table, so it must be set up before either order has a lock there.
+	commit, err := w.holder.holdNextCommit(ctx, lateApp, late.order.Order, step.Crossed)
+	if err != nil {
+		return err
+	}
+	defer commit.Release()
+	var lateAnswered, earlyAnswered <-chan struct{}
+	if _, secondWrite := firstWrites(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
+		write := w.Board.HoldNext(earlyApp.To(faults.Postgres), secondWrite, 0)
+		defer write.Release()
+		earlyAnswered = w.startCall(ctx, earlyApp, early)
+		if err := awaitEither(ctx, write.Held(), earlyAnswered); err != nil {
+			return err
+		}
+		lateAnswered = w.startCall(ctx, lateApp, late)
+		if err := w.awaitOvertake(ctx, write, lateApp, earlyApp, commit.Held(), lateAnswered, 0); err != nil {
+			return err
+		}
+		write.Release()
+	} else {
+		lateAnswered = w.startCall(ctx, lateApp, late)
+		if err := awaitEither(ctx, commit.Held(), lateAnswered); err != nil {
+			return err
+		}
+		if err := wait.Sleep(ctx, step.Open); err != nil {
+			return err
+		}
+		earlyAnswered = w.startCall(ctx, earlyApp, early)
+	}
+	if err := w.awaitOvertake(ctx, commit, earlyApp, lateApp, earlyAnswered, nil, step.Blocked); err != nil {
+		return err
+	}
+	select {
+	case <-commit.Held():
+	default:
+		w.holder.missed = late.order.Order
+		return nil
+	}
+	if pace != scenario.Batch {
+		if err := w.awaitEarlyEvent(ctx, early.order.Order, commit, lateApp); err != nil {
+			return err
+		}
+	}
+	return w.releaseCommit(ctx, commit, lateApp, lateAnswered)
+}
+
+// awaitOvertake waits until the passing app has got past the held app, which closes channel a or b. If the
+// passing app waits for a lock of the held app for longer than maxBlocked, the hold is released.
+func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
+	poll := time.NewTicker(connections.LockPollInterval)
+	defer poll.Stop()
+	var blockedSince time.Time
+	for {
+		select {
+		case <-a:
+			return nil
+		case <-b:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-poll.C:
+		}
+		blocked, err := w.DB.Waits(ctx, w.Connections.Backends(passing), w.Connections.Backends(held))
+		if err != nil {
+			return err
+		}
+		if !blocked {
+			blockedSince = time.Time{}
+		} else if blockedSince = cmp.Or(blockedSince, time.Now()); time.Since(blockedSince) >= maxBlocked {
+			h.Release()
+		}
+	}
+}
+
+// awaitEarlyEvent gives the relay the chance to publish the early order's event while the late commit is held.
+// It releases that commit if another instance waits for its locks. Otherwise a relay that locks the whole table
+// would block the reading of the ledgers forever.
+func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hold, lateApp faults.Instance) error {
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	w.tasks.Go(func() {
+		if w.Connections.AwaitBlocked(watching, func(faults.Instance) bool { return true }, lateApp, func() bool { return true }) {
+			commit.Release()
+		}
+	})
+	return w.Drain.AwaitEvent(ctx, order, func() bool {
+		// A hold of the scenario may block the relay until the late app talks to PostgreSQL.
+		return slices.ContainsFunc(w.Board.Faults(), func(s wire.Status) bool {
+			return s.State == wire.StateFired && s.Fault.Until != nil && s.Fault.Until.Link.Matches(lateApp.To(faults.Postgres))
+		})
+	})
+}
+
+// releaseCommit releases the held commit, waits until the app's open transactions have ended, and reads the
+// ledgers. The app may have timed out on the commit, which then succeeds anyway. The wait for the outbox must
+// start after that, or it would be too short for this event. A transaction that stays open is ignored.
+func (w *Workload) releaseCommit(ctx context.Context, commit hold, app faults.Instance, answered <-chan struct{}) error {
+	const timeout = 5 * time.Second
+	before, err := w.DB.Backends(ctx)
+	if err != nil {
+		return err
+	}
+	commit.Release()
+	if err := awaitAll(ctx, answered); err != nil {
+		return err
+	}
+	own := w.Connections.Backends(app)
+	if _, err := w.Connections.AwaitNone(ctx, timeout, func(b postgres.Backend) bool {
+		return b.XactStart != nil && slices.Contains(own, uint64(b.PID)) && slices.ContainsFunc(before, func(was postgres.Backend) bool {
+			return was.PID == b.PID && was.XactStart != nil && was.XactStart.Equal(*b.XactStart)
+		})
+	}); err != nil {
+		return fmt.Errorf("wait for a late commit: %w", err)
+	}
+	// The proxy sees no reply to a commit on which the app has timed out, so Refresh would skip this reading.
+	return w.Ledgers.ReadNow(ctx)
+}
+
+// MissedOverlap is called after the final reading. It reports whether an overlap did not happen as planned and
+// another attempt is worthwhile. It then records a problem, because such a trial must not pass, and updates
+// the [CommitStyle]. An order that was refused, or that got no answer because of a fault, had no commit to hold.
+func (w *Workload) MissedOverlap() bool {
+	h, view := w.holder, history.NewView(w.Recorder.History())
+	order := cmp.Or(h.missed, h.heldWrongCommit(view))
+	if e := view.Answer(order); e == nil || e.Answer.Outcome != properties.OK {
+		return false
+	}
+	style, found := h.findStyle(view, view.Commits(), order)
+	if !found && (w.Commits.Available || !w.Ledgers.Last.Committed.Has(order)) {
+		return false // the app has committed nothing for the order, and the checker reports that
+	}
+	w.Recorder.AddProblem(fmt.Sprintf("the orders should have overlapped, but the harness could not hold the commit of %s", order))
+	style.confirmed = true
+	*w.CommitStyle = style
+	return true
+}

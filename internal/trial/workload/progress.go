@@ -1,0 +1,88 @@
+package workload
+
+import (
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// Progress counts the steps of the current segment that place orders. It is safe for concurrent use.
+type Progress struct {
+	mu     sync.Mutex
+	total  int
+	begun  int
+	done   int
+	doneAt time.Time // when the last step ended
+	// skipAt is the value of begun at the last [Progress.SkipNextWait], or -1.
+	skipAt int
+}
+
+// BeginSegment resets the counts for a segment with these steps.
+func (p *Progress) BeginSegment(workload []scenario.Step) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.total, p.begun, p.done, p.skipAt = 0, 0, 0, -1
+	for _, step := range workload {
+		p.total += countPlacing(step)
+	}
+}
+
+// countPlacing returns 1 for a step that places orders, and 0 for one that aborts an order.
+func countPlacing(s scenario.Step) int {
+	if s.Abort != nil {
+		return 0
+	}
+	return 1
+}
+
+// BeginStep counts a step as begun.
+func (p *Progress) BeginStep(s scenario.Step) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.begun += countPlacing(s)
+}
+
+func (p *Progress) endStep(s scenario.Step, at time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.Abort == nil {
+		p.done, p.doneAt = p.done+1, at
+	}
+}
+
+// StepsBegun returns how many steps have begun.
+func (p *Progress) StepsBegun() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.begun
+}
+
+// FinishedStepAfter reports whether a step after the first begun steps has finished, or no such step exists.
+func (p *Progress) FinishedStepAfter(begun int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.done > begun || begun >= p.total
+}
+
+// LastStepEnd returns when the last step ended, or the zero time.
+func (p *Progress) LastStepEnd() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.doneAt
+}
+
+// SkipNextWait makes the next order follow at once, because a fault has hit a relay. The relay then finds a second
+// event when it resumes, or misses the notification for that event.
+func (p *Progress) SkipNextWait() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.skipAt = p.begun
+}
+
+// SkipsNextWait reports whether the next order should follow at once.
+func (p *Progress) SkipsNextWait() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.skipAt == p.begun
+}

@@ -1,0 +1,92 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// placeTogether sends two requests to one instance of the app at the same time. The proxy holds the first
+// request's first write, so the second request arrives in the middle of that transaction. An app with a
+// connection for each request lets the second one pass. An app that shares a connection makes them take turns.
+//
+// If the step has After, nothing is held. That is for an app that takes a connection from its pool for each
+// statement: a held statement would keep the connection busy, and the second request would get another one.
+func (w *Workload) placeTogether(ctx context.Context, app faults.Instance, step scenario.Step) error {
+	// maxHold is how long the first write is held for the second request to pass it. An app that serves one
+	// request at a time always uses it up. No verdict depends on it.
+	const maxHold = 500 * time.Millisecond
+	first, second := requestOf(step.Together[0]), requestOf(step.Together[1])
+	w.client.introduceBoth(ctx, app, first.order, app, second.order)
+	if step.After > 0 {
+		from := len(w.Recorder.History())
+		firstAnswered := w.startCall(ctx, app, first)
+		if err := w.awaitReplies(ctx, app, from, step.After, firstAnswered); err != nil {
+			return err
+		}
+		return awaitAll(ctx, firstAnswered, w.startCall(ctx, app, second))
+	}
+	firstWrite, _ := firstWrites(w.Recorder.History(), app)
+	hold := w.Board.HoldNext(app.To(faults.Postgres), firstWrite, 0)
+	defer hold.Release()
+	firstAnswered := w.startCall(ctx, app, first)
+	if err := awaitEither(ctx, hold.Held(), firstAnswered); err != nil {
+		return err
+	}
+	secondAnswered := w.startCall(ctx, app, second)
+	select {
+	case <-secondAnswered:
+	case <-time.After(maxHold):
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	hold.Release()
+	return awaitAll(ctx, firstAnswered, secondAnswered)
+}
+
+// awaitReplies waits until PostgreSQL has sent the app count replies since index from in the history, or until
+// the app has answered its call.
+func (w *Workload) awaitReplies(ctx context.Context, app faults.Instance, from, count int, answered <-chan struct{}) error {
+	link := app.To(faults.Postgres).String()
+	for {
+		changed, n := w.Recorder.Changed(), 0
+		for _, e := range w.Recorder.History()[from:] {
+			if e.Wire != nil && e.Wire.Link == link && e.Wire.What == properties.WireReply {
+				n++
+			}
+		}
+		if n >= count {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-answered:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// firstWrites returns the labels of the first two different writes that the app made for its first order.
+// A label is empty if there was no such write.
+func firstWrites(events []properties.Event, app faults.Instance) (first, second string) {
+	link, called := app.To(faults.Postgres).String(), false
+	for _, e := range events {
+		switch {
+		case e.Call != nil && e.Call.Instance == app.String():
+			called = true
+		case e.Answer != nil && called:
+			return first, ""
+		case called && e.Wire != nil && e.Wire.What == properties.WireReply && e.Wire.Link == link && e.Wire.Write:
+			if first = cmp.Or(first, e.Wire.Label); e.Wire.Label != first {
+				return first, e.Wire.Label
+			}
+		}
+	}
+	return first, ""
+}

@@ -1,0 +1,161 @@
+// Package workload places the orders of a scenario: one at a time, two at once on one app, or two that overlap
+// on two apps. It records each call and its answer.
+package workload
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/connections"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// Config is what a [Workload] needs.
+type Config struct {
+	Scenario scenario.Scenario
+	Policy   wait.Policy
+	// WaitForFirstPoll makes the first order of a segment wait until the relays have polled.
+	WaitForFirstPoll bool
+	// StepDelay is an extra wait before each step.
+	StepDelay time.Duration
+	// PendingQuery is the manifest's, which shows which table is the outbox. It may be empty.
+	PendingQuery string
+	// CommitStyle belongs to the job. The workload reads it, and updates it with what it learns.
+	CommitStyle *CommitStyle
+	Progress    *Progress
+	Drain       Drain
+
+	DB          *postgres.Database
+	Board       *wire.Board
+	Instances   *target.Group
+	Health      *nemesis.Health
+	Recorder    *recorder.Recorder
+	Ledgers     *ledger.Reader
+	Commits     *ledger.CommitLog
+	Connections *connections.Monitor
+}
+
+// Drain has the waits for the outbox that a workload needs. drain.Drain implements it.
+type Drain interface {
+	AwaitFirstPoll(ctx context.Context) error
+	AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error
+	BetweenSteps(ctx context.Context) (giveUp bool, err error)
+}
+
+// Workload runs the steps of one trial.
+type Workload struct {
+	Config
+	client *client
+	holder *commitHolder
+	tasks  sync.WaitGroup // calls and holds that run in the background
+}
+
+// New returns the workload of one trial.
+func New(c Config) *Workload {
+	w := &Workload{Config: c}
+	w.holder = &commitHolder{Config: c, tasks: &w.tasks}
+	w.client = &client{Config: c, isHeld: w.holder.isHolding}
+	return w
+}
+
+// Run runs the steps of a segment in order.
+func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
+	w.Progress.BeginSegment(s.Workload)
+	for i, step := range s.Workload {
+		if w.StepDelay > 0 {
+			if err := wait.Sleep(ctx, w.StepDelay); err != nil {
+				return err
+			}
+		}
+		if i == 0 && s.Pace != scenario.Batch && w.WaitForFirstPoll {
+			if err := w.Drain.AwaitFirstPoll(ctx); err != nil {
+				return err
+			}
+		}
+		w.Progress.BeginStep(step)
+		if err := w.runStep(ctx, s.Pace, step); err != nil {
+			return err
+		}
+		w.Progress.endStep(step, w.Recorder.Now())
+		if s.Pace != scenario.Batch && i < len(s.Workload)-1 {
+			if giveUp, err := w.Drain.BetweenSteps(ctx); err != nil || giveUp {
+				return err
+			}
+		}
+		if err := cmp.Or(w.Health.Err(), ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
+	app := faults.App.Instance(0)
+	switch {
+	case len(step.Together) > 0:
+		return w.placeTogether(ctx, app, step)
+	case len(step.Overlap) > 0:
+		return w.placeOverlapping(ctx, pace, step)
+	}
+	w.client.call(ctx, app, requestOf(step))
+	return nil
+}
+
+// Wait waits for the workload's goroutines. They end when the instances are dead.
+func (w *Workload) Wait() { w.tasks.Wait() }
+
+// request asks the app to place or to abort an order.
+type request struct {
+	op    string
+	order scenario.Order
+}
+
+// requestOf returns the request of a step that has one order.
+func requestOf(s scenario.Step) request {
+	if s.Abort != nil {
+		return request{history.OpAbort, *s.Abort}
+	}
+	return request{history.OpPlace, *s.Place}
+}
+
+// startCall calls the app in the background. The channel is closed when the call has ended.
+func (w *Workload) startCall(ctx context.Context, app faults.Instance, r request) <-chan struct{} {
+	answered := make(chan struct{})
+	w.tasks.Go(func() {
+		defer close(answered)
+		w.client.call(ctx, app, r)
+	})
+	return answered
+}
+
+// awaitEither waits until one of the channels is closed.
+func awaitEither(ctx context.Context, a, b <-chan struct{}) error {
+	select {
+	case <-a:
+	case <-b:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// awaitAll waits until all the channels are closed.
+func awaitAll(ctx context.Context, channels ...<-chan struct{}) error {
+	for _, c := range channels {
+		if err := awaitEither(ctx, c, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
