@@ -14,7 +14,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
@@ -59,9 +59,9 @@ func parse(text []byte) (*List, error) {
 	if len(text) > maxFileBytes {
 		return nil, fmt.Errorf("it is longer than %d MiB, which is too long for a list of known failures", maxFileBytes>>20)
 	}
-	text = bytes.ReplaceAll(manifest.UTF8(text), []byte("\r\n"), []byte("\n"))
+	text = bytes.ReplaceAll(yamlfile.ToUTF8(text), []byte("\r\n"), []byte("\n"))
 	l, comments := &List{}, yaml.CommentMap{}
-	if err := manifest.Document(text, l, yaml.CommentToMap(comments)); err != nil {
+	if err := yamlfile.Unmarshal(text, l, yaml.CommentToMap(comments)); err != nil {
 		return nil, err
 	}
 	if l.Version != version && (l.Version != 0 || len(l.Known) > 0) {

@@ -46,10 +46,10 @@ func TestOnlyWhatIsOnTheListIsExcused(t *testing.T) {
 		"another property":             {with(func(r *report.Result) { r.Properties[0].Name = properties.AppliedOnce }), properties.Fail, 1},
 		"one of an older release":      {with(func(r *report.Result) { r.Properties[0].Violations[0].Sighting = report.Sighting{} }), properties.Fail, 0},
 		"a trial without a verdict":    {with(func(r *report.Result) { r.Doubts = []string{"no relay ran"} }), properties.UnknownResult, 0},
-		"a fault that did not fire":  {with(func(r *report.Result) { r.Unreached = make([]report.Unreached, 1) }), properties.UnknownResult, 0},
+		"a fault that did not fire":    {with(func(r *report.Result) { r.Unreached = make([]report.Unreached, 1) }), properties.UnknownResult, 0},
 		"ended at the first":           {with(func(r *report.Result) { r.NotTried = []report.LeftOut{{Reason: report.ReasonStopped, Cells: 9}} }), properties.UnknownResult, 0},
 		"nothing swept":                {with(func(r *report.Result) { r.Points = report.Points{} }), properties.UnknownResult, 0},
-		"mended":                       {swept(), properties.Pass, 1},
+		"fixed":                        {swept(), properties.Pass, 1},
 		"not seen at some points":      {with(func(r *report.Result) { *r = swept(); r.Only = "app" }), properties.Pass, 0},
 		"not seen with other faults":   {with(func(r *report.Result) { *r = swept(); r.Matrix[0].Cells[0].Fault = "cut" }), properties.Pass, 0},
 	} {

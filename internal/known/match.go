@@ -58,13 +58,13 @@ func (l *List) Mark(r *report.Result) {
 
 // wasSweptFor reports whether the run was a complete sweep that included every kind of fault that the entry names.
 func (e Entry) wasSweptFor(r report.Result) bool {
-	kind := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
-	swept := map[string]bool{kind(report.Sight("", "").Fault): true}
+	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
+	swept := map[string]bool{kindOf(report.Sight("", "").Fault): true}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
-			swept[kind(c.Fault)] = true
+			swept[kindOf(c.Fault)] = true
 		}
 	}
 	complete := r.Only == "" && r.Points.Exercised > 0 && len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
-	return complete && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kind(fault)] })
+	return complete && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kindOf(fault)] })
 }

@@ -12,11 +12,11 @@ func TestOutcomes(t *testing.T) {
 	missed := passed()
 	missed.Target, missed.Expected, missed.ExpectedProperty = "send-then-save", properties.Fail, "no-ghost-event"
 
-	byAnother := convicted()
+	byAnother := failed()
 	byAnother.Target, byAnother.ExpectedProperty = "send-inside-transaction", "no-ghost-event"
 
-	convictedReference := convicted()
-	convictedReference.Target, convictedReference.Expected, convictedReference.ExpectedProperty = "polling", properties.Pass, ""
+	failedReference := failed()
+	failedReference.Target, failedReference.Expected, failedReference.ExpectedProperty = "polling", properties.Pass, ""
 
 	undecided := unknown()
 	undecided.Expected = properties.Pass
@@ -24,7 +24,7 @@ func TestOutcomes(t *testing.T) {
 	undecidedMutant := unknown()
 	undecidedMutant.Expected, undecidedMutant.ExpectedProperty = properties.Fail, "no-lost-event"
 
-	// A property that the mutant does not claim convicts nobody.
+	// A property that the mutant does not claim does not fail it.
 	unclaimed := passed()
 	unclaimed.Expected, unclaimed.ExpectedProperty = properties.Fail, "writes-survive-broker-outage"
 	unclaimed.Properties[2].Verdict = properties.Fail
@@ -37,10 +37,10 @@ func TestOutcomes(t *testing.T) {
 		verdict properties.Verdict
 	}{
 		{"a reference that passes", passed(), Acquitted, properties.Pass},
-		{"a mutant that is caught", convicted(), Caught, properties.Pass},
+		{"a mutant that is caught", failed(), Caught, properties.Pass},
 		{"a mutant that passes", missed, Missed, properties.Fail},
-		{"a mutant convicted by another property alone", byAnother, Wrong, properties.Fail},
-		{"a reference that is convicted", convictedReference, Wrong, properties.Fail},
+		{"a mutant that fails only another property", byAnother, Wrong, properties.Fail},
+		{"a reference that fails", failedReference, Wrong, properties.Fail},
 		{"a reference that is unknown", undecided, NoVerdict, properties.UnknownResult},
 		{"a mutant that is unknown", undecidedMutant, NoVerdict, properties.UnknownResult},
 		{"a mutant whose property is not claimed", unclaimed, Missed, properties.Fail},
@@ -60,12 +60,12 @@ func TestOutcomes(t *testing.T) {
 func TestWriteDemo(t *testing.T) {
 	missed := passed()
 	missed.Target, missed.Expected, missed.ExpectedProperty = "send-then-save", properties.Fail, "no-ghost-event"
-	wrong := convicted()
+	wrong := failed()
 	wrong.Target, wrong.ExpectedProperty = "effect-outside-dedupe-transaction", "applied-once"
-	faultless := convicted()
+	faultless := failed()
 	faultless.Target = "last-id-cursor"
 	faultless.Properties[0].Violations = faultless.Properties[0].Violations[2:]
-	later, first := convicted(), faultless
+	later, first := failed(), faultless
 	later.After, first.After = 7.25, 4.21
 	d := Demo{Version: Version, Seconds: 58.61, Targets: []Result{passed(), later, first, missed, wrong, unknown()}}
 	d.Judge()
@@ -76,7 +76,7 @@ func TestWriteDemo(t *testing.T) {
 		}
 		golden(t, name, b.String())
 		if !color {
-			narrow(t, b.String())
+			checkWidth(t, b.String())
 		}
 	}
 }

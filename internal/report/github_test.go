@@ -11,7 +11,7 @@ import (
 )
 
 func TestAnnotations(t *testing.T) {
-	r := convicted()
+	r := failed()
 	r.Properties[0].Violations = r.Properties[0].Violations[:1]
 	r.Properties[0].Violations[0].Summary = "100% lost:\r\n::set-output name=a::b, c"
 	const text = "::100%25 lost:%0D%0A::set-output name=a::b, c%0Afault: kill at app.0/postgres \"commit\" #1 unanswered" +
@@ -31,7 +31,7 @@ func TestAnnotations(t *testing.T) {
 }
 
 func TestWriteMarkdown(t *testing.T) {
-	for name, r := range map[string]Result{"fail.md": convicted(), "unknown.md": unknown(), "pass.md": passed()} {
+	for name, r := range map[string]Result{"fail.md": failed(), "unknown.md": unknown(), "pass.md": passed()} {
 		var b bytes.Buffer
 		if err := WriteMarkdown(&b, r); err != nil {
 			t.Fatal(err)
@@ -91,7 +91,7 @@ func TestTextStaysTextInMarkdown(t *testing.T) {
 		return markup(b.String())
 	}
 	with := func(text string) Result {
-		r := convicted()
+		r := failed()
 		r.Target, r.Why, r.Properties[1].Name = text, []string{text}, text
 		r.Properties[0].Violations = []Violation{{Summary: text, Evidence: []string{text}, Fault: text}}
 		return r
@@ -111,7 +111,7 @@ func TestTextStaysTextInMarkdown(t *testing.T) {
 
 // GitHub refuses a summary that is too long.
 func TestASummaryIsBounded(t *testing.T) {
-	r := convicted()
+	r := failed()
 	r.Properties[0].Violations[0].Evidence = slices.Repeat([]string{strings.Repeat("x", 50)}, 1<<15)
 	var b bytes.Buffer
 	if err := WriteMarkdown(&b, r); err != nil {

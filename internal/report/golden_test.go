@@ -30,9 +30,9 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// narrow fails for every line that is wider than the text is made for, but for
+// checkWidth fails for every line that is wider than the text is made for, but for
 // commands and paths, which stay whole.
-func narrow(t *testing.T, text string) {
+func checkWidth(t *testing.T, text string) {
 	t.Helper()
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\n")

@@ -15,7 +15,7 @@ const hostile = `</script></pre><img src=x onerror=alert(1)>"'`
 
 // illustrated has so many rows and violations with a story, and a text wherever a target has a say.
 func illustrated(rows, violations int, text string) Result {
-	r := convicted()
+	r := failed()
 	r.Target, r.Blame, r.Why, r.Time = text, text, []string{text}, map[string]float64{text: 3, "starts": 1}
 	v := r.Properties[0].Violations[0]
 	v.Summary, v.ScenarioText, v.Sighting = text, text, Sight(v.Fault, "")
@@ -64,7 +64,7 @@ func TestALargePageIsSmall(t *testing.T) {
 }
 
 func TestThePageOfAnOlderResult(t *testing.T) {
-	for want, r := range map[string]Result{"A pass is no proof": passed(), "no publish of o1 was seen": convicted(), "not reached: ": unknown()} {
+	for want, r := range map[string]Result{"A pass is no proof": passed(), "no publish of o1 was seen": failed(), "not reached: ": unknown()} {
 		if got := pageOf(t, r); !strings.Contains(got, want) {
 			t.Errorf("the page of a %s lacks %q", r.Verdict, want)
 		}

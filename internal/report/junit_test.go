@@ -28,7 +28,7 @@ func junit(t interface {
 }
 
 func TestWriteJUnit(t *testing.T) {
-	golden(t, "fail.xml", junit(t, convicted()))
+	golden(t, "fail.xml", junit(t, failed()))
 	golden(t, "unknown.xml", junit(t, unknown()))
 	if err := WriteJUnit(full{}, passed()); !errors.Is(err, errFull) {
 		t.Errorf("got %v, want the writer's error", err)
@@ -98,7 +98,7 @@ func shape(text string) (wrong []string) {
 }
 
 func TestViewersAcceptTheJUnitFile(t *testing.T) {
-	for name, r := range map[string]Result{"pass": passed(), "fail": convicted(), "unknown": unknown(), "swept": swept(), "hurried": hurried()} {
+	for name, r := range map[string]Result{"pass": passed(), "fail": failed(), "unknown": unknown(), "swept": swept(), "hurried": outOfBudget()} {
 		if wrong := shape(junit(t, r)); len(wrong) > 0 {
 			t.Errorf("%s: %q", name, wrong)
 		}
@@ -122,7 +122,7 @@ func read(t interface{ Fatal(...any) }, text string) (suites junitSuites) {
 func TestJUnitTellsTheVerdict(t *testing.T) {
 	unswept := passed()
 	unswept.Verdict, unswept.Points, unswept.Explored, unswept.Why = properties.UnknownResult, Points{}, nil, []string{"the applied ledger is empty"}
-	lost := hurried()
+	lost := outOfBudget()
 	lost.Matrix = append(lost.Matrix, Row{Run: "batch", Exchange: "x #1", Cells: []Cell{{"before", "kill", NotTried, ReasonShard}}})
 	lost.Count()
 	for _, c := range []struct {
@@ -131,9 +131,9 @@ func TestJUnitTellsTheVerdict(t *testing.T) {
 		passed, failed, broken, skipped int
 	}{
 		{"pass", passed(), 6, 0, 0, 0},
-		{"fail: three violations, and one of what is not claimed", convicted(), 3, 3, 1, 1},
+		{"fail: three violations, and one of what is not claimed", failed(), 3, 3, 1, 1},
 		{"unknown", unknown(), 2, 0, 4, 1},
-		{"the budget was spent", hurried(), 3, 0, 0, 2},
+		{"the budget was spent", outOfBudget(), 3, 0, 0, 2},
 		{"a shard is missing", lost, 3, 0, 1, 1},
 		{"nothing was swept", unswept, 0, 0, 1, 5},
 	} {
@@ -170,7 +170,7 @@ func TestTextStaysTextInJUnit(t *testing.T) {
 	}))
 	rapid.Check(t, func(t *rapid.T) {
 		summary, evidence, why, target := texts.Draw(t, "summary"), texts.Draw(t, "evidence"), texts.Draw(t, "why"), texts.Draw(t, "target")
-		r := convicted()
+		r := failed()
 		r.Target, r.Why = target, []string{why, why}
 		r.Properties[0].Violations = []Violation{{Summary: summary, Evidence: []string{evidence}}}
 		text := junit(t, r)
@@ -195,7 +195,7 @@ func TestTextStaysTextInJUnit(t *testing.T) {
 
 // A viewer takes two tests of one class and name for one.
 func TestJUnitNamesAreUnique(t *testing.T) {
-	r := convicted()
+	r := failed()
 	r.Target = "./deploy/shop.v2.yaml"
 	r.Properties[0].Violations = slices.Repeat(r.Properties[0].Violations[:1], 3)
 	seen := map[string]int{}

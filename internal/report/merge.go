@@ -59,9 +59,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			out.Time[activity] += seconds
 		}
 		if x := p.Explored; x != nil {
-			if out.Explored == nil {
-				out.Explored = &Explored{}
-			}
+			out.Explored = cmp.Or(out.Explored, &Explored{})
 			out.Explored.Trials += x.Trials
 			out.Explored.Faults += x.Faults
 			out.Explored.Struck += x.Struck
@@ -176,39 +174,39 @@ func joinEnvironments(parts []Result) Environment {
 
 func joinProperties(into, from []Property) []Property {
 	for _, p := range from {
-		i := slices.IndexFunc(into, func(known Property) bool { return known.Name == p.Name })
+		i := slices.IndexFunc(into, func(joined Property) bool { return joined.Name == p.Name })
 		if i < 0 {
 			i = len(into)
 			into = append(into, Property{Name: p.Name, Verdict: properties.Pass, Violations: []Violation{}})
 		}
-		known := &into[i]
-		known.Claimed = known.Claimed || p.Claimed
-		known.Verdict = known.Verdict.Worse(p.Verdict)
+		joined := &into[i]
+		joined.Claimed = joined.Claimed || p.Claimed
+		joined.Verdict = joined.Verdict.Worse(p.Verdict)
 		for _, why := range p.Why {
-			if !slices.Contains(known.Why, why) {
-				known.Why = append(known.Why, why)
+			if !slices.Contains(joined.Why, why) {
+				joined.Why = append(joined.Why, why)
 			}
 		}
 		for _, v := range p.Violations {
-			known.Violations = joinViolation(known.Violations, v)
+			joined.Violations = joinViolation(joined.Violations, v)
 		}
 		for _, s := range p.Seen {
-			known.Seen = See(known.Seen, s.Sighting)
+			joined.Seen = See(joined.Seen, s.Sighting)
 		}
-		known.More = withoutDuplicateFaults(append(known.More, p.More...), known.Violations)
+		joined.More = withoutDuplicateFaults(append(joined.More, p.More...), joined.Violations)
 	}
 	return into
 }
 
 // withoutDuplicateFaults drops the faults that occur twice, or that another shard reports as a violation.
 func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
-	known := map[string]bool{}
+	listed := map[string]bool{}
 	for _, v := range violations {
-		known[generalizeFault(v.Fault)] = true
+		listed[generalizeFault(v.Fault)] = true
 	}
 	for _, m := range more {
-		if kind := generalizeFault(m.Fault); !known[kind] {
-			known[kind] = true
+		if kind := generalizeFault(m.Fault); !listed[kind] {
+			listed[kind] = true
 			list = append(list, m)
 		}
 	}
@@ -219,7 +217,7 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 // their cells, and keeps the violation that reproduces more often.
 func joinViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
-	i := slices.IndexFunc(list, func(known Violation) bool { return generalizeFault(known.Fault) == kind })
+	i := slices.IndexFunc(list, func(joined Violation) bool { return generalizeFault(joined.Fault) == kind })
 	if i < 0 {
 		return append(list, v)
 	}

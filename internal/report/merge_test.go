@@ -15,7 +15,7 @@ import (
 
 // swept has a matrix with every status in it, and a recovery.
 func swept() Result {
-	r := convicted()
+	r := failed()
 	r.Seconds, r.PlanDigest = 3, "d1"
 	const linger = "kill, restart while backends linger"
 	r.Matrix = []Row{
@@ -85,7 +85,7 @@ func TestWriteCoverage(t *testing.T) {
 			t.Fatal(err)
 		}
 		golden(t, name, b.String())
-		narrow(t, b.String())
+		checkWidth(t, b.String())
 		if strings.ContainsRune(b.String(), '\x1b') {
 			t.Error("what a target said reached the terminal as it was")
 		}
@@ -101,7 +101,7 @@ func shards() []Result {
 	for i, name := range []string{"before", "after"} {
 		p := Result{
 			Version: Version, Target: "polling", Verdict: properties.Pass, Seed: 7, Seconds: float64(i + 1), Trials: 10, PlanDigest: "d1",
-			Environment: ground0(), Shard: &Shard{i + 1, 2},
+			Environment: sampleEnvironment(), Shard: &Shard{i + 1, 2},
 			Properties: []Property{{Name: "no-lost-event", Claimed: true, Verdict: properties.Pass, Violations: []Violation{}}},
 			Explored:   &Explored{Trials: 2, Faults: 3, Struck: 2, Partly: 1},
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// hurried is a clean run that its budget ended: one cell was exercised, one had no turn.
-func hurried() Result {
+// outOfBudget is a clean run that its budget ended: one cell was exercised, one had no turn.
+func outOfBudget() Result {
 	r := Result{
-		Version: Version, Target: "polling", Verdict: properties.UnknownResult, Seconds: 60, Trials: 10, PlanDigest: "d1", Environment: ground0(),
+		Version: Version, Target: "polling", Verdict: properties.UnknownResult, Seconds: 60, Trials: 10, PlanDigest: "d1", Environment: sampleEnvironment(),
 		Properties: []Property{
 			{Name: "no-lost-event", Claimed: true, Verdict: properties.Pass, Violations: []Violation{}},
 			{Name: "writes-survive-broker-outage", Verdict: properties.UnknownResult, Why: []string{"nobody claims it"}},
@@ -52,7 +52,7 @@ func TestEndedByBudget(t *testing.T) {
 		{"a violation", func(r *Result) { r.Verdict, r.Properties[0].Verdict = properties.Fail, properties.Fail }, false},
 		{"a pass", func(r *Result) { r.Verdict = properties.Pass }, false},
 	} {
-		r := hurried()
+		r := outOfBudget()
 		c.change(&r)
 		r.Count()
 		if got := EndedByBudget(r); got != c.want {
@@ -65,7 +65,7 @@ func TestEndedByBudget(t *testing.T) {
 }
 
 func TestPartialSaysWhatWasLeftOut(t *testing.T) {
-	if got, want := Partial(hurried()), "the only gap is what the budget left untried: 1 cell"; !strings.Contains(got, want) {
+	if got, want := Partial(outOfBudget()), "the only gap is what the budget left untried: 1 cell"; !strings.Contains(got, want) {
 		t.Errorf("%q does not say %q", got, want)
 	}
 }

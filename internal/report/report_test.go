@@ -11,14 +11,14 @@ import (
 )
 
 func TestWrite(t *testing.T) {
-	for name, r := range map[string]Result{"pass": passed(), "fail": convicted(), "unknown": unknown()} {
+	for name, r := range map[string]Result{"pass": passed(), "fail": failed(), "unknown": unknown()} {
 		t.Run(name, func(t *testing.T) {
 			var b bytes.Buffer
 			if err := Write(&b, r, false); err != nil {
 				t.Fatal(err)
 			}
 			golden(t, name, b.String())
-			narrow(t, b.String())
+			checkWidth(t, b.String())
 			if strings.ContainsRune(b.String(), '\x1b') {
 				t.Error("there is colour, or what a target said reached the terminal as it was")
 			}
@@ -28,7 +28,7 @@ func TestWrite(t *testing.T) {
 
 func TestColourOnlyWhenAsked(t *testing.T) {
 	var b bytes.Buffer
-	if err := Write(&b, convicted(), true); err != nil {
+	if err := Write(&b, failed(), true); err != nil {
 		t.Fatal(err)
 	}
 	golden(t, "fail-in-colour", b.String())
@@ -61,10 +61,10 @@ func TestAPassTellsOfSeveralEvents(t *testing.T) {
 }
 
 func TestHeadline(t *testing.T) {
-	hurried := Result{Target: "polling", Verdict: properties.UnknownResult, Points: Points{Total: 600, Exercised: 100}, Trials: 100, Seconds: 60,
+	outOfBudget := Result{Target: "polling", Verdict: properties.UnknownResult, Points: Points{Total: 600, Exercised: 100}, Trials: 100, Seconds: 60,
 		NotTried: []LeftOut{{Reason: ReasonBudget, Cells: 500}}}
-	if want := []string{"not tried: 500 cells: the budget was spent; at this rate they need 5 more minutes"}; !slices.Equal(Reasons(hurried), want) {
-		t.Errorf("got %q, want %q", Reasons(hurried), want)
+	if want := []string{"not tried: 500 cells: the budget was spent; at this rate they need 5 more minutes"}; !slices.Equal(Reasons(outOfBudget), want) {
+		t.Errorf("got %q, want %q", Reasons(outOfBudget), want)
 	}
 	explored := passed()
 	explored.Points = Points{}
@@ -76,9 +76,9 @@ func TestHeadline(t *testing.T) {
 	}{
 		{passed(), "polling: pass, 412 of 412 cells exercised, 440 trials in 31.2 s"},
 		{narrowed, `polling: pass, 412 of 412 cells exercised, all at points with relay.0/broker, 440 trials in 31.2 s`},
-		{convicted(), "save-then-send: fail, 1 of 1 cell exercised, 1 trial in 3.2 s"},
+		{failed(), "save-then-send: fail, 1 of 1 cell exercised, 1 trial in 3.2 s"},
 		{unknown(), "my-outbox.yaml: unknown, 30 of 42 cells exercised, 30 trials in 60.0 s"},
-		{hurried, "polling: unknown because the budget ran out, 100 of 600 cells exercised, 100 trials in 60.0 s"},
+		{outOfBudget, "polling: unknown because the budget ran out, 100 of 600 cells exercised, 100 trials in 60.0 s"},
 		{explored, "polling: pass, no cells swept, 440 trials in 31.2 s"},
 	} {
 		if got := Headline(c.result); got != c.want {
@@ -222,14 +222,14 @@ func TestTheSurestViolationComesFirst(t *testing.T) {
 
 // What was not shrunk says so, and what shrinks it.
 func TestAViolationSaysWhyItIsNotShrunk(t *testing.T) {
-	for why, mend := range map[string]string{
+	for why, fix := range map[string]string{
 		"":                "",
 		ReasonStopped:     "run it again without --stop-at-first to shrink it",
 		ReasonBudget:      "run it again with a larger --budget, or without one, to shrink it",
 		ReasonInterrupted: "run it again to shrink it",
 	} {
 		text := strings.Join(strings.Fields(strings.Join(Details(Violation{Unshrunk: why}), " ")), " ")
-		if says := strings.Contains(text, "not shrunk"); says != (why != "") || !strings.Contains(text, why) || !strings.Contains(text, mend) {
+		if says := strings.Contains(text, "not shrunk"); says != (why != "") || !strings.Contains(text, why) || !strings.Contains(text, fix) {
 			t.Errorf("%q: %s", why, text)
 		}
 	}

@@ -2,7 +2,7 @@ package report
 
 import "github.com/outboxtest/outboxtest/properties"
 
-func ground0() Environment {
+func sampleEnvironment() Environment {
 	return Environment{Harness: "v1.0.0", Postgres: "15.4", Broker: "NATS 2.15.3", OS: "linux/amd64", CPUs: 2, Jobs: 2}
 }
 
@@ -10,7 +10,7 @@ func ground0() Environment {
 func passed() Result {
 	return Result{
 		Version: Version, Target: "polling", Verdict: properties.Pass, Seed: 7, Seconds: 31.24, Trials: 440, TrialsPerSecond: 14.08,
-		Points: Points{Total: 480, Exercised: 412, NotApplicable: 68}, Environment: ground0(),
+		Points: Points{Total: 480, Exercised: 412, NotApplicable: 68}, Environment: sampleEnvironment(),
 		Properties: []Property{
 			{Name: "no-lost-event", Claimed: true, Verdict: properties.Pass},
 			{Name: "no-ghost-event", Claimed: true, Verdict: properties.Pass},
@@ -22,8 +22,8 @@ func passed() Result {
 	}
 }
 
-// convicted is a mutant with more violations than are told in full.
-func convicted() Result {
+// failed is a mutant with more violations than are told in full.
+func failed() Result {
 	v := Violation{
 		Summary: "o1 was committed and its event never reached the broker's log",
 		Order:   "o1", Point: `app.0/postgres "commit" #1 unanswered`, Fault: `kill at app.0/postgres "commit" #1 unanswered`,
@@ -48,7 +48,7 @@ func convicted() Result {
 	without.Scenario = "it's here/a b.yaml"
 	return Result{
 		Version: Version, Target: "save-then-send", Verdict: properties.Fail, Seed: 7, Seconds: 3.2, Trials: 1, TrialsPerSecond: 6.2,
-		Points: Points{Total: 164, Exercised: 1, NotApplicable: 163}, Environment: ground0(),
+		Points: Points{Total: 164, Exercised: 1, NotApplicable: 163}, Environment: sampleEnvironment(),
 		Properties: []Property{
 			{Name: "no-lost-event", Claimed: true, Verdict: properties.Fail, Violations: []Violation{v, flaky, without}, More: []More{
 				{Fault: `cut at app.0/postgres "commit" #1 after`, Command: `outboxtest replay 'cut at app.0/postgres "commit" #1 after' --target save-then-send`},

@@ -1,258 +1,165 @@
 package report
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
-	"math"
-	"os"
-	"path/filepath"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Headline summarizes a result in one line: the target, the verdict, the coverage and the duration.
-func Headline(r Result) string {
-	verdict := string(r.Verdict)
-	if reasons := Reasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
-		verdict += " because the budget ran out"
-	}
-	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
-}
+// maxDetailedViolations limits how many violations of one property are printed with their story and evidence. The
+// others show their fault and their replay command.
+const maxDetailedViolations = 2
 
-// notTriedLine says how many cells were not tried, and why. If the budget ran out, it also estimates the time that
-// they need.
-func notTriedLine(r Result, n LeftOut) string {
-	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
-	if n.Reason != ReasonBudget || r.Trials == 0 {
-		return line
+// Write writes the full text report of a run. Set color for a terminal. Only w can cause an error.
+func Write(w io.Writer, r Result, color bool) error {
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), Mark(r.Verdict, string(r.Verdict), color), coverageText(r))
+	width := 0
+	for _, property := range r.Properties {
+		width = max(width, len(property.Name))
 	}
-	if minutes := math.Ceil(r.Seconds / float64(r.Trials) * float64(n.Cells) / 60); minutes >= 2 {
-		line += fmt.Sprintf("; at this rate they need %.0f more minutes", minutes)
-	}
-	return line
-}
-
-// coverageText gives the cells, the trials and the duration of a run.
-func coverageText(r Result) string {
-	return fmt.Sprintf("%s, %s in %.1f s", cellsText(r), plural(r.Trials, "trial"), r.Seconds)
-}
-
-// cellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
-// shard do not count as planned.
-func cellsText(r Result) string {
-	planned := r.Points.Total - r.Points.NotApplicable
-	scope := ""
-	if r.Shard != nil {
-		others := cellsWithReason(r.NotTried, ReasonShard)
-		planned -= others.Cells - others.Recovery
-		scope = fmt.Sprintf(" in shard %s", r.Shard)
-	}
-	if r.Only != "" {
-		scope += ", all at points with " + shellQuote(r.Only)
-	}
-	if planned == 0 {
-		return "no cells swept" + scope
-	}
-	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised, plural(planned, "cell"), scope)
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// Details returns the lines below a violation's summary, indented by two columns: the story, the replay command,
-// the fault, the evidence, and how many replays failed again.
-func Details(v Violation) []string {
-	lines := append(storyLines("  ", v.Story, replayLines(v)...), Fold("  ", "fault: "+faultText(v))...)
-	if len(v.Evidence) > 0 {
-		lines = append(lines, "  evidence:")
-		lines = append(lines, wrapEach("    ", v.Evidence...)...)
-	}
-	return append(lines, footerLines(v)...)
-}
-
-// footerLines returns the lines that end the report of every violation, even a short one.
-func footerLines(v Violation) []string {
-	lines := append(Fold("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
-	if v.Unkept != "" {
-		lines = append(lines, Fold("  ", "not saved: "+v.Unkept)...)
-	}
-	if v.History != "" {
-		lines = append(lines, "  judge this history again: outboxtest check "+shellQuote(v.History))
-	}
-	if v.Logs != "" {
-		lines = append(lines, "  logs of the processes: "+shellQuote(v.Logs))
-	}
-	return lines
-}
-
-func replayLines(v Violation) []string {
-	if line := ReplayLine(v); line != "" {
-		return []string{"  replay it: " + line}
-	}
-	return nil
-}
-
-// ReplayLine returns the shell command that replays a violation, or "" if there is none. The command replays a
-// flaky violation ten times, because a single pass would look like a fix.
-func ReplayLine(v Violation) string {
-	line := printable(v.Command)
-	if v.Scenario != "" {
-		line = "outboxtest replay " + shellQuote(v.Scenario)
-	}
-	if line != "" && v.Reproduced.Failed < v.Reproduced.Runs {
-		line += " --times 10"
-	}
-	return line
-}
-
-// Command returns the shell command that runs outboxtest with these arguments.
-func Command(words ...string) string {
-	line := "outboxtest"
-	for _, word := range words {
-		line += " " + shellQuote(word)
-	}
-	return line
-}
-
-// faultText names a violation's fault and its point, or says that it needed no fault.
-func faultText(v Violation) string {
-	text := v.Fault
-	switch {
-	case text == "" && v.Others == 0:
-		return "none was needed"
-	case text == "":
-		text = "none for this order"
-	case v.Point != "" && !strings.Contains(text, v.Point):
-		text += " at " + v.Point
-	}
-	if v.Others > 0 {
-		text += fmt.Sprintf("; the scenario also has %s for other orders", plural(v.Others, "fault"))
-	}
-	return text
-}
-
-func reproducedText(v Violation) string {
-	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, plural(v.Reproduced.Runs, "replay"))
-	if v.Reproduced.Runs == 0 {
-		text = "not replayed yet"
-	} else if v.Reproduced.Failed == 0 {
-		text += ": the ledgers prove the violation, but it is intermittent"
-	}
-	if v.Cells > 1 && v.Fault == "" && v.Others == 0 {
-		text += fmt.Sprintf("; seen in %d trials", v.Cells)
-	} else if v.Cells > 1 {
-		text += fmt.Sprintf("; seen in %d cells", v.Cells)
-	}
-	return text
-}
-
-// shrinkTexts describes how the saved scenario was derived from the one that first failed.
-func shrinkTexts(v Violation) (texts []string) {
-	if h := v.Holds; h != nil {
-		text := "the violation depends on timing, and the scenario's holds reproduce it every time"
-		if !h.Found {
-			text = "the violation depends on timing, and no holds were found that reproduce it every time"
+	for i, property := range r.Properties {
+		if i > 0 && len(r.Properties[i-1].Violations) > 0 {
+			b.WriteString("\n")
 		}
-		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, plural(h.Tried, "scenario")))
+		writeProperty(&b, property, width, isPartial(r), color)
 	}
-	if s := v.Shrunk; s != nil {
-		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
-		switch {
-		case s.To.Faults > s.From.Faults:
-			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
-		case s.From == s.To:
-			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", plural(s.Calls, "scenario"))
+	if x := r.Explored; x != nil {
+		text := fmt.Sprintf("explored %s: %d of %s fired", plural(x.Trials, "random scenario"), x.Struck, plural(x.Faults, "fault"))
+		if x.Partly > 0 {
+			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
 		}
-		if !s.Complete {
-			text += "; the search was incomplete, so a smaller one may fail as well"
-		}
-		texts = append(texts, text)
+		writeParagraph(&b, "", text)
 	}
-	if v.Unshrunk != "" {
-		fix := "run it again"
-		switch v.Unshrunk {
-		case ReasonStopped:
-			fix += " without --stop-at-first"
-		case ReasonBudget:
-			fix += " with a larger --budget, or without one,"
-		}
-		texts = append(texts, fmt.Sprintf("not shrunk, a smaller scenario may fail as well: %s; %s to shrink it", v.Unshrunk, fix))
+	if p := r.Recovery; p != nil {
+		writeParagraph(&b, "", recoveryText(*p))
 	}
-	return texts
-}
-
-// maxUnreached limits how many unreached cells the text lists. The JSON result has all of them.
-const maxUnreached = 10
-
-// Reasons explains why a result is unknown, one reason to a line. It lists the cells whose fault did not fire, the
-// cells that were not tried, the reasons of each claimed property, and the reasons that belong to no property.
-func Reasons(r Result) []string {
-	if w := r.Wrong; w != nil { // every other reason follows from this one
-		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
-		for _, e := range w.Evidence {
-			lines = append(lines, printable(e))
-		}
-		return lines
+	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
+		writeParagraph(&b, "", notTriedLine(r, n))
 	}
-	var lines []string
-	for i, u := range r.Unreached {
-		if i == maxUnreached {
-			lines = append(lines, fmt.Sprintf("not reached: %d more", len(r.Unreached)-i))
-			break
-		}
-		lines = append(lines, printable("not reached: "+u.line()))
-	}
-	for _, n := range r.NotTried {
-		if r.countsAsMissing(n.Reason) {
-			lines = append(lines, notTriedLine(r, n))
+	if reasons := Reasons(r); len(reasons) > 0 {
+		b.WriteString("\nwhat is not known, and why:\n")
+		writeLines(&b, wrapEach("  ", reasons...))
+		if r.Look != "" {
+			b.WriteString("replay one of these trials: " + printable(r.Look) + "\n")
 		}
 	}
-	for _, p := range r.Properties {
-		if !p.Claimed || p.Verdict != properties.UnknownResult {
+	if r.Blame != "" {
+		writeParagraph(&b, "", "to blame: "+r.Blame)
+	}
+	writeParagraph(&b, "", environmentText(r))
+	if r.Caveat != "" {
+		writeLines(&b, Fold("", "note: "+r.Caveat))
+	}
+	if r.Verdict == properties.Pass {
+		writeLines(&b, Fold("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
+		if r.Events > 1 {
+			writeLines(&b, Fold("", fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
+				"set event.when in the manifest, such as when: 'body:$.type == OrderPlaced'.", r.Events)))
+		}
+	}
+	_, err := w.Write(b.Bytes())
+	return err
+}
+
+// isPartial reports whether the run left out cells for any reason, was limited by --only, or swept nothing.
+func isPartial(r Result) bool {
+	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
+}
+
+func writeProperty(b *bytes.Buffer, property Property, width int, partial, color bool) {
+	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)
+	if partial && property.Verdict == properties.Pass {
+		line += partialNote
+	}
+	b.WriteString(line + "\n")
+	shown := 0
+	for _, v := range property.Violations {
+		writeParagraph(b, "  ", v.Summary)
+		if reason := property.knownReason(v); reason != "" {
+			writeLines(b, wrapEach("    ", "known: "+reason, "fault: "+faultText(v)))
+			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
 			continue
 		}
-		for _, why := range p.reasons() {
-			lines = append(lines, printable(p.Name+": "+why))
+		lines := Details(v)
+		if shown++; shown > maxDetailedViolations {
+			lines = slices.Concat(replayLines(v), Fold("  ", "fault: "+faultText(v)), footerLines(v))
+		}
+		for _, line := range lines {
+			b.WriteString("  " + line + "\n")
 		}
 	}
-	for _, why := range r.Why {
-		lines = append(lines, printable(why))
-	}
-	return lines
+	writeOtherFaults(b, property.More)
 }
 
-// reasons returns why the property is unknown. The list is never empty.
-func (p Property) reasons() []string {
-	if len(p.Why) == 0 {
-		return []string{"no reason was given"}
+// maxOtherFaults limits how many faults that were not replayed the text lists. The JSON result has all of them.
+const maxOtherFaults = 3
+
+func writeOtherFaults(b *bytes.Buffer, more []More) {
+	if len(more) == 0 {
+		return
 	}
-	return p.Why
+	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", plural(len(more), "other fault")))
+	for i, m := range more {
+		if i == maxOtherFaults {
+			writeLines(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
+			break
+		}
+		writeLines(b, Fold("    ", printable(cmp.Or(m.Command, m.Fault))))
+	}
 }
 
-func appendReason(text, why string) string {
-	if why == "" {
-		return text
+// recoveryText gives the coverage of the second faults.
+func recoveryText(p Points) string {
+	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, plural(p.Total-p.NotApplicable, "cell"))
+	if p.NotApplicable > 0 {
+		text += fmt.Sprintf(", %d left out", p.NotApplicable)
 	}
-	return text + ": " + why
+	return text + "; they are not in the total above"
 }
 
-// Path returns a path for display: relative to the working directory, unless the absolute path is shorter.
-func Path(path string) string {
-	wd, err := os.Getwd()
-	if err != nil {
-		return path
+// Pace formats a rate of trials. A slow rate is given per minute, so that it does not round to zero.
+func Pace(perSecond float64) string {
+	if perSecond < 1 {
+		return fmt.Sprintf("%.2g trials/min", 60*perSecond)
 	}
-	abs, err := filepath.Abs(path)
-	if err != nil {
-		return path
+	return fmt.Sprintf("%.1f trials/s", perSecond)
+}
+
+// environmentText lists the seed, the rate, the versions and the machine of a run.
+func environmentText(r Result) string {
+	e := r.Environment
+	var parts []string
+	if r.Seed != 0 {
+		parts = append(parts, fmt.Sprintf("seed %d", r.Seed))
 	}
-	rel, err := filepath.Rel(wd, abs)
-	if err != nil || len(abs) < len(rel) {
-		return abs
+	if r.TrialsPerSecond > 0 {
+		parts = append(parts, Pace(r.TrialsPerSecond))
 	}
-	return rel
+	for _, server := range []struct{ name, version string }{{"PostgreSQL", e.Postgres}, {"", e.Broker}, {"outboxtest", e.Harness}} {
+		if server.version != "" {
+			parts = append(parts, strings.TrimSpace(server.name+" "+server.version))
+		}
+	}
+	if e.OS != "" {
+		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, plural(e.CPUs, "processor")))
+	}
+	return strings.Join(append(parts, plural(e.Jobs, "job")), ", ")
+}
+
+func writeLines(b *bytes.Buffer, lines []string) {
+	for _, line := range lines {
+		b.WriteString(line + "\n")
+	}
+}
+
+// writeParagraph writes an empty line and then a wrapped text.
+func writeParagraph(b *bytes.Buffer, indent, text string) {
+	b.WriteString("\n")
+	writeLines(b, Fold(indent, text))
 }

@@ -46,5 +46,6 @@ func parseFault(f *history.Fault) faults.Fault {
 
 // endsProcess reports whether the instance has to be restarted after the fault.
 func endsProcess(f *history.Fault) bool {
-	return faults.Kind(f.Do) == faults.Kill || faults.Kind(f.Do) == faults.Stop
+	kind := faults.Kind(f.Do)
+	return kind.Traits().Ends == faults.AtRestart || kind == faults.Stop
 }

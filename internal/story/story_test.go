@@ -137,7 +137,7 @@ func TestAKillThatComesLaterIsDrawnWhenItComes(t *testing.T) {
 	}
 }
 
-func TestAFaultThatNeverStruckIsNotBlamed(t *testing.T) {
+func TestAFaultThatNeverFiredIsNotBlamed(t *testing.T) {
 	for name, want := range map[string]bool{"save-then-send": true, "last-id-cursor": false} {
 		h, property, v := recorded(t, name)
 		h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil })
@@ -222,7 +222,7 @@ func TestAnEarlierOrderThatAHoldMetIsDrawn(t *testing.T) {
 	}
 	h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.Do == "hold" })
 	if drawn() {
-		t.Error("o1 is drawn, and nothing struck it")
+		t.Error("o1 is drawn, and no fault hit it")
 	}
 }
 

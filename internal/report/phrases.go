@@ -1,0 +1,257 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Headline summarizes a result in one line: the target, the verdict, the coverage and the duration.
+func Headline(r Result) string {
+	verdict := string(r.Verdict)
+	if reasons := Reasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
+		verdict += " because the budget ran out"
+	}
+	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
+}
+
+// notTriedLine says how many cells were not tried, and why. If the budget ran out, it also estimates the time that
+// they need.
+func notTriedLine(r Result, n LeftOut) string {
+	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
+	if n.Reason != ReasonBudget || r.Trials == 0 {
+		return line
+	}
+	if minutes := math.Ceil(r.Seconds / float64(r.Trials) * float64(n.Cells) / 60); minutes >= 2 {
+		line += fmt.Sprintf("; at this rate they need %.0f more minutes", minutes)
+	}
+	return line
+}
+
+// coverageText gives the cells, the trials and the duration of a run.
+func coverageText(r Result) string {
+	return fmt.Sprintf("%s, %s in %.1f s", cellsText(r), plural(r.Trials, "trial"), r.Seconds)
+}
+
+// cellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
+// shard do not count as planned.
+func cellsText(r Result) string {
+	planned := r.Points.Total - r.Points.NotApplicable
+	scope := ""
+	if r.Shard != nil {
+		others := cellsWithReason(r.NotTried, ReasonShard)
+		planned -= others.Cells - others.Recovery
+		scope = fmt.Sprintf(" in shard %s", r.Shard)
+	}
+	if r.Only != "" {
+		scope += ", all at points with " + shellQuote(r.Only)
+	}
+	if planned == 0 {
+		return "no cells swept" + scope
+	}
+	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised, plural(planned, "cell"), scope)
+}
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Details returns the lines below a violation's summary, indented by two columns: the story, the replay command,
+// the fault, the evidence, and how many replays failed again.
+func Details(v Violation) []string {
+	lines := append(storyLines("  ", v.Story, replayLines(v)...), Fold("  ", "fault: "+faultText(v))...)
+	if len(v.Evidence) > 0 {
+		lines = append(lines, "  evidence:")
+		lines = append(lines, wrapEach("    ", v.Evidence...)...)
+	}
+	return append(lines, footerLines(v)...)
+}
+
+// footerLines returns the lines that end the report of every violation, even a short one.
+func footerLines(v Violation) []string {
+	lines := append(Fold("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
+	if v.Unkept != "" {
+		lines = append(lines, Fold("  ", "not saved: "+v.Unkept)...)
+	}
+	if v.History != "" {
+		lines = append(lines, "  judge this history again: outboxtest check "+shellQuote(v.History))
+	}
+	if v.Logs != "" {
+		lines = append(lines, "  logs of the processes: "+shellQuote(v.Logs))
+	}
+	return lines
+}
+
+func replayLines(v Violation) []string {
+	if line := ReplayLine(v); line != "" {
+		return []string{"  replay it: " + line}
+	}
+	return nil
+}
+
+// ReplayLine returns the shell command that replays a violation, or "" if there is none. The command replays a
+// flaky violation ten times, because a single pass would look like a fix.
+func ReplayLine(v Violation) string {
+	line := printable(v.Command)
+	if v.Scenario != "" {
+		line = "outboxtest replay " + shellQuote(v.Scenario)
+	}
+	if line != "" && v.Reproduced.Failed < v.Reproduced.Runs {
+		line += " --times 10"
+	}
+	return line
+}
+
+// Command returns the shell command that runs outboxtest with these arguments.
+func Command(words ...string) string {
+	line := "outboxtest"
+	for _, word := range words {
+		line += " " + shellQuote(word)
+	}
+	return line
+}
+
+// faultText names a violation's fault and its point, or says that it needed no fault.
+func faultText(v Violation) string {
+	text := v.Fault
+	switch {
+	case text == "" && v.Others == 0:
+		return "none was needed"
+	case text == "":
+		text = "none for this order"
+	case v.Point != "" && !strings.Contains(text, v.Point):
+		text += " at " + v.Point
+	}
+	if v.Others > 0 {
+		text += fmt.Sprintf("; the scenario also has %s for other orders", plural(v.Others, "fault"))
+	}
+	return text
+}
+
+func reproducedText(v Violation) string {
+	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, plural(v.Reproduced.Runs, "replay"))
+	if v.Reproduced.Runs == 0 {
+		text = "not replayed yet"
+	} else if v.Reproduced.Failed == 0 {
+		text += ": the ledgers prove the violation, but it is intermittent"
+	}
+	if v.Cells > 1 && v.Fault == "" && v.Others == 0 {
+		text += fmt.Sprintf("; seen in %d trials", v.Cells)
+	} else if v.Cells > 1 {
+		text += fmt.Sprintf("; seen in %d cells", v.Cells)
+	}
+	return text
+}
+
+// shrinkTexts describes how the saved scenario was derived from the one that first failed.
+func shrinkTexts(v Violation) (texts []string) {
+	if h := v.Holds; h != nil {
+		text := "the violation depends on timing, and the scenario's holds reproduce it every time"
+		if !h.Found {
+			text = "the violation depends on timing, and no holds were found that reproduce it every time"
+		}
+		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, plural(h.Tried, "scenario")))
+	}
+	if s := v.Shrunk; s != nil {
+		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
+		switch {
+		case s.To.Faults > s.From.Faults:
+			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
+		case s.From == s.To:
+			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", plural(s.Calls, "scenario"))
+		}
+		if !s.Complete {
+			text += "; the search was incomplete, so a smaller one may fail as well"
+		}
+		texts = append(texts, text)
+	}
+	if v.Unshrunk != "" {
+		fix := "run it again"
+		switch v.Unshrunk {
+		case ReasonStopped:
+			fix += " without --stop-at-first"
+		case ReasonBudget:
+			fix += " with a larger --budget, or without one,"
+		}
+		texts = append(texts, fmt.Sprintf("not shrunk, a smaller scenario may fail as well: %s; %s to shrink it", v.Unshrunk, fix))
+	}
+	return texts
+}
+
+// maxUnreached limits how many unreached cells the text lists. The JSON result has all of them.
+const maxUnreached = 10
+
+// Reasons explains why a result is unknown, one reason to a line. It lists the cells whose fault did not fire, the
+// cells that were not tried, the reasons of each claimed property, and the reasons that belong to no property.
+func Reasons(r Result) []string {
+	if w := r.Wrong; w != nil { // every other reason follows from this one
+		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
+		for _, e := range w.Evidence {
+			lines = append(lines, printable(e))
+		}
+		return lines
+	}
+	var lines []string
+	for i, u := range r.Unreached {
+		if i == maxUnreached {
+			lines = append(lines, fmt.Sprintf("not reached: %d more", len(r.Unreached)-i))
+			break
+		}
+		lines = append(lines, printable("not reached: "+u.line()))
+	}
+	for _, n := range r.NotTried {
+		if r.countsAsMissing(n.Reason) {
+			lines = append(lines, notTriedLine(r, n))
+		}
+	}
+	for _, p := range r.Properties {
+		if p.Claimed && p.Verdict == properties.UnknownResult {
+			for _, why := range p.reasons() {
+				lines = append(lines, printable(p.Name+": "+why))
+			}
+		}
+	}
+	for _, why := range r.Why {
+		lines = append(lines, printable(why))
+	}
+	return lines
+}
+
+// reasons returns why the property is unknown. The list is never empty.
+func (p Property) reasons() []string {
+	if len(p.Why) == 0 {
+		return []string{"no reason was given"}
+	}
+	return p.Why
+}
+
+func appendReason(text, why string) string {
+	if why == "" {
+		return text
+	}
+	return text + ": " + why
+}
+
+// Path returns a path for display: relative to the working directory, unless the absolute path is shorter.
+func Path(path string) string {
+	wd, err := os.Getwd()
+	if err != nil {
+		return path
+	}
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return path
+	}
+	rel, err := filepath.Rel(wd, abs)
+	if err != nil || len(abs) < len(rel) {
+		return abs
+	}
+	return rel
+}
