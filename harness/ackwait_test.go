@@ -118,7 +118,7 @@ func TestTheTimeForAnAcknowledgementIsTheConsumers(t *testing.T) {
 			target := variation(t, c.target)
 			schema(claimSchema)(&target)
 			for _, v := range attempt(t, borrow(t), target, parse(t, faulted(oneOrder, at(c.point, "kill"))), replays(t, 1)) {
-				if v.Judgement.Verdict != c.want || !v.Fired() {
+				if v.Judgement.Verdict != c.want || !v.AllFired() {
 					t.Errorf("%s, want %s:\n%s", v.Judgement.Verdict, c.want, toldOf(v))
 				}
 			}
@@ -137,7 +137,7 @@ func calmly(t *testing.T, name, tables string) *run {
 	if err != nil || calm.Judgement.Verdict != properties.Pass {
 		t.Fatalf("without a fault it is %s: %v\n%s", calm.Judgement.Verdict, err, toldOf(calm))
 	}
-	r.learn(calm)
+	r.Baselines.Learn(calm)
 	return r
 }
 
@@ -146,7 +146,7 @@ func calmly(t *testing.T, name, tables string) *run {
 func TestARepeatIsAppliedAfterItsAcknowledgement(t *testing.T) {
 	r := calmly(t, "consumer-empties-its-inbox", inboxSchema)
 	v, err := r.try(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/broker "ack" #1 before`, "kill"))))
-	if err != nil || v.Judgement.Verdict != properties.Fail || !v.Fired() {
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
 		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }
@@ -156,7 +156,7 @@ func TestARepeatIsAppliedAfterItsAcknowledgement(t *testing.T) {
 func TestAnEventThatGoesRoundIsNeverApplied(t *testing.T) {
 	r := calmly(t, "consumer-claims-for-ever", claimSchema)
 	v, err := r.tryAgain(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/postgres "insert claims" #1 unanswered`, "kill"))))
-	if err != nil || v.Judgement.Verdict != properties.Fail || !v.Fired() {
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
 		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 	}
 }

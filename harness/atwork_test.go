@@ -80,11 +80,11 @@ func passesAllBut(t *testing.T, target targets.Target, do faults.Kind) {
 // onlyCell is the one cell that a sweep of one order plans for a fault at a point.
 func onlyCell(t *testing.T, r *run, do faults.Kind, point string) plan.Cell {
 	t.Helper()
-	r.options.Orders, r.options.Faults, r.options.Points = 1, []faults.Kind{do}, point
-	if err := r.recordFirst(t.Context(), 2); err != nil || !r.earned {
+	r.Options.Orders, r.Options.Faults, r.Options.Points = 1, []faults.Kind{do}, point
+	if err := r.Recorder.RecordFirst(t.Context(), 2); err != nil || !r.Recorder.AllPassed {
 		t.Fatalf("the fault-free runs earn no pass: %v", err)
 	}
-	cells, err := r.plan()
+	cells, err := r.Plan()
 	if err != nil || len(cells) != 1 {
 		t.Fatalf("the cells are %v: %v", cells, err)
 	}
@@ -92,9 +92,9 @@ func onlyCell(t *testing.T, r *run, do faults.Kind, point string) plan.Cell {
 }
 
 // wantViolated wants a trial with a verdict that violates these properties and no other.
-func wantViolated(t *testing.T, v triage.Visit, err error, want ...string) {
+func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	t.Helper()
-	if err != nil || !v.Fired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.Violated(v.Judgement), want) {
-		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.Violated(v.Judgement), want, err, toldOf(v))
+	if err != nil || !v.AllFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
+		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, toldOf(v))
 	}
 }

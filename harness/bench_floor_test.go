@@ -36,13 +36,13 @@ type floor struct {
 // play plays a scenario on the stack of a job. Nothing of it is left when play
 // returns.
 func (f floor) play(ctx context.Context, worker int, s scenario.Scenario) (err error) {
-	st := f.run.session.stacks[worker]
+	st := f.run.session.servers.Stacks[worker]
 	db, err := st.Postgres.Database(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Drop(context.WithoutCancel(ctx))) }()
-	stream, err := st.Broker.Stream(ctx, broker.Layout{Topics: f.run.target.Broker.Topics})
+	stream, err := st.Broker.Stream(ctx, broker.Layout{Topics: f.run.Target.Broker.Topics})
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (f floor) instances(s scenario.Scenario) (list []faults.Instance) {
 	for _, role := range []struct {
 		name  string
 		count int
-	}{{targets.RoleApp, apps}, {targets.RoleConsumer, max(1, f.run.target.Consumer.Replicas)}, {targets.RoleRelay, f.run.target.Relays(s.Replicas)}} {
+	}{{targets.RoleApp, apps}, {targets.RoleConsumer, max(1, f.run.Target.Consumer.Replicas)}, {targets.RoleRelay, f.run.Target.Relays(s.Replicas)}} {
 		for i := range role.count {
 			list = append(list, faults.Instance{Role: role.name, Index: i})
 		}
@@ -194,10 +194,10 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 		if err != nil {
 			return err
 		}
-		argv, env := p.run.session.self(roles.Target(p.run.target.Name, in.Role))
+		argv, env := p.run.session.servers.RoleCommand(roles.Target(p.run.Target.Name, in.Role))
 		ours := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 		process, err := proc.Start(ctx, proc.Spec{
-			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.guard,
+			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers.Guard,
 			Log: filepath.Join(p.logs, in.String()+".log"), Stdin: in.Role == targets.RoleApp, Stdout: in.Role == targets.RoleApp,
 		})
 		if err != nil {
@@ -246,8 +246,8 @@ func (p *floorPlay) working(ctx context.Context, in faults.Instance) error {
 
 // applied waits until every consumer has applied the events of all orders.
 func (p *floorPlay) applied(ctx context.Context) error {
-	want := p.orders * len(p.run.target.Consumer.Names)
-	query := `SELECT count(*) FROM (` + p.run.target.Consumer.Applied + `) AS applied`
+	want := p.orders * len(p.run.Target.Consumer.Names)
+	query := `SELECT count(*) FROM (` + p.run.Target.Consumer.Applied + `) AS applied`
 	return p.until(ctx, fmt.Sprintf("%d events are applied", want), func() (bool, error) {
 		var n int
 		err := p.conn.QueryRow(ctx, query).Scan(&n)

@@ -118,7 +118,7 @@ func BenchmarkPhases(b *testing.B) {
 	for _, kind := range []faults.Kind{faults.Kill, faults.Cut} {
 		b.Run(string(kind), func(b *testing.B) {
 			var scenarios []scenario.Scenario
-			for range speedTrials * len(r.jobs) {
+			for range speedTrials * len(r.Pool.Jobs) {
 				scenarios = append(scenarios, likeliest(b, list, kind).Scenario)
 			}
 			row(b, "a "+string(kind)+" of its own", scenarios)
@@ -141,7 +141,7 @@ func (r *run) phases(b *testing.B, scenarios []scenario.Scenario) (sum phaseTime
 	var mu sync.Mutex
 	sideBySide(b, r, scenarios, func(ctx context.Context, worker int, s scenario.Scenario) error {
 		begin := time.Now()
-		out, err := r.jobs[worker].Run(ctx, s, r.baseline(s), trial.Manner{})
+		out, err := r.Pool.Jobs[worker].Execute(ctx, s, r.Baselines.For(s), trial.Options{})
 		took := time.Since(begin)
 		if err != nil {
 			return err

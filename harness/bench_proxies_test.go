@@ -98,7 +98,7 @@ func BenchmarkProxies(b *testing.B) {
 	logs := b.TempDir()
 	for _, kind := range []faults.Kind{faults.Kill, faults.Cut} {
 		b.Run(string(kind), func(b *testing.B) {
-			trials := make([]errand, speedTrials*len(r.jobs))
+			trials := make([]errand, speedTrials*len(r.Pool.Jobs))
 			for i := range trials {
 				trials[i] = errand{likeliest(b, list, kind)}
 			}

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -57,19 +59,9 @@ func benchSession(b *testing.B) *Session {
 // benchRun is a run on all jobs of a session that has executed nothing yet.
 func benchRun(b *testing.B, s *Session, target targets.Target, orders int) *run {
 	b.Helper()
-	options, err := Options{Out: b.TempDir(), Orders: orders}.withDefaults()
-	if err != nil {
-		b.Fatal(err)
-	}
-	target = target.WithDefaults()
-	if err := target.Validate(); err != nil {
-		b.Fatal(err)
-	}
-	jobs, err := s.jobs(b.Context(), target)
-	if err != nil {
-		b.Fatal(err)
-	}
-	return s.newRun(target, options, jobs, time.Now())
+	r := prepared(b, s, target)
+	r.Options.Orders = orders
+	return r
 }
 
 // benchPolling is a run of the reference, with its fault-free runs recorded.
@@ -80,55 +72,60 @@ func benchPolling(b *testing.B, s *Session, orders int) *run {
 		b.Fatal("there is no built-in target polling")
 	}
 	r := benchRun(b, s, reference.Target, orders)
-	if err := r.record(b.Context()); err != nil {
+	if err := r.Recorder.RecordAll(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	if !r.earned {
-		b.Fatalf("the fault-free runs of polling are not earned: %v", r.findings.Result("").Why)
+	if !r.Recorder.AllPassed {
+		b.Fatalf("the fault-free runs of polling are not earned: %v", r.Findings.Result("").Why)
 	}
 	return r
 }
 
 // anew is the run with the same recordings and without findings.
 func (r *run) anew() *run {
-	return &run{
-		session: r.session, target: r.target, options: r.options, jobs: r.jobs, findings: triage.NewFindings(), begin: time.Now(),
-		recordings: r.recordings, baselines: r.baselines, earned: r.earned,
-	}
+	fresh := sweep.New(r.Target, r.Options, r.Servers, r.Pool, time.Now())
+	fresh.Recorder.Recordings, fresh.Baselines = r.Recorder.Recordings, r.Baselines
+	return &run{fresh, r.session}
 }
 
 // benchSweep does the sweep of a run and returns how many cells it visited.
 func benchSweep(b *testing.B, r *run) (cells int, took time.Duration) {
 	b.Helper()
-	r.trials = 0
+	before := r.Result().Trials
 	begin := time.Now()
-	if err := r.sweep(b.Context()); err != nil {
+	if err := r.Sweep(b.Context()); err != nil {
 		b.Fatal(err)
 	}
 	took = time.Since(begin)
 	if n := len(violations(r)); n > 0 {
 		b.Errorf("the sweep of a reference shows %d violations", n)
 	}
-	return r.trials, took
+	return r.Result().Trials - before, took
 }
 
 // benchErrands are what the sweep of a run does, as its jobs get it, without the
 // second faults: these follow from what the first ones show.
-func benchErrands(b *testing.B, r *run) (list []errand, after *seconds) {
+func benchErrands(b *testing.B, r *run) (list []errand, after *sweep.SecondFaults) {
 	b.Helper()
-	cells, err := r.plan()
+	cells, err := r.Plan()
 	if err != nil {
 		b.Fatal(err)
 	}
-	after = r.newSeconds(cells)
-	return errands(after.apart(cells), r.options.Chain), after
+	for _, shared := range r.PlannedTrials() {
+		list = append(list, shared)
+	}
+	return list, r.NewSecondFaults(cells)
 }
+
+// errand is the cells that share a trial.
+type errand []plan.Cell
 
 // sideBySide gives the things to the jobs of a run and returns how long all took.
 func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Context, worker int, thing T) error) time.Duration {
 	b.Helper()
 	begin := time.Now()
-	if err := each(b.Context(), fixed(len(r.jobs)), slices.Values(things), do); err != nil {
+	each := func(ctx context.Context, worker, i int) error { return do(ctx, worker, things[i]) }
+	if err := parallel.Times(b.Context(), parallel.FixedPool(len(r.Pool.Jobs)), len(things), each); err != nil {
 		b.Fatal(err)
 	}
 	return time.Since(begin)
@@ -136,15 +133,15 @@ func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Con
 
 // benchVisit executes a cell of a reference in a trial of its own, as a sweep
 // does: one that comes to no verdict is told, and its time counts.
-func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c plan.Cell) (triage.Visit, error) {
-	v, err := r.tryUntilFired(ctx, worker, c)
+func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c plan.Cell) (triage.Trial, error) {
+	v, err := r.Worker(worker).ExecuteCell(ctx, c)
 	switch {
 	case err != nil:
 		return v, fmt.Errorf("%s: %w", c, err)
 	case v.Judgement.Verdict == properties.Fail:
 		return v, fmt.Errorf("%s: a reference fails: %s", c, toldOf(v))
-	case v.Judgement.Verdict != properties.Pass || !v.Fired():
-		b.Logf("%s came to no verdict: %v %s", c, v.Reasons(), v.WhyUnfired())
+	case v.Judgement.Verdict != properties.Pass || !v.AllFired():
+		b.Logf("%s came to no verdict: %v %s", c, v.UnknownReasons(), v.WhyNotFired())
 	}
 	return v, nil
 }

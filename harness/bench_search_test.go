@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 )
 
@@ -72,7 +73,7 @@ type hunt struct {
 
 // outcome is what the trial of a scenario came to.
 type outcome struct {
-	visit triage.Visit
+	visit triage.Trial
 	took  time.Duration
 }
 
@@ -82,8 +83,8 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 	const orders = 1
 	h := &hunt{run: benchRun(b, s, m.Target, orders), mutant: m, known: map[string]outcome{}}
 	r := h.run
-	runs := plan.Runs(r.shape())
-	r.recordings = make([]plan.Recording, len(runs))
+	runs := plan.Runs(sweep.Shape(r.Target, r.Options.Orders))
+	r.Recorder.Recordings = make([]plan.Recording, len(runs))
 	convicted := make([]bool, len(runs))
 	places := make([]int, len(runs))
 	for i := range places {
@@ -94,8 +95,8 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
-		r.learn(v)
-		r.recordings[i] = plan.Recording{Run: runs[i], History: v.History}
+		r.Baselines.Learn(v)
+		r.Recorder.Recordings[i] = plan.Recording{Run: runs[i], History: v.History}
 		convicted[i] = triage.Violates(v.Judgement, m.Expected)
 		return nil
 	})
@@ -104,11 +105,11 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 		return h
 	}
 	var err error
-	if h.cells, err = r.plan(); err != nil {
+	if h.cells, err = r.Plan(); err != nil {
 		b.Fatal(err)
 	}
 	h.budget = len(h.cells)
-	h.space = plan.NewSpace(r.shape(), r.recordings, max(1, r.target.Relays(replicasExplored)), r.options.Faults)
+	h.space = plan.NewSpace(sweep.Shape(r.Target, r.Options.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(sweep.MaxExploredRelays)), r.Options.Faults)
 	return h
 }
 
@@ -127,7 +128,7 @@ type spent struct {
 func (h *hunt) all(b *testing.B, row *searchRow) {
 	b.Helper()
 	var sweeps, others []spent
-	for range h.run.jobs {
+	for range h.run.Pool.Jobs {
 		sweeps = append(sweeps, spent{strategy: bySweep})
 	}
 	for seed := range benchSetting(b, "OUTBOXTEST_BENCH_SEEDS", 20) {
@@ -191,21 +192,21 @@ func (h *hunt) randomClock() func(seed uint64, i int) scenario.Scenario {
 // sweep visits the cells in an order, and then, in the same way, those of the
 // second faults.
 func (h *hunt) sweep(ctx context.Context, worker int, s *spent, order func([]plan.Cell) []plan.Cell) error {
-	after := h.run.newSeconds(h.cells)
+	after := h.run.NewSecondFaults(h.cells)
+	var seconds []plan.Cell
 	visit := func(list []plan.Cell) error {
 		for _, c := range order(list) {
 			v, err := h.try(ctx, worker, s, c.Scenario)
 			if err != nil || s.found {
 				return err
 			}
-			after.after(c, v)
+			seconds = append(seconds, after.After(c, v)...)
 		}
 		return nil
 	}
 	if err := visit(h.cells); err != nil || s.found {
 		return err
 	}
-	seconds := after.cells
 	h.mu.Lock()
 	h.budget = max(h.budget, len(h.cells)+len(seconds))
 	h.mu.Unlock()
@@ -225,7 +226,7 @@ func (h *hunt) draw(ctx context.Context, worker int, s *spent, scenario func(see
 	return nil
 }
 
-func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (triage.Visit, error) {
+func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (triage.Trial, error) {
 	out, err := h.outcome(ctx, worker, sc)
 	if err != nil {
 		return out.visit, err
@@ -233,7 +234,7 @@ func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenar
 	s.trials++
 	s.took += out.took
 	s.found = triage.Violates(out.visit.Judgement, h.mutant.Expected)
-	if !out.visit.Fired() {
+	if !out.visit.AllFired() {
 		s.unfired++
 	}
 	return out.visit, nil

@@ -3,11 +3,13 @@ package harness
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 )
 
 const (
@@ -48,7 +50,7 @@ func likeliest(b *testing.B, list []errand, kind faults.Kind) plan.Cell {
 // compareCell compares trials of one cell.
 func (f floor) compareCell(b *testing.B, c plan.Cell) {
 	r := f.run.anew()
-	trials := make([]plan.Cell, speedTrials*len(r.jobs))
+	trials := make([]plan.Cell, speedTrials*len(r.Pool.Jobs))
 	for i := range trials {
 		trials[i] = c
 	}
@@ -74,7 +76,7 @@ func (f floor) compareChains(b *testing.B, list []errand) {
 	var chains []errand
 	cells := 0
 	for _, e := range list {
-		if len(e) > 1 && len(chains) < len(r.jobs) {
+		if len(e) > 1 && len(chains) < len(r.Pool.Jobs) {
 			chains = append(chains, e)
 			cells += len(e)
 		}
@@ -98,7 +100,7 @@ func (f floor) compareChains(b *testing.B, list []errand) {
 }
 
 // compareSweep compares the whole sweep, second faults included.
-func (f floor) compareSweep(b *testing.B, list []errand, after *seconds) {
+func (f floor) compareSweep(b *testing.B, list []errand, after *sweep.SecondFaults) {
 	var scenarios []scenario.Scenario
 	cells, restarts := 0, 0
 	add := func(e errand) {
@@ -116,15 +118,17 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *seconds) {
 	}
 	// What the second faults are is known when the first ones have been visited.
 	first := f.run.anew()
-	firsts := slices.DeleteFunc(slices.Clone(list), func(e errand) bool { return len(e) > 1 || !after.firsts[e[0].String()] })
+	firsts := slices.DeleteFunc(slices.Clone(list), func(e errand) bool { return len(e) > 1 || !after.IsFirst(e[0]) })
+	var mu sync.Mutex
 	sideBySide(b, first, firsts, func(ctx context.Context, worker int, e errand) error {
 		v, err := benchVisit(ctx, b, first, worker, e[0])
-		first.lock(func() { after.after(e[0], v) })
+		mu.Lock()
+		defer mu.Unlock()
+		for _, second := range after.After(e[0], v) {
+			add(errand{second})
+		}
 		return err
 	})
-	for _, e := range errands(after.cells, 1) {
-		add(e)
-	}
 	b.Logf("the floor of %d cells: %d databases, %d restarts", cells, len(scenarios), restarts)
 	f.compare(b, func() float64 {
 		return float64(cells) / sideBySide(b, f.run, scenarios, f.play).Seconds()

@@ -54,11 +54,11 @@ func TestKafka(t *testing.T) {
 	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
 		r := prepared(t, s, find(t, "flush-cut-short").Target)
-		r.options.Orders = 1
-		if err := r.recordFirst(t.Context(), 1); err != nil {
+		r.Options.Orders = 1
+		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		if !convicts(t, r, plan.Slowly(r.recordings[0], plan.Options{})) {
+		if !convicts(t, r, plan.Slowly(r.Recorder.Recordings[0], plan.Options{})) {
 			t.Error("no kill behind a slow publish convicts it")
 		}
 	})
@@ -138,9 +138,9 @@ func testUnroutable(t *testing.T, s *Session, made string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lost := slices.Contains(triage.Violated(v.Judgement), properties.NoLostEvent)
+		lost := slices.Contains(triage.ViolatedProperties(v.Judgement), properties.NoLostEvent)
 		if v.Judgement.Verdict != want || lost != (want == properties.Fail) {
-			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.Violated(v.Judgement), want, toldOf(v))
+			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, toldOf(v))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -39,23 +40,6 @@ func TestASpentBudgetIsUnknown(t *testing.T) {
 	}
 }
 
-func TestBudget(t *testing.T) {
-	now := time.Now()
-	for _, c := range []struct {
-		name string
-		b    budget
-		want bool
-	}{
-		{"none", newBudget(0, now.Add(-time.Hour)), false},
-		{"left", newBudget(time.Hour, now), false},
-		{"spent", newBudget(time.Minute, now.Add(-time.Hour)), true},
-	} {
-		if got := c.b.spent(); got != c.want {
-			t.Errorf("%s: %t", c.name, got)
-		}
-	}
-}
-
 // An outage that outlasts the budget is given up. A loss whose proof outlasts it is seen through.
 func TestTheEndOfTheBudget(t *testing.T) {
 	t.Parallel()
@@ -68,16 +52,16 @@ func TestTheEndOfTheBudget(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := prepared(t, borrow(t), find(t, name).Target)
-			r.jobs = []executor{outOfTime{r.jobs[0], r, c.want == report.Violated}}
+			r.Pool.Jobs = []sweep.Job{outOfTime{r.Pool.Jobs[0], r, c.want == report.Violated}}
 			s := parse(t, oneOrder+"faults: ["+c.fault+"]\n")
 			s.Replicas = 1
 			if got := walkOver(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
 				t.Errorf("%+v, want %s", got, c.want)
 			}
-			if got := r.overdrawn(true); got != (c.want == report.Violated) {
+			if got := r.ShouldGiveUp(true); got != (c.want == report.Violated) {
 				t.Errorf("the next overdue trial is given up: %t", got)
 			}
-			if r.options.ProveOverdue = true; r.overdrawn(true) || !r.overdrawn(false) {
+			if r.Options.ProveOverdue = true; r.ShouldGiveUp(true) || !r.ShouldGiveUp(false) {
 				t.Error("where violations may be known ones, an overdue trial and no other has to go on")
 			}
 			if v := violations(r); len(v) > 0 && v[0].Reproduced.Runs > 0 {
@@ -89,18 +73,18 @@ func TestTheEndOfTheBudget(t *testing.T) {
 
 // outOfTime spends a run's budget during a trial: at once, or when something is overdue.
 type outOfTime struct {
-	executor
+	sweep.Job
 	run     *run
 	overdue bool
 }
 
-func (o outOfTime) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
-	giveUp := m.GiveUp
-	m.GiveUp = func(overdue bool) bool {
+func (o outOfTime) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
+	giveUp := m.ShouldGiveUp
+	m.ShouldGiveUp = func(overdue bool) bool {
 		if overdue == o.overdue {
-			o.run.budget = newBudget(time.Second, time.Now().Add(-time.Hour))
+			o.run.Budget = sweep.NewBudget(time.Second, time.Now().Add(-time.Hour))
 		}
 		return giveUp(overdue)
 	}
-	return o.executor.Run(ctx, s, b, m)
+	return o.Job.Execute(ctx, s, b, m)
 }

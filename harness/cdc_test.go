@@ -69,7 +69,7 @@ func TestAnOrderComesForARelayThatIsHeldAtItsStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Judgement.Verdict != properties.Pass || !v.Released() {
+	if v.Judgement.Verdict != properties.Pass || !v.HoldsReleased() {
 		t.Error(toldOf(v))
 	}
 }
@@ -97,17 +97,17 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Whether one that confirms too early is seen to is a race of two connections.
-			got := triage.Violated(calm.Judgement)
+			got := triage.ViolatedProperties(calm.Judgement)
 			if calm.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
 				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", calm.Judgement.Verdict, got, early, toldOf(calm))
 			}
-			r.learn(calm)
+			r.Baselines.Learn(calm)
 			for range 2 {
 				v, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
-				got := triage.Violated(v.Judgement)
+				got := triage.ViolatedProperties(v.Judgement)
 				if !slices.Contains(got, b.Expected) || slices.ContainsFunc(got, func(p string) bool { return p != b.Expected && !slices.Contains(early, p) }) {
 					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, toldOf(v))
 				}
@@ -143,13 +143,13 @@ func TestSlotsAreJudgedWhereNothingBreaks(t *testing.T) {
 			r := prepared(t, borrow(t), c.target)
 			v, err := r.try(t.Context(), 0, parse(t, oneOrder))
 			if err == nil && c.scenario != oneOrder {
-				r.learn(v)
+				r.Baselines.Learn(v)
 				v, err = r.try(t.Context(), 0, parse(t, c.scenario))
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := triage.Violated(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
+			if got := triage.ViolatedProperties(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
 				t.Errorf("%s, violated: %v, want %s: %s", v.Judgement.Verdict, got, c.violated, toldOf(v))
 			}
 		})
@@ -179,7 +179,7 @@ func TestTheOrdersOwnRowMayBeConfirmed(t *testing.T) {
 			between++
 		}
 		if fault == "" {
-			r.learn(v)
+			r.Baselines.Learn(v)
 		}
 	}
 	if between == 0 {

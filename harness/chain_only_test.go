@@ -152,10 +152,10 @@ func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
 			target.App.Abort = false
 			schema(startsSchema + `; CREATE TABLE customers (name text PRIMARY KEY)`)(&target)
 			r := prepared(t, s, target)
-			if err := r.recordFirst(t.Context(), c.run+1); err != nil {
+			if err := r.Recorder.RecordFirst(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
-			cells, _ := plan.Cells(r.recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
+			cells, _ := plan.Cells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
 			alone := slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment != nil })
 			chained := slices.DeleteFunc(cells, func(c plan.Cell) bool { return c.Segment == nil })
 			if len(chained) == 0 || convicts(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.Chain(chained).Scenario}}) {

@@ -4,11 +4,11 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -17,14 +17,14 @@ import (
 // points contain the text, and keeps those that a chain can visit.
 func chainOf(t *testing.T, r *run, points string) []plan.Cell {
 	t.Helper()
-	r.options.Orders = 2
-	if err := r.record(t.Context()); err != nil {
+	r.Options.Orders = 2
+	if err := r.Recorder.RecordAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !r.earned {
-		t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
+	if !r.Recorder.AllPassed {
+		t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
 	}
-	cells, _ := plan.Cells(r.recordings[0], plan.Options{Points: points})
+	cells, _ := plan.Cells(r.Recorder.Recordings[0], plan.Options{Points: points})
 	var chain []plan.Cell
 	for _, c := range cells {
 		if c.Segment != nil {
@@ -54,15 +54,13 @@ func walkOver(t *testing.T, r *run, cells []plan.Cell) walked {
 		}
 		return false
 	})
-	r.coverage = newCoverage()
-	for _, c := range cells {
-		r.coverage.plan(c)
-	}
-	if err := r.newWalk(cells, &seconds{}).visit(t.Context()); err != nil {
+	if err := r.Visit(t.Context(), "sweep", cells); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range r.coverage.cells {
-		got.by[c.Status]++
+	for _, row := range r.Result().Matrix {
+		for _, c := range row.Cells {
+			got.by[c.Status]++
+		}
 	}
 	return got
 }
@@ -84,14 +82,14 @@ func TestAChainsViolationIsNeverLetGo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
 			cells := chainOf(t, r, `app.0/postgres "commit"`)
-			r.options.StopAtFirst, r.options.Replays = true, 1
+			r.Options.StopAtFirst, r.Options.Replays = true, 1
 			for i := range cells {
 				if hidden {
 					cells[i].Scenario.Faults = parse(t, faulted(oneOrder, at(`app.0/postgres "connect" #1 before`, "cut"))).Faults
 				}
 			}
 			got := walkOver(t, r, cells)
-			if len(violations(r)) != 1 || !r.findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
+			if len(violations(r)) != 1 || !r.Findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
 				t.Fatalf("%d findings, %v, %+v", len(violations(r)), violations(r), got)
 			}
 			if kept, err := os.ReadDir(violations(r)[0].Logs); err != nil || len(kept) == 0 {
@@ -108,7 +106,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	r := prepared(t, s, find(t, "mark-before-publish").Target)
 	cells := chainOf(t, r, `relay.0/postgres "commit"`)
 	links := plan.Chain(cells)
-	r.baseOn(links.Scenario, links.Baseline(r.baselines[workloadOf(cells[0].Scenario)]))
+	r.Baselines.DeriveForChain(links, cells[0])
 	v, err := r.try(t.Context(), 0, links.Scenario)
 	if err != nil {
 		t.Fatal(err)
@@ -116,7 +114,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	if v.Judgement.Verdict == properties.Pass {
 		t.Fatal("the chain passes, and a relay that marks before it publishes was killed between the two")
 	}
-	i, known := blamed(v, links.Cells)
+	i, known := sweep.BlamedCell(v, links.Cells)
 	if !known || cells[i].Fault.Do != "kill" {
 		t.Errorf("blamed: %v, %v", i, known)
 	}
@@ -136,7 +134,7 @@ func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
 	if v.Judgement.Verdict != properties.UnknownResult || v.Segments != 1 {
 		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.Segments)
 	}
-	if why := v.WhyUnfired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
+	if why := v.WhyNotFired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
 		t.Errorf("why: %s", why)
 	}
 }
@@ -179,41 +177,23 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 	}
 }
 
-// With time left, the cells of a chain without a verdict get one alone. Where the time ends before their turn, the run is not clean.
-func TestADoubtOfAChainOutlastsTheBudget(t *testing.T) {
-	t.Parallel()
-	chain := triage.Visit{Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: []string{"segment 3 did not drain"}}}
-	cell := plan.Cell{Fault: parse(t, faulted(oneOrder, at(`app.0/postgres "commit" #1 after`, "cut"))).Faults[0]}
-	for whole, want := range map[time.Duration]int{time.Hour: 0, time.Second: 1} {
-		r := &run{findings: triage.NewFindings(), coverage: newCoverage()}
-		r.coverage.plan(cell)
-		w := r.newWalk(nil, &seconds{})
-		w.doubt(chain, nil, []plan.Cell{cell})
-		r.budget = newBudget(whole, time.Now().Add(-time.Minute))
-		w.end()
-		if why := r.findings.Result("").Why; len(why) != want {
-			t.Errorf("with a budget of %v it tells %v", whole, why)
-		}
-	}
-}
-
 // A second bug that only a chain shows is told although its property has failed at another fault.
 func TestAChainsViolationIsNotPutDownToAnotherFault(t *testing.T) {
 	r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
-	r.options.StopAtFirst, r.options.Replays = true, 1
-	ghost := func(text string) triage.Visit {
+	r.Options.StopAtFirst, r.Options.Replays = true, 1
+	ghost := func(text string) triage.Trial {
 		v, err := r.try(t.Context(), 0, parse(t, text))
 		if err != nil || v.Judgement.Verdict != properties.Fail {
 			t.Fatalf("%v: %s", err, toldOf(v))
 		}
 		return v
 	}
-	if err := r.inquire(0).Take(t.Context(), ghost(faulted(oneOrder, at(`app.0/postgres "commit" #1 before`, "cut"))), ""); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), ghost(faulted(oneOrder, at(`app.0/postgres "commit" #1 before`, "cut"))), ""); err != nil {
 		t.Fatal(err)
 	}
 	for do, want := range map[string]bool{"cut": true, "kill": false} {
 		chain := ghost(oneOrder + `segments: [{workload: [{place: {order: o2}}], faults: [{at: 'app.0/postgres "commit" #1 before', do: ` + do + `}]}]`)
-		if got := r.findings.Explain(chain); got != want {
+		if got := r.Findings.ExplainsChain(chain); got != want {
 			t.Errorf("the cut explains a chain with a %s: %t", do, got)
 		}
 	}

@@ -43,7 +43,7 @@ func TestOrdersOverlapHoweverTheyAreCommitted(t *testing.T) {
 				target.SchemaSQL = append(slices.Clone(target.SchemaSQL), c.schema)
 				v := attempt(t, s, target, scenario, 1)[0]
 				if v.Judgement.Verdict != want {
-					t.Errorf("%s, want %s: %q", v.Judgement.Verdict, want, v.Reasons())
+					t.Errorf("%s, want %s: %q", v.Judgement.Verdict, want, v.UnknownReasons())
 				}
 			})
 		}
@@ -57,7 +57,7 @@ func TestACommitIsKeptBackForLong(t *testing.T) {
 		"INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')")
 	v := attempt(t, s, target, parse(t, "workload:\n  - {overlap: [{order: late}, {order: early}], open: 31s}\n"), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
-		t.Errorf("%s: %q", v.Judgement.Verdict, v.Reasons())
+		t.Errorf("%s: %q", v.Judgement.Verdict, v.UnknownReasons())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/triage"
@@ -102,7 +103,7 @@ func TestACustomersOrderIsThatOfTheCommits(t *testing.T) {
 	byInsert := find(t, "polling-in-order").Target
 	byInsert.SchemaSQL = reference(t).SchemaSQL
 	sc := parse(t, batchPace+"workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
-	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(triage.Violated(v.Judgement), []string{properties.PerCustomerOrder}) {
+	if v := attempt(t, s, byInsert, sc, 1)[0]; !slices.Equal(triage.ViolatedProperties(v.Judgement), []string{properties.PerCustomerOrder}) {
 		t.Errorf("numbered at the insert: %s: %s", v.Judgement.Verdict, toldOf(v))
 	}
 	if v := attempt(t, s, find(t, "polling-in-order").Target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {
@@ -122,11 +123,11 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 		target := scripted(t, messages...)
 		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")
 		r := prepared(t, s, target)
-		x := examiner{session: s, target: r.target}
-		if steps, err := x.look(t.Context(), r); err != nil || x.out.Transaction == nil {
-			t.Fatalf("%v\n%s", err, stepsText(steps))
+		dry, err := doctor.DryRun(t.Context(), r.Run, func(...diagnosis.Step) {})
+		if err != nil || dry.Transaction == nil {
+			t.Fatalf("%v\n%s", err, stepsText(dry.Steps))
 		}
-		got := x.out.Transaction
+		got := dry.Transaction
 		if got.State != want || want == diagnosis.Two && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
 			t.Errorf("%+v, want %s", got, want)
 		}

@@ -50,7 +50,7 @@ func leaveNothing(t *testing.T, s *Session) {
 			t.Error(err)
 		}
 		for _, l := range left {
-			if l.Run == s.engine.run {
+			if l.Run == s.servers.Engine.Options.Run {
 				t.Errorf("the %s %s is left", l.Kind, l.Name)
 			}
 		}
@@ -60,6 +60,7 @@ func leaveNothing(t *testing.T, s *Session) {
 // TestRolesInContainers: a right outbox passes, whether a compose file or the manifest
 // itself says what its containers are, and a fault strikes each of its links.
 func TestRolesInContainers(t *testing.T) {
+	needsServers(t)
 	for manifest, relay := range map[string]string{"outbox.yaml": "app.0", "parts.yaml": "relay.0"} {
 		t.Run(manifest, func(t *testing.T) {
 			target := shopIn(t, manifest)
@@ -88,13 +89,14 @@ func TestRolesInContainers(t *testing.T) {
 
 // TestAKilledContainerIsStartedAgain: with its files, and its network, however often.
 func TestAKilledContainerIsStartedAgain(t *testing.T) {
+	needsServers(t)
 	target := shopIn(t, "outbox.yaml")
 	s, err := begin(t.Context(), Options{Jobs: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	leaveNothing(t, s)
-	e, err := s.engine.connect(t.Context(), s.options, s.guard)
+	e, err := s.servers.Engine.Connect(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,10 +128,10 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	}
 	networks := 0
 	for _, l := range left {
-		if l.Run == s.engine.run && l.Kind == "network" {
+		if l.Run == s.servers.Engine.Options.Run && l.Kind == "network" {
 			networks++
 		}
-		if l.Run == s.engine.run && l.Kind == "container" {
+		if l.Run == s.servers.Engine.Options.Run && l.Kind == "container" {
 			t.Errorf("the container %s is left when its trial is over", l.Name)
 		}
 	}
@@ -140,6 +142,7 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 
 // TestAContainerThatDoesNotStart is the manifest's mistake, and told as one.
 func TestAContainerThatDoesNotStart(t *testing.T) {
+	needsServers(t)
 	target := shopIn(t, "outbox.yaml")
 	s, err := begin(t.Context(), Options{Jobs: 1, Pull: engine.PullNever})
 	if err != nil {
@@ -167,6 +170,7 @@ func TestAContainerThatDoesNotStart(t *testing.T) {
 // TestAContainerWithoutItsProgram: an image that cannot be built comes with the command
 // that shows it.
 func TestAContainerWithoutItsProgram(t *testing.T) {
+	needsServers(t)
 	target := shopIn(t, "outbox.yaml")
 	dir, _ := target.BuildFolder(target.App.Container)
 	if err := os.Remove(filepath.Join(dir, "shop")); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -43,8 +44,8 @@ func TestADaemonLeavesAChainUnknown(t *testing.T) {
 		t.Fatal(err)
 	}
 	told := strings.Join(v.Judgement.Why, "\n")
-	if v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(told, "start it in the foreground") || v.Trouble != nil {
-		t.Errorf("%s: %s (%v)", v.Judgement.Verdict, told, v.Trouble)
+	if v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(told, "start it in the foreground") || v.InfraErr != nil {
+		t.Errorf("%s: %s (%v)", v.Judgement.Verdict, told, v.InfraErr)
 	}
 }
 
@@ -67,19 +68,19 @@ func TestTheDoctorSeesADaemon(t *testing.T) {
 func TestAMisbehavedChainIsTold(t *testing.T) {
 	r := prepared(t, borrow(t), reference(t))
 	cells := chainOf(t, r, "relay.0/broker")
-	r.jobs = []executor{misbehaving{r.jobs[0]}}
+	r.Pool.Jobs = []sweep.Job{misbehaving{r.Pool.Jobs[0]}}
 	walkOver(t, r, cells[:2])
-	if _, undecided := r.findings.Counts(); undecided != 1 {
+	if _, undecided := r.Findings.Counts(); undecided != 1 {
 		t.Error("it is not told")
 	}
 }
 
 // misbehaving is a job whose target is not what it must be in any chain.
-type misbehaving struct{ executor }
+type misbehaving struct{ sweep.Job }
 
-func (j misbehaving) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+func (j misbehaving) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	if len(s.Segments) == 0 {
-		return j.executor.Run(ctx, s, b, m)
+		return j.Job.Execute(ctx, s, b, m)
 	}
 	return trial.Outcome{}, &trial.TargetError{Stage: trial.StageExit, Instance: "relay.0", What: "left a process behind"}
 }

@@ -1,15 +1,14 @@
-// Package harness tests a transactional outbox for what happens to its events
-// when processes die and connections break.
+// Package harness tests what happens to the events of a transactional outbox when processes die and
+// connections break.
 //
-// It has two doors. [Run] takes a target and returns a result; it needs no
-// testing package. [Test] is the thin one for go test:
+// It has two entry points. [Run] takes a target and returns a result, and needs no testing package.
+// [Test] is a thin wrapper for go test:
 //
 //	func TestMain(m *testing.M) { harness.Main(m, target()) }
 //
 //	func TestOutbox(t *testing.T) { harness.Test(t, target(), harness.Options{}) }
 //
-// A failure is one: what is reported comes with its evidence and a scenario
-// file that replays it. A pass is no proof: it says that every crash point of
-// the recorded runs was visited and nothing was lost, made up, or applied
-// twice there.
+// A reported failure is real: it comes with its evidence and with a scenario file that replays it.
+// A pass is not a proof. It says that every crash point of the recorded runs was visited, and that
+// no event was lost, invented or applied twice at those points.
 package harness

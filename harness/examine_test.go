@@ -156,7 +156,7 @@ func TestExaminationOfMistakes(t *testing.T) {
 			if wrong.Mend == "" && c.step != diagnosis.Manifest {
 				t.Error("there is no mend")
 			}
-			if _, password := s.stacks[0].Postgres.Credentials(); strings.Contains(said, password) {
+			if _, password := s.servers.Stacks[0].Postgres.Credentials(); strings.Contains(said, password) {
 				t.Error("it tells the password")
 			}
 			if out.Verdict() != properties.UnknownResult {

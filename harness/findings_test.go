@@ -27,13 +27,13 @@ func TestEveryViolationOfATrialKeepsItsLogs(t *testing.T) {
 			break
 		}
 	}
-	if got := triage.Violated(v.Judgement); len(got) != 2 {
+	if got := triage.ViolatedProperties(v.Judgement); len(got) != 2 {
 		t.Fatalf("violated: %v", got)
 	}
-	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	logs, err := filepath.Glob(filepath.Join(r.options.Out, "failures", "*.logs"))
+	logs, err := filepath.Glob(filepath.Join(r.Options.Out, "failures", "*.logs"))
 	if err != nil || len(logs) != 2 {
 		t.Fatalf("logs of %v were kept (%v), want two", logs, err)
 	}

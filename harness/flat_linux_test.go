@@ -54,6 +54,7 @@ var gauges = []struct {
 // A long run takes no more of anything at its end than at its beginning. It runs
 // alone: no test beside it may be counted.
 func TestALongRunIsFlat(t *testing.T) {
+	needsServers(t)
 	trials := number(t, flatVariable, flatTrials)
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the peak counts from here
 		t.Fatal(err)
@@ -72,7 +73,7 @@ func TestALongRunIsFlat(t *testing.T) {
 		}
 	})
 	look := newLooker(t, s)
-	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.stacks), Seed: 2}
+	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.servers.Stacks), Seed: 2}
 	if _, err := s.Run(t.Context(), find(t, "polling").Target, o); err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +110,7 @@ func TestALongRunIsFlat(t *testing.T) {
 	}
 	flat(t, samples, jobs == 1)
 	for i, after := range look.atRest() {
-		g, jobs := gauges[i], float64(len(s.stacks))
+		g, jobs := gauges[i], float64(len(s.servers.Stacks))
 		t.Logf("%-35s %6.0f %6.0f", g.name+" at rest", before[i], after)
 		if after > before[i]+g.alone*jobs {
 			t.Errorf("%s at rest: %.0f before the run, %.0f after it; want at most %.0f more", g.name, before[i], after, g.alone*jobs)
@@ -161,7 +162,7 @@ type looker struct {
 func newLooker(t *testing.T, s *Session) *looker {
 	t.Helper()
 	l := &looker{t: t, session: s}
-	for _, st := range s.stacks {
+	for _, st := range s.servers.Stacks {
 		user, password := st.Postgres.Credentials()
 		db, err := pgx.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", user, password, st.Postgres.Addr()))
 		if err != nil {
@@ -206,11 +207,11 @@ func (l *looker) sample() ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		connections, err := l.session.stacks[i].Broker.Strangers(l.t.Context(), nil)
+		connections, err := l.session.servers.Stacks[i].Broker.Strangers(l.t.Context(), nil)
 		if err != nil {
 			return nil, err
 		}
-		folders, err := os.ReadDir(fmt.Sprintf("%s/logs-%d", l.session.dir, i))
+		folders, err := os.ReadDir(fmt.Sprintf("%s/logs-%d", l.session.servers.Dir, i))
 		if err != nil {
 			return nil, err
 		}

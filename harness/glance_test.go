@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -51,15 +52,15 @@ func TestALikelyCellConvictsBeforeTheOtherRunsAreRecorded(t *testing.T) {
 
 func TestAGlanceCountsWhenTheBudgetEndsBehindIt(t *testing.T) {
 	r := killsOfPublish(t, reference(t))
-	r.options.StopAtFirst = true
+	r.Options.StopAtFirst = true
 	trouble(r, func(s scenario.Scenario, _ int) bool {
 		if s.Pace == scenario.Batch {
-			r.budget = newBudget(time.Nanosecond, r.begin)
+			r.Budget = sweep.NewBudget(time.Nanosecond, time.Now().Add(-time.Second))
 		}
 		return false
 	})
-	result, err := r.whole(t.Context())
-	if err != nil || result.Points.Exercised != len(r.glanced) || len(r.glanced) == 0 || len(result.Why) > 0 {
-		t.Errorf("%+v after a glance at %v: %v, %v", result.Points, r.glanced, result.Why, err)
+	result, err := r.Execute(t.Context())
+	if err != nil || result.Points.Exercised != len(r.PassedFirstLook) || len(r.PassedFirstLook) == 0 || len(result.Why) > 0 {
+		t.Errorf("%+v after a glance at %v: %v, %v", result.Points, r.PassedFirstLook, result.Why, err)
 	}
 }

@@ -59,19 +59,19 @@ func TestAHazardIsStruckNext(t *testing.T) {
 	target := variation(t, "relay-confirms-by-a-timer")
 	target.Claims = nil
 	r := prepared(t, s, target)
-	r.coverage = newCoverage()
 	outage := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 before`, "cut")))
 	outage.Faults[0].For = 2 * time.Second
 	v, err := r.try(t.Context(), 0, outage)
 	if err != nil || v.Judgement.Verdict != properties.Pass {
 		t.Fatalf("%v\n%s", err, toldOf(v))
 	}
-	cells := r.hazard(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, v.Judgement)
-	if len(cells) != 2 {
+	hazard, found := triage.ViolationOf(v.Judgement, properties.PositionNeverPassesDelivery, "")
+	cells := plan.Hazard(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, hazard.EventID)
+	if !found || len(cells) != 2 {
 		t.Fatalf("the cells are %v\n%s", cells, toldOf(v))
 	}
 	crash := cells[0].Scenario
-	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.Fired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
+	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.AllFired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
 		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, toldOf(v))
 	}
 	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {

@@ -34,8 +34,8 @@ func TestConvictionByHTTP(t *testing.T) {
 	sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
 		"faults:\n  - at: app.0/broker \"publish\" #1 before\n    do: kill\n    then: {restart: immediately}\n")
 	for _, v := range attempt(t, s, variation(t, "app-by-http-publishes-in-the-handler"), sc, replays(t, 1)) {
-		if !slices.Equal(triage.Violated(v.Judgement), []string{properties.NoLostEvent}) {
-			t.Errorf("violated: %v, want %s; %s", triage.Violated(v.Judgement), properties.NoLostEvent, toldOf(v))
+		if !slices.Equal(triage.ViolatedProperties(v.Judgement), []string{properties.NoLostEvent}) {
+			t.Errorf("violated: %v, want %s; %s", triage.ViolatedProperties(v.Judgement), properties.NoLostEvent, toldOf(v))
 		}
 		if a := answerOf(v, "o1"); a == nil || a.Outcome != properties.Unknown {
 			t.Errorf("the order of the killed app was answered %+v, want unknown", a)
@@ -46,7 +46,7 @@ func TestConvictionByHTTP(t *testing.T) {
 	}
 }
 
-func answerOf(v triage.Visit, order string) *properties.Answer {
+func answerOf(v triage.Trial, order string) *properties.Answer {
 	for _, e := range v.History {
 		if e.Answer != nil && e.Answer.Order == order {
 			return e.Answer
@@ -127,7 +127,7 @@ func TestAnAppByHTTPThatTakesNoOrders(t *testing.T) {
 			s := borrow(t)
 			r := prepared(t, s, variation(t, target))
 			_, err := r.try(t.Context(), 0, parse(t, oneOrder))
-			_, password := s.stacks[0].Postgres.Credentials()
+			_, password := s.servers.Stacks[0].Postgres.Credentials()
 			if _, ok := errors.AsType[*trial.TargetError](err); !ok || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want a TargetError: %s", err, want)
 			}

@@ -39,18 +39,18 @@ func TestABrokerThatLosesWhatItAcknowledgedIsToBlame(t *testing.T) {
 			if lost := l.stop(); lost != 1 {
 				t.Fatalf("the broker lost %d events, want 1", lost)
 			}
-			if err := r.inquire(0).Take(t.Context(), v, "a run"); err != nil {
+			if err := r.Worker(0).Triage(t.Context(), v, "a run"); err != nil {
 				t.Fatal(err)
 			}
-			result := r.result(0)
+			result := r.Result()
 			if result.Verdict != properties.UnknownResult || v.Judgement.Verdict != properties.UnknownResult {
 				t.Errorf("the verdict is %s, of the trial %s; want unknown:\n%s", result.Verdict, v.Judgement.Verdict, toldOf(v))
 			}
 			if want := "the broker: it "; !strings.HasPrefix(result.Blame, want) || !strings.Contains(result.Blame, "the event of "+c.lost) {
 				t.Errorf("to blame is %q, want %q and the event of %s:\n%s", result.Blame, want, c.lost, toldOf(v))
 			}
-			if !v.Fired() {
-				t.Errorf("%d of %d faults struck: %s", v.Struck(), len(v.Scenario.Faults), v.WhyUnfired())
+			if !v.AllFired() {
+				t.Errorf("%d of %d faults struck: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
 			}
 		})
 	}

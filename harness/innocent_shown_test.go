@@ -25,7 +25,7 @@ var shown = []struct {
 	target   func(*testing.T) targets.Target
 	scenario string
 	// shows says what the history lacks; empty when it shows the state.
-	shows func(triage.Visit) string
+	shows func(triage.Trial) string
 }{
 	{"the business rolled the order back and its reply was lost", reference,
 		faulted(rolledBack, at(`app.0/postgres "rollback" #1 unanswered`, "cut")), missing("x1")},
@@ -63,8 +63,8 @@ func refusing(of func(*testing.T) targets.Target) func(*testing.T) targets.Targe
 }
 
 // missing: the order was asked for and is nowhere.
-func missing(order string) func(triage.Visit) string {
-	return func(v triage.Visit) string {
+func missing(order string) func(triage.Trial) string {
+	return func(v triage.Trial) string {
 		called := slices.ContainsFunc(v.History, func(e properties.Event) bool { return e.Call != nil && e.Call.Order == order })
 		kept := slices.ContainsFunc(v.History, func(e properties.Event) bool {
 			return e.Ledger != nil && slices.ContainsFunc(e.Ledger.Committed, func(r properties.Row) bool { return r.Order == order })
@@ -77,8 +77,8 @@ func missing(order string) func(triage.Visit) string {
 }
 
 // inOrder: the events came in this order.
-func inOrder(orders ...string) func(triage.Visit) string {
-	return func(v triage.Visit) string {
+func inOrder(orders ...string) func(triage.Trial) string {
+	return func(v triage.Trial) string {
 		if got := logOf(v); !slices.Equal(got, orders) {
 			return "the log was to hold " + strings.Join(orders, ", ") + ", and holds " + strings.Join(got, ", ")
 		}
@@ -87,7 +87,7 @@ func inOrder(orders ...string) func(triage.Visit) string {
 }
 
 // repeated: some event was published more than once.
-func repeated(v triage.Visit) string {
+func repeated(v triage.Trial) string {
 	log := logOf(v)
 	if slices.Sort(log); len(slices.Compact(log)) == len(logOf(v)) {
 		return "an event was to be published again, and the log holds " + strings.Join(log, ", ")
@@ -96,7 +96,7 @@ func repeated(v triage.Visit) string {
 }
 
 // logOf is the orders of the events in the broker's log.
-func logOf(v triage.Visit) []string {
+func logOf(v triage.Trial) []string {
 	var orders []string
 	for _, e := range v.History {
 		if e.Ledger != nil && e.Ledger.Name == properties.LedgerLog && e.Ledger.Final {
@@ -120,7 +120,7 @@ func TestTheInnocentAreShownAndNotConvicted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.learn(calm); calm.Judgement.Verdict != properties.Pass {
+			if r.Baselines.Learn(calm); calm.Judgement.Verdict != properties.Pass {
 				t.Fatalf("without faults the verdict is %s, want pass:\n%s", calm.Judgement.Verdict, toldOf(calm))
 			}
 			for range replays(t, 1) {
@@ -131,8 +131,8 @@ func TestTheInnocentAreShownAndNotConvicted(t *testing.T) {
 				if v.Judgement.Verdict != properties.Pass {
 					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
 				}
-				if !v.Fired() {
-					t.Errorf("%d of %d faults struck: %s", v.Struck(), len(v.Scenario.Faults), v.WhyUnfired())
+				if !v.AllFired() {
+					t.Errorf("%d of %d faults struck: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
 				}
 				if lacks := c.shows(v); lacks != "" {
 					t.Error(lacks)

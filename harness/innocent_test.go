@@ -132,13 +132,13 @@ func TestTheInnocentAreNotConvicted(t *testing.T) {
 				vary(&target)
 			}
 			for _, v := range attempt(t, s, target, parse(t, c.scenario), replays(t, 1)) {
-				why := strings.Join(v.Reasons(), "\n")
+				why := strings.Join(v.UnknownReasons(), "\n")
 				mayBe := c.unknown != "" && v.Judgement.Verdict == properties.UnknownResult && strings.Contains(why, c.unknown)
 				if v.Judgement.Verdict != properties.Pass && !mayBe {
 					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
 				}
-				if !v.Fired() {
-					t.Errorf("%d of %d faults struck: %s", v.Struck(), len(v.Scenario.Faults), v.WhyUnfired())
+				if !v.AllFired() {
+					t.Errorf("%d of %d faults struck: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
 				}
 			}
 		})

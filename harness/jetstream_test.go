@@ -180,13 +180,13 @@ func TestARefusalWithADelayComesAgain(t *testing.T) {
 }
 
 // violatesOnly wants a violation of the property that tells of something, or a pass where none is named.
-func violatesOnly(t *testing.T, v triage.Visit, property, told string) {
+func violatesOnly(t *testing.T, v triage.Trial, property, told string) {
 	t.Helper()
 	want := properties.Fail
 	if property == "" {
 		want = properties.Pass
 	}
-	if v.Judgement.Verdict != want || !slices.Equal(triage.Violated(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
+	if v.Judgement.Verdict != want || !slices.Equal(triage.ViolatedProperties(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
 		t.Errorf("%s, want %s %s with %q:\n%s", v.Judgement.Verdict, want, property, told, toldOf(v))
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // lossy is a run of a target that loses events, which has executed a trial that
 // shows it.
-func lossy(t *testing.T) (*run, triage.Visit) {
+func lossy(t *testing.T) (*run, triage.Trial) {
 	t.Helper()
 	r := prepared(t, borrow(t), find(t, "save-then-send").Target)
-	r.options.Replays = 1
-	sc := plan.Runs(shapeOf(r.target, Options{Orders: 1}))[0].Scenario
+	r.Options.Replays = 1
+	sc := plan.Runs(sweep.Shape(r.Target, 1))[0].Scenario
 	fault, err := faults.ParseFaults(`kill at app.0/postgres "commit" #1 unanswered`)
 	if err != nil {
 		t.Fatal(err)
@@ -33,12 +34,12 @@ func lossy(t *testing.T) (*run, triage.Visit) {
 }
 
 // taken takes the trial, and returns its only violation.
-func taken(t *testing.T, r *run, v triage.Visit) report.Violation {
+func taken(t *testing.T, r *run, v triage.Trial) report.Violation {
 	t.Helper()
-	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatalf("the run ended: %v", err)
 	}
-	result := r.result(0)
+	result := r.Result()
 	if result.Verdict != properties.Fail {
 		t.Fatalf("the verdict is %s", result.Verdict)
 	}
@@ -61,8 +62,8 @@ func TestAFullDiskTakesNothingFromAViolation(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, v := lossy(t)
-			r.options.StopAtFirst = true
-			failures := filepath.Join(r.options.Out, "failures")
+			r.Options.StopAtFirst = true
+			failures := filepath.Join(r.Options.Out, "failures")
 			base := filepath.Join(failures, "save-then-send-no-lost-event-1")
 			if c.full == "" {
 				if err := os.WriteFile(failures, nil, 0o600); err != nil {

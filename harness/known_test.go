@@ -20,12 +20,12 @@ func TestALossComesBackSoonerThanItIsProven(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, v := range map[string]triage.Visit{"the proof": proven, "the replay": again} {
+	for name, v := range map[string]triage.Trial{"the proof": proven, "the replay": again} {
 		if !triage.Violates(v.Judgement, "no-lost-event") {
 			t.Errorf("%s does not show the loss:\n%s", name, toldOf(v))
 		}
 	}
-	promised := func(v triage.Visit) properties.Promise { return v.History[0].Trial.Promise }
+	promised := func(v triage.Trial) properties.Promise { return v.History[0].Trial.Promise }
 	if proof, soon := promised(proven), promised(again); soon.Time*5 != proof.Time || soon.Polls != proof.Polls {
 		t.Errorf("the replay measures by %+v, the proof by %+v", soon, proof)
 	}

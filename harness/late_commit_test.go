@@ -69,26 +69,26 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 				target = variation(t, c.target)
 			}
 			r := prepared(t, s, target)
-			r.options.Orders = 1
-			if err := r.record(t.Context()); err != nil {
+			r.Options.Orders = 1
+			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
+			if !r.Recorder.AllPassed {
+				t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
 			}
 			tried := 0
 			worst := properties.Pass
-			for _, rec := range r.recordings {
+			for _, rec := range r.Recorder.Recordings {
 				cells, _ := plan.Cells(rec, plan.Options{Faults: []faults.Kind{faults.Hold}})
 				for _, cell := range cells {
-					v, err := r.tryUntilFired(t.Context(), 0, cell)
+					v, err := r.Worker(0).ExecuteCell(t.Context(), cell)
 					if err != nil {
 						t.Fatal(err)
 					}
-					if !v.Fired() {
-						t.Errorf("%s did not fire: %s", cell, v.WhyUnfired())
+					if !v.AllFired() {
+						t.Errorf("%s did not fire: %s", cell, v.WhyNotFired())
 					}
-					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, triage.Violated(v.Judgement))
+					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement))
 					tried, worst = tried+1, worst.Worse(v.Judgement.Verdict)
 				}
 			}

@@ -90,12 +90,12 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 		t.Run(h.reason, func(t *testing.T) {
 			s := borrow(t)
 			r := prepared(t, s, h.target(t))
-			r.options.Orders = h.orders
-			if err := r.record(t.Context()); err != nil {
+			r.Options.Orders = h.orders
+			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
+			if !r.Recorder.AllPassed {
+				t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
 			}
 			visited, left := r.cells(h.points)
 			left = slices.DeleteFunc(left, func(c plan.Cell) bool { return !h.leftOut(c) })
@@ -117,7 +117,7 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 // out.
 func (r *run) cells(points string) (visited, left []plan.Cell) {
 	seen := map[string]bool{}
-	for _, rec := range r.recordings {
+	for _, rec := range r.Recorder.Recordings {
 		some, _ := plan.Cells(rec, plan.Options{Points: points, Chained: true})
 		for _, c := range some {
 			seen[c.String()] = true
@@ -135,15 +135,15 @@ func convicts(t *testing.T, r *run, cells []plan.Cell) bool {
 	t.Helper()
 	var told []string
 	for i, c := range cells {
-		v, err := r.tryUntilFired(t.Context(), 0, c)
+		v, err := r.Worker(0).ExecuteCell(t.Context(), c)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v.Judgement.Verdict == properties.Fail {
-			t.Logf("%v at cell %d: %s", triage.Violated(v.Judgement), i+1, c)
+			t.Logf("%v at cell %d: %s", triage.ViolatedProperties(v.Judgement), i+1, c)
 			return true
 		}
-		told = append(told, c.String()+": "+string(v.Judgement.Verdict)+" "+strings.Join(v.Reasons(), "; "))
+		told = append(told, c.String()+": "+string(v.Judgement.Verdict)+" "+strings.Join(v.UnknownReasons(), "; "))
 	}
 	t.Log(strings.Join(told, "\n"))
 	return false
@@ -157,8 +157,8 @@ func TestBeginsThatOverlapHaveNamesOfTheirOwn(t *testing.T) {
 	schema(`CREATE TABLE visits (n int)`)(&target)
 	for _, point := range []string{`app.0/postgres "begin" #1 before`, `app.0/postgres "begin" #2 before`} {
 		v := attempt(t, s, target, parse(t, faulted(twoOrders, at(point, "cut"))), 1)[0]
-		if !v.Fired() {
-			t.Errorf("%s: %s", point, v.WhyUnfired())
+		if !v.AllFired() {
+			t.Errorf("%s: %s", point, v.WhyNotFired())
 		}
 	}
 }

@@ -126,11 +126,11 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			target := variation(t, name)
 			target.Relay.Replicas = 1
 			r := prepared(t, borrow(t), target)
-			r.options.Orders = 1
-			if err := r.recordFirst(t.Context(), 1); err != nil {
+			r.Options.Orders = 1
+			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := plan.AtWork(r.recordings[0], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
+			cells := plan.AtWork(r.Recorder.Recordings[0], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
 			if len(cells) != 1 {
 				t.Fatalf("the cells are %v", cells)
 			}

@@ -18,8 +18,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/testbinary"
 	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -83,6 +86,9 @@ var sessions = &lent{free: make(chan *Session, mostBorrowed)}
 const mostBorrowed = 64
 
 func (l *lent) prepare() (err error) {
+	if testing.Short() {
+		return nil
+	}
 	if l.dir, err = os.MkdirTemp("", "outboxtest-binary-"); err != nil {
 		return err
 	}
@@ -91,7 +97,19 @@ func (l *lent) prepare() (err error) {
 }
 
 // begin opens a session, which the test closes.
-func begin(ctx context.Context, o Options) (*Session, error) { return open(ctx, o, sessions.exe) }
+func begin(ctx context.Context, o Options, adjust ...func(*session.Options)) (*Session, error) {
+	o, err := o.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	forSession := o.forSession()
+	forSession.Exe = sessions.exe
+	for _, change := range adjust {
+		change(&forSession)
+	}
+	servers, err := session.Open(ctx, forSession)
+	return &Session{servers}, err
+}
 
 // borrow lets the test run beside others and gives it a session of its own until
 // it ends.
@@ -180,10 +198,10 @@ func replays(t *testing.T, few int) int {
 }
 
 // attempt executes a scenario a number of times and returns every trial.
-func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []triage.Visit {
+func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []triage.Trial {
 	t.Helper()
 	r := prepared(t, s, target)
-	visits := make([]triage.Visit, times)
+	visits := make([]triage.Trial, times)
 	for i := range visits {
 		v, err := r.try(t.Context(), 0, sc)
 		if err != nil {
@@ -194,27 +212,51 @@ func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenar
 	return visits
 }
 
-// prepared is a run that has executed nothing yet.
-func prepared(t *testing.T, s *Session, target targets.Target) *run {
+// run is a run of package sweep, with the session whose servers it uses.
+type run struct {
+	*sweep.Run
+	session *Session
+}
+
+// newRun makes the jobs for a target, without building it.
+func newRun(t testing.TB, s *Session, o Options, target targets.Target) (*run, error) {
 	t.Helper()
-	options, err := Options{Out: t.TempDir()}.withDefaults()
+	o.Out = t.TempDir()
+	o, err := o.withDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
+	r, err := s.servers.NewRun(t.Context(), target, o.forRun(), time.Now())
+	return &run{r, s}, err
+}
+
+// prepared is a run that has executed nothing yet.
+func prepared(t testing.TB, s *Session, target targets.Target) *run {
+	t.Helper()
 	target = target.WithDefaults()
 	if err := target.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	jobs, err := s.jobs(t.Context(), target)
+	r, err := newRun(t, s, Options{}, target)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s.newRun(target, options, jobs, time.Now())
+	return r
+}
+
+// try executes a scenario, and waits long enough to prove any violation.
+func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (triage.Trial, error) {
+	return r.Worker(worker).Execute(ctx, s, trial.Options{})
+}
+
+// tryAgain executes a scenario with the short waits of a replay.
+func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (triage.Trial, error) {
+	return r.Worker(worker).Execute(ctx, s, trial.Options{Recheck: true})
 }
 
 // toldOf is everything that the judgement says, for a test that has failed.
-func toldOf(v triage.Visit) string {
-	lines := v.Reasons()
+func toldOf(v triage.Trial) string {
+	lines := v.UnknownReasons()
 	for _, r := range v.Judgement.Results {
 		for _, x := range r.Violations {
 			lines = append(lines, r.Property+": "+x.Summary)
@@ -226,7 +268,7 @@ func toldOf(v triage.Visit) string {
 
 // violations are all that a run has written down so far.
 func violations(r *run) (all []report.Violation) {
-	for _, p := range r.findings.Result("").Properties {
+	for _, p := range r.Findings.Result("").Properties {
 		all = append(all, p.Violations...)
 	}
 	return all

@@ -1,174 +1,155 @@
 package harness
 
 import (
-	"fmt"
+	"cmp"
 	"log/slog"
 	"math/rand/v2"
 	"runtime"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 )
 
-// maxJobs bounds the servers that one run starts.
-const maxJobs = 64
-
-// DefaultOut is the folder that takes everything a run leaves.
+// DefaultOut is the default folder for the files that a run writes.
 const DefaultOut = ".outboxtest"
 
-// Options say how to run; the zero value sweeps with everything at its default.
+// The depths of a sweep.
+const (
+	// DepthLikely sweeps single faults. It adds second faults after a broken publish and after a
+	// consumer's broken transaction, and the same kill a second time.
+	DepthLikely = sweep.DepthLikely
+	// DepthSingle sweeps single faults only.
+	DepthSingle = sweep.DepthSingle
+	// DepthPairs sweeps single faults. It adds second faults after one fault of every kind.
+	DepthPairs = sweep.DepthPairs
+)
+
+const (
+	defaultOrders = 3
+	// defaultChain is long enough that creating the database and starting the processes costs little for each cell.
+	defaultChain = 32
+)
+
+// Options say how to run. The zero value sweeps with all defaults.
 type Options struct {
-	// Jobs is the number of stacks that execute trials side by side. With 0 a run begins with two for
-	// each processor, at most eight, and on Linux adds more while processors are idle and memory is
-	// free; it has one when Postgres or the broker is given by URL.
+	// Jobs is the number of trials that run side by side, each on its own servers. With 0, a run starts
+	// with two jobs for each processor, at most eight. On Linux it then adds more while processors are
+	// idle and memory is free. If Postgres or the broker is given by URL, there is one job.
 	Jobs int
-	// Orders is the number of orders of a recorded run; 0 means 3.
+	// Orders is the number of orders in a recorded run; 0 means 3.
 	Orders int
 	// Faults are the kinds of fault that are swept; nil means all but hang.
 	Faults []faults.Kind
-	// Points keeps the cells whose point contains this text.
+	// Points keeps only the cells whose point contains this text.
 	Points string
-	// Depth says which second faults are swept: [DepthLikely] (the zero value),
-	// [DepthSingle] or [DepthPairs]. Those of [DepthLikely] are swept only
-	// when Points is empty.
+	// Depth says which second faults are swept: [DepthLikely] (the zero value), [DepthSingle] or
+	// [DepthPairs]. [DepthLikely] adds its second faults only if Points is empty.
 	Depth int
-	// Budget is the time after which the sweep ends, counted from the first
-	// fault-free run; 0 means none. Exploring has a time of its own.
+	// Budget is the time after which the sweep ends. It includes the fault-free runs; 0 means no
+	// limit. Explore has a time of its own.
 	Budget time.Duration
-	// ProveOverdue lets every trial with an overdue event or effect outlast the budget. Without it they do
-	// only until the run has a violation, which is wrong for a caller that accepts some violations.
+	// ProveOverdue lets every trial with an overdue event or effect run past the budget. Otherwise such
+	// trials do so only until the run has a violation, which is wrong for a caller that accepts some violations.
 	ProveOverdue bool
-	// Chain is how many cells share a trial at most, one after another on the same
-	// processes; 0 means 32. With 1 every cell has a trial of its own. Those that
-	// need empty tables always have.
+	// Chain is the largest number of cells that share a trial, one after another on the same processes;
+	// 0 means 32. With 1, every cell has a trial of its own. A cell that needs empty tables always has.
 	Chain int
-	// Shard is the part of the cells, and of the random scenarios, that this run
-	// takes; the zero value takes all.
+	// Shard is the part of the cells and of the random scenarios that this run takes. The zero value takes all.
 	Shard Shard
 	// Explore adds random scenarios for this long.
 	Explore time.Duration
-	// ExploreTrials ends exploring after so many trials; 0 means no bound.
+	// ExploreTrials ends the random scenarios after this many trials; 0 means no limit.
 	ExploreTrials int
-	// Seed decides the random scenarios; 0 draws one, which the result tells.
+	// Seed decides the random scenarios. With 0, the run picks a seed and reports it in the result.
 	Seed uint64
-	// SkipSweep leaves the cells out: only the fault-free runs, and Explore.
+	// SkipSweep leaves the cells out, so that only the fault-free runs and the random scenarios are executed.
 	SkipSweep bool
 	// StopAtFirst ends the run at the first violation that a replay reproduces.
 	StopAtFirst bool
-	// Replays is how often a violation's scenario is replayed before it is
-	// reported; 0 means three times until one of the property has failed in all
-	// of its replays, and once from then on.
+	// Replays is how often a violation's scenario is replayed before it is reported. With 0 it is
+	// replayed three times, or once if another violation of the same property has failed in all its replays.
 	Replays int
-	// Postgres is auto, local, container, embedded, or a postgres:// URL; empty means
-	// auto.
+	// Postgres is auto, local, container, embedded, or a postgres:// URL; empty means auto.
 	Postgres string
-	// PostgresBin is the folder with the Postgres binaries to use; empty searches
-	// the PATH and the usual places.
+	// PostgresBin is the folder with the Postgres binaries. If it is empty, the PATH and the usual
+	// places are searched.
 	PostgresBin string
-	// Broker is auto, local or container, for a server of the kind that the manifest
-	// names; a kind, of [manifest.BrokerKinds], to have that one instead, in a container
-	// as container:KIND; or a URL. Empty means auto.
+	// Broker is auto, local or container, for a server of the kind that the manifest names. It can also
+	// be a kind of broker such as kafka, which overrides the manifest; container:KIND; or a URL.
+	// Empty means auto.
 	Broker string
-	// PostgresImage and BrokerImage are run in containers in place of the official
-	// images. Registry is put before the names of images without one, and Pull says when
-	// they are taken from there: missing (also when empty), always or never.
+	// PostgresImage and BrokerImage replace the official container images. Registry is put in front of
+	// image names that have no registry. Pull says when images are pulled: missing (the default), always or never.
 	PostgresImage, BrokerImage, Registry, Pull string
-	// Out is the folder for what the run leaves; empty means [DefaultOut].
+	// Out is the folder for the files that the run writes; empty means [DefaultOut].
 	Out string
-	// KeepLogs is a folder for the logs of the processes in the trial that
-	// [Session.Replay] returns; what was there is replaced. Empty keeps none.
+	// KeepLogs is a folder for the process logs of the trial that [Session.Replay] returns. Its
+	// contents are replaced. If it is empty, no logs are kept.
 	KeepLogs string
-	// Progress, if set, is called now and then, also while a violation is replayed or shrunk, from one
-	// goroutine at a time.
+	// Progress, if set, is called now and then, also while a violation is replayed or shrunk. It is
+	// called from one goroutine at a time.
 	Progress func(Progress)
-	// Log takes what the harness does, for its own developers; nil discards.
+	// Log gets the harness's debug messages; nil discards them.
 	Log *slog.Logger
 
-	adaptive bool // Jobs is only the number to begin with
+	adaptive bool // Jobs is only the number to start with
 }
 
-// Progress is how far a run has come.
-type Progress struct {
-	// Phase is what is being done: build, recording, first look (with StopAtFirst), sweep, recovery, explore.
-	Phase string
-	// Done and Total count the phase's cells, or its trials where it has none; Total is 0
-	// when it is not known.
-	Done, Total int
-	// Trials counts those of the whole run so far.
-	Trials int
-	// Violations counts the different ones so far.
-	Violations int
-	// Undecided counts the trials so far that came to no verdict, of those that
-	// the result rests on.
-	Undecided int
-	// Slow says why a sweep is slow, where one thing takes most of its time.
-	Slow string
-}
-
-// Result is everything that a run says; see [report.Result] for its parts.
-type Result = report.Result
-
-// withSeed draws the seed of a run that was given none.
+// withSeed picks a seed if the options have none.
 func (o Options) withSeed() Options {
-	if o.Seed == 0 {
-		o.Seed = rand.Uint64()>>1 | 1
-	}
+	o.Seed = cmp.Or(o.Seed, rand.Uint64()>>1|1)
 	return o
 }
 
+// withDefaults checks the options and fills in their defaults.
 func (o Options) withDefaults() (Options, error) {
-	if o.Jobs < 0 || o.Orders < 0 || o.Replays < 0 || o.Explore < 0 || o.ExploreTrials < 0 {
-		return o, &InputError{"jobs, orders, replays and explore are not negative"}
+	byURL := session.IsURL(o.Postgres) || session.IsURL(o.Broker)
+	switch {
+	case o.Jobs < 0 || o.Orders < 0 || o.Replays < 0 || o.Explore < 0 || o.ExploreTrials < 0:
+		return o, sweep.Invalid("jobs, orders, replays and explore are not negative")
+	case o.Depth < DepthLikely || o.Depth > DepthPairs:
+		return o, sweep.Invalid("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
+	case o.Chain < 0:
+		return o, sweep.Invalid("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
+	case o.Budget < 0:
+		return o, sweep.Invalid("--budget %v: give a time that is not negative, such as 10m", o.Budget)
+	case o.Shard != Shard{} && checkShard(o.Shard) != nil:
+		return o, sweep.Invalid("--shard %v", checkShard(o.Shard))
+	case o.Jobs > sweep.MaxJobs:
+		return o, sweep.Invalid("--jobs %d: each job has a Postgres and a broker of its own; at most %d are started", o.Jobs, sweep.MaxJobs)
+	case o.Jobs > 1 && byURL:
+		return o, sweep.Invalid("--jobs %d needs as many servers: with --postgres or --broker by URL there is one job", o.Jobs)
+	case byURL:
+		o.Jobs = 1
+	case o.Jobs == 0:
+		o.Jobs, o.adaptive = min(2*runtime.NumCPU(), 8), true
 	}
-	if o.Depth < DepthLikely || o.Depth > DepthPairs {
-		return o, &InputError{fmt.Sprintf("--depth %d: 1 strikes once in a trial, 2 also during the recovery from every kind of fault, 0 only where that is likeliest to show something", o.Depth)}
-	}
-	if o.Chain < 0 {
-		return o, &InputError{fmt.Sprintf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)}
-	}
-	if o.Budget < 0 {
-		return o, &InputError{fmt.Sprintf("--budget %v: give a time that is not negative, such as 10m", o.Budget)}
-	}
-	if o.Shard != (Shard{}) {
-		if err := checkShard(o.Shard); err != nil {
-			return o, &InputError{"--shard " + err.Error()}
-		}
-	}
-	if o.Jobs > maxJobs {
-		return o, &InputError{fmt.Sprintf("--jobs %d: each job has a Postgres and a broker of its own; at most %d are started", o.Jobs, maxJobs)}
-	}
-	byURL := isURL(o.Postgres) || isURL(o.Broker)
-	if o.Jobs == 0 {
-		o.Jobs, o.adaptive = min(2*runtime.NumCPU(), 8), !byURL
-		if byURL {
-			o.Jobs = 1
-		}
-	}
-	if byURL && o.Jobs > 1 {
-		return o, &InputError{fmt.Sprintf("--jobs %d needs as many servers: with --postgres or --broker by URL there is one job", o.Jobs)}
-	}
-	if o.Orders == 0 {
-		o.Orders = 3
-	}
-	if o.Chain == 0 {
-		o.Chain = chainLength
-	}
-	if o.Out == "" {
-		o.Out = DefaultOut
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Orders, o.Chain = cmp.Or(o.Orders, defaultOrders), cmp.Or(o.Chain, defaultChain)
+	o.Out, o.Log = cmp.Or(o.Out, DefaultOut), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	for _, k := range o.Faults {
 		if err := k.Validate(); err != nil {
-			return o, &InputError{err.Error()}
+			return o, sweep.Invalid("%v", err)
 		}
 	}
 	return o, nil
 }
 
-// InputError says that what was asked for makes no sense as it stands.
-type InputError struct{ What string }
+// forSession returns the options that choose the servers.
+func (o Options) forSession() session.Options {
+	return session.Options{
+		Jobs: o.Jobs, Adaptive: o.adaptive, Broker: o.Broker, Registry: o.Registry, Pull: o.Pull,
+		Stack: stack.Options{Postgres: o.Postgres, PostgresBin: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
+	}
+}
 
-func (e *InputError) Error() string { return e.What }
+// forRun returns the options that concern one run.
+func (o Options) forRun() sweep.Options {
+	return sweep.Options{
+		Orders: o.Orders, Faults: o.Faults, Points: o.Points, Depth: o.Depth, Budget: o.Budget, ProveOverdue: o.ProveOverdue,
+		Chain: o.Chain, Shard: o.Shard, Explore: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
+		StopAtFirst: o.StopAtFirst, Replays: o.Replays, Out: o.Out, KeepLogs: o.KeepLogs, Progress: o.Progress, Log: o.Log,
+	}
+}

@@ -34,8 +34,8 @@ faults:
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.Violated(v.Judgement), c.want) {
-				t.Errorf("%s, violated: %v, want %v: %s", v.Judgement.Verdict, triage.Violated(v.Judgement), c.want, toldOf(v))
+			if v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), c.want) {
+				t.Errorf("%s, violated: %v, want %v: %s", v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), c.want, toldOf(v))
 			}
 		})
 	}

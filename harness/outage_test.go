@@ -97,7 +97,7 @@ func TestAnOutageSpendsTheTries(t *testing.T) {
 				sc := parse(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
 					"faults: [{at: relay.0/broker \"publish\" #1 before, do: cut"+away+"}]\n")
 				v := attempt(t, s, target, sc, 1)[0]
-				if !v.Fired() || v.Judgement.Verdict != want {
+				if !v.AllFired() || v.Judgement.Verdict != want {
 					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, toldOf(v))
 				}
 			}
@@ -114,12 +114,12 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := prepared(t, borrow(t), variation(t, name))
-			r.options.Orders = 1
-			if err := r.record(t.Context()); err != nil {
+			r.Options.Orders = 1
+			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			visited := 0
-			for _, cell := range plan.Outage(r.recordings[0], plan.Options{}) {
+			for _, cell := range plan.Outage(r.Recorder.Recordings[0], plan.Options{}) {
 				if cell.Fault.At.Link.Role != targets.RoleConsumer || cell.Fault.At.Moment != faults.Before {
 					continue
 				}
@@ -129,7 +129,7 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 					want = properties.Pass
 				}
 				v, err := r.try(t.Context(), 0, cell.Scenario)
-				if err != nil || !v.Fired() || v.Judgement.Verdict != want {
+				if err != nil || !v.AllFired() || v.Judgement.Verdict != want {
 					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, toldOf(v))
 				}
 			}
@@ -174,11 +174,11 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 			schema(leaseSchema)(&target)
 			target.Drain.Seconds = 0.5
 			r := prepared(t, borrow(t), target)
-			r.options.Orders = 1
-			if err := r.recordFirst(t.Context(), 1); err != nil {
+			r.Options.Orders = 1
+			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := slices.DeleteFunc(plan.Outage(r.recordings[0], plan.Options{}), func(c plan.Cell) bool {
+			cells := slices.DeleteFunc(plan.Outage(r.Recorder.Recordings[0], plan.Options{}), func(c plan.Cell) bool {
 				return c.Fault.At.Link.Role != targets.RoleRelay || c.Fault.At.Moment == faults.Before && len(c.Scenario.Faults) == 1
 			})
 			if len(cells) != 2 {

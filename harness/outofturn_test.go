@@ -96,15 +96,15 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 	for target, want := range map[string]properties.Verdict{"consumer-acknowledges-all-before": properties.Fail, "consumer-acknowledges-each": properties.Pass} {
 		t.Run(target, func(t *testing.T) {
 			r := prepared(t, borrow(t), variation(t, target))
-			r.options.Orders = 3
-			if err := r.record(t.Context()); err != nil {
+			r.Options.Orders = 3
+			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if !r.earned {
-				t.Fatalf("the fault-free runs are not earned: %v", r.findings.Result("").Why)
+			if !r.Recorder.AllPassed {
+				t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
 			}
 			var cells []plan.Cell
-			for _, rec := range r.recordings[1:] {
+			for _, rec := range r.Recorder.Recordings[1:] {
 				cells = append(cells, plan.Slowly(rec, plan.Options{})...)
 			}
 			// Which message a cell keeps back is the schedule's choice, and nothing is lost
@@ -117,7 +117,7 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.Struck(), triage.Violated(v.Judgement), v.Reasons())
+					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.FiredCount(), triage.ViolatedProperties(v.Judgement), v.UnknownReasons())
 					worst = worst.Worse(v.Judgement.Verdict)
 				}
 				if worst == want {

@@ -57,7 +57,7 @@ func testParked(t *testing.T, s *Session) {
 		target.Broker = targets.Broker{Kind: "kafka", Topics: []string{"orders"}}
 		target.Consumer.Names, target.Drain.Seconds = []string{"kitchen"}, 0.1
 		v := attempt(t, s, target, parse(t, oneOrder), 1)[0]
-		if v.Judgement.Verdict != want || slices.Contains(triage.Violated(v.Judgement), properties.AppliedOnce) != (want == properties.Fail) {
+		if v.Judgement.Verdict != want || slices.Contains(triage.ViolatedProperties(v.Judgement), properties.AppliedOnce) != (want == properties.Fail) {
 			t.Errorf("%s: %s, want %s: %s", name, v.Judgement.Verdict, want, toldOf(v))
 		}
 	}

@@ -62,16 +62,3 @@ func TestRelaysMayHaveAPartOfTheEventsEach(t *testing.T) {
 		})
 	}
 }
-
-// A scenario cannot leave out a relay that has events of its own.
-func TestAScenarioHasAllRelaysThatHaveAPart(t *testing.T) {
-	target := withRelays(reference(t), 2)
-	target.Limits.Partitioned = true
-	for replicas, want := range []bool{true, false, true} {
-		sc := parse(t, oneOrder)
-		sc.Replicas = replicas
-		if err := fits(sc, target); (err == nil) != want {
-			t.Errorf("with replicas: %d: %v", replicas, err)
-		}
-	}
-}

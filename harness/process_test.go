@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -16,7 +17,7 @@ import (
 )
 
 // passes executes a scenario once, which has to pass.
-func passes(t *testing.T, s *Session, target targets.Target, text string) triage.Visit {
+func passes(t *testing.T, s *Session, target targets.Target, text string) triage.Trial {
 	t.Helper()
 	v := attempt(t, s, target, parse(t, text), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
@@ -68,10 +69,10 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	if err != nil || !strings.Contains(string(log), "the database is postgres://") {
 		t.Errorf("the relay's log is %q: %v", log, err)
 	}
-	if _, password := s.stacks[0].Postgres.Credentials(); strings.Contains(string(log), password) {
+	if _, password := s.servers.Stacks[0].Postgres.Credentials(); strings.Contains(string(log), password) {
 		t.Error("its log has the password")
 	}
-	left, err := filepath.Glob(filepath.Join(s.dir, "files-*", "*"))
+	left, err := filepath.Glob(filepath.Join(s.servers.Dir, "files-*", "*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("left behind: %q, %v", left, err)
 	}
@@ -113,12 +114,12 @@ func TestAnAppThatDoesNotMakeTheSchema(t *testing.T) {
 	target := variation(t, "app-makes-its-schema").WithDefaults()
 	target.SchemaSQL, target.Schema = nil, targets.Schema{ByApp: true}
 	target.App.Ready, target.App.ReadyWithin = targets.Ready{Log: "no such line"}, 1
-	_, err := s.jobs(t.Context(), target)
+	_, err := newRun(t, s, Options{}, target)
 	blames(t, err, "app.0, to make the schema, was not ready within 1s", `"no such line"`, "app.ready-within", "the tables are there")
 
 	target.App.Ready, target.App.ReadyWithin = targets.Ready{Port: true}, 0
 	target.App.Env = map[string]string{targets.EnvPostgresURL: "{{.Postgres.URL}}&no_such_setting=1"}
-	_, err = s.jobs(t.Context(), target)
+	_, err = newRun(t, s, Options{}, target)
 	blames(t, err, "app.0, to make the schema, exited with status 1 before it was ready", "the harness waited for its port", "no_such_setting")
 }
 
@@ -127,15 +128,15 @@ func TestMigrationCommand(t *testing.T) {
 	target := variation(t, "app-makes-its-schema")
 	target.SchemaSQL = []string{"CREATE TABLE before (id int)"}
 	target.Committed = startedTwice + ` AND (SELECT count(*) FROM before) = 0`
-	target.Schema.Run = []string{s.exe}
+	target.Schema.Run = []string{s.servers.Options.Exe}
 	target.Schema.Env = map[string]string{
 		roles.Variable: roles.Target(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
 	}
 	passes(t, s, target, oneOrder)
 
 	target.Schema.Run = []string{"sh", "-c", `echo "at {{.Postgres.URL}}"; echo no such column >&2; exit 4`}
-	_, err := s.jobs(t.Context(), target.WithDefaults())
-	_, password := s.stacks[0].Postgres.Credentials()
+	_, err := newRun(t, s, Options{}, target.WithDefaults())
+	_, password := s.servers.Stacks[0].Postgres.Credentials()
 	blames(t, err, "schema.run (sh -c ", "exited with status 4", "no such column", "at postgres://")
 	if err != nil && strings.Contains(err.Error(), password) {
 		t.Errorf("it tells the password: %v", err)
@@ -160,7 +161,7 @@ func TestBuildIsDoneOnce(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(target.Dir, "made")); err != nil || string(text) != "built\n" {
 		t.Errorf("made %q: %v", text, err)
 	}
-	if len(phases) == 0 || phases[0] != phaseBuild {
+	if len(phases) == 0 || phases[0] != sweep.PhaseBuild {
 		t.Errorf("the phases were %q", phases)
 	}
 	target.Build = []targets.Command{{Run: []string{"sh", "-c", "echo no such symbol; exit 2"}}}

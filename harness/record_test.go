@@ -13,8 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/internal/proc"
-	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -29,34 +28,16 @@ func openLogged(t *testing.T) *Session {
 // openWith is a session of one stack whose Postgres has the settings.
 func openWith(t *testing.T, settings map[string]string) *Session {
 	t.Helper()
-	exe, err := os.Executable()
+	// The context of the test ends before its cleanups run.
+	s, err := begin(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLog, o.Stack.PostgresSettings = 64<<20, settings })
 	if err != nil {
 		t.Fatal(err)
 	}
-	options, err := Options{Jobs: 1}.withDefaults()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &Session{options: options, exe: exe, dir: t.TempDir()}
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	argv, env := s.self(roles.Guard)
-	// The context of the test ends before its cleanups run.
-	ctx := context.Background()
-	if s.guard, err = proc.StartGuard(ctx, argv[0], env); err != nil {
-		t.Fatal(err)
-	}
-	st, err := stack.Start(ctx, stack.Options{
-		Guard: s.guard, Role: s.self, MaxLog: 64 << 20,
-		PostgresSettings: settings,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.stacks = []*stack.Stack{st}
 	return s
 }
 
@@ -76,7 +57,7 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 		{"cut", faulted(twoOrders, at(`consumer.0/postgres "insert effects" #1 before`, "cut"))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			postgres := s.stacks[0].Postgres
+			postgres := s.servers.Stacks[0].Postgres
 			from := mark(t, postgres, c.name+", begin")
 			v := attempt(t, s, reference(t), parse(t, c.scenario), 1)[0]
 			if v.Judgement.Verdict != properties.Pass {

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,16 +12,15 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Regressions is the folder, below the package under test, whose scenario files
-// [Test] replays.
+// Regressions is the folder whose scenario files [Test] replays. It is relative to the package under test.
 const Regressions = "testdata/outboxtest"
 
-// scenarioFiles lists the scenario files of a folder by name; none when there is
-// no such folder.
+// scenarioFiles lists the scenario files in a folder, sorted by name. A missing folder has none.
 func scenarioFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -40,17 +38,17 @@ func scenarioFiles(dir string) ([]string, error) {
 	return files, nil
 }
 
-// regress replays a scenario file, and returns what is wrong: the violations with
-// their evidence, or why the file shows nothing any more. An error says that it
-// could not be replayed, with the mend where the file needs one.
-func (s *Session) regress(ctx context.Context, target targets.Target, path string, o Options) (wrong []string, err error) {
+// replayFile replays a scenario file. If it does not pass, the returned lines have the violations
+// with their evidence, or the reason why the file no longer tests anything. An error means that
+// the file could not be replayed.
+func (s *Session) replayFile(ctx context.Context, target targets.Target, path string, o Options) (failure []string, err error) {
 	sc, err := scenario.Load(path)
 	if err != nil {
 		return nil, err
 	}
-	if !isFor(sc, target) {
-		return nil, &InputError{fmt.Sprintf("%s is for the target %s, and this test is of %s: leave its line target out, or move the file to the package that tests %[2]s",
-			path, sc.Target, named(target))}
+	if !isForTarget(sc, target) {
+		return nil, sweep.Invalid("%s is for the target %s, and this test is of %s: leave its line target out, or move the file to the package that tests %[2]s",
+			path, sc.Target, sweep.TargetName(target))
 	}
 	replayed, err := s.Replay(ctx, target, sc, max(1, o.Replays), o)
 	if err != nil {
@@ -59,25 +57,22 @@ func (s *Session) regress(ctx context.Context, target targets.Target, path strin
 	if replayed.Judgement.Verdict == properties.Pass {
 		return nil, nil
 	}
-	wrong = append(wrong, fmt.Sprintf("%s fails: %d of %d", path, replayed.Failed, replayed.Runs))
+	failure = append(failure, fmt.Sprintf("%s fails: %d of %d", path, replayed.Failed, replayed.Runs))
 	if replayed.Judgement.Verdict == properties.UnknownResult {
-		wrong[0] = path + " shows nothing: if the outbox has changed and its points are no more, give it others or delete it"
+		failure[0] = path + " shows nothing: if the outbox has changed and the points of the file no longer exist, give it other points or delete it"
 	}
-	return append(wrong, report.Judgement(replayed.Judgement, replayed.History, false)...), nil
+	return append(failure, report.Judgement(replayed.Judgement, replayed.History, false)...), nil
 }
 
-// isFor reports whether a scenario names the target, or none.
-func isFor(sc scenario.Scenario, target targets.Target) bool {
+// isForTarget reports whether a scenario names the target, or names no target at all.
+func isForTarget(sc scenario.Scenario, target targets.Target) bool {
 	if slices.Contains([]string{"", target.Ref, target.Name}, sc.Target) {
 		return true
 	}
 	if !strings.ContainsAny(target.Ref, `./\`) {
 		return false
 	}
-	mine, err := filepath.Abs(target.Ref)
-	its, failed := filepath.Abs(sc.Target)
-	return err == nil && failed == nil && mine == its
+	targetPath, targetErr := filepath.Abs(target.Ref)
+	namedPath, namedErr := filepath.Abs(sc.Target)
+	return targetErr == nil && namedErr == nil && targetPath == namedPath
 }
-
-// named is what a scenario file calls the target.
-func named(target targets.Target) string { return cmp.Or(target.Ref, target.Name) }

@@ -52,7 +52,7 @@ func TestAFileIsForItsTarget(t *testing.T) {
 		{dir + "/sub/../outbox.yaml", target("mine", manifest), true},
 		{dir + "/sub/outbox.yaml", target("mine", manifest), false},
 	} {
-		if got := isFor(scenario.Scenario{Target: c.names}, c.target); got != c.fits {
+		if got := isForTarget(scenario.Scenario{Target: c.names}, c.target); got != c.fits {
 			t.Errorf("a file for %q fits %s (%s): %t", c.names, c.target.Name, c.target.Ref, got)
 		}
 	}
@@ -73,22 +73,22 @@ func TestFilesAreReplayed(t *testing.T) {
 	lost := file(faulted(oneOrder, at(`app.0/postgres "commit" #1 unanswered`, "kill")))
 	o := Options{Out: t.TempDir()}
 
-	wrong, err := s.regress(t.Context(), reference(t), lost, o)
+	wrong, err := s.replayFile(t.Context(), reference(t), lost, o)
 	if err != nil || len(wrong) > 0 {
 		t.Errorf("the reference: %v, %v", wrong, err)
 	}
-	wrong, err = s.regress(t.Context(), find(t, "save-then-send").Target, lost, o)
+	wrong, err = s.replayFile(t.Context(), find(t, "save-then-send").Target, lost, o)
 	told := strings.Join(wrong, "\n")
 	if err != nil || !strings.Contains(told, "found.yaml fails: 1 of 1") || !strings.Contains(told, "o1 was committed and its event never reached") ||
 		!strings.Contains(told, `app.0/postgres "commit" #1`) {
 		t.Errorf("the mutant: %v\n%s", err, told)
 	}
 	gone := file(faulted(oneOrder, at(`app.0/postgres "insert gone" #1 before`, "kill")))
-	wrong, err = s.regress(t.Context(), reference(t), gone, o)
+	wrong, err = s.replayFile(t.Context(), reference(t), gone, o)
 	if err != nil || len(wrong) == 0 || !strings.Contains(wrong[0], "shows nothing: if the outbox has changed") {
 		t.Errorf("a point that is no more: %v, %v", wrong, err)
 	}
-	_, err = s.regress(t.Context(), reference(t), file("target: another\n"+oneOrder), o)
+	_, err = s.replayFile(t.Context(), reference(t), file("target: another\n"+oneOrder), o)
 	if err == nil || !strings.Contains(err.Error(), "is for the target another, and this test is of polling: leave its line target out") {
 		t.Errorf("another's file: %v", err)
 	}

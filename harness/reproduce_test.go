@@ -49,15 +49,15 @@ func TestConvictionsReplay(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.learn(calm)
+			r.Baselines.Learn(calm)
 			for i := range replays(t, 2) {
 				again, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Contains(triage.Violated(again.Judgement), b.Expected) {
+				if !slices.Contains(triage.ViolatedProperties(again.Judgement), b.Expected) {
 					t.Errorf("replay %d of %s: %s, which violates %v, want %s:\n%s", i+1, v.Fault,
-						again.Judgement.Verdict, triage.Violated(again.Judgement), b.Expected, toldOf(again))
+						again.Judgement.Verdict, triage.ViolatedProperties(again.Judgement), b.Expected, toldOf(again))
 				}
 			}
 		})

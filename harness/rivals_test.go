@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -61,7 +62,7 @@ func TestTheFirstOrdersOverlap(t *testing.T) {
 				`WITH c AS (UPDATE counter SET n = n + 1 RETURNING n)
 					INSERT INTO outbox (event_id, payload) SELECT 'e-' || n, json_build_object('order', '{{.Order}}') FROM c`)
 			r := prepared(t, s, target)
-			runs := plan.Runs(r.shape())
+			runs := plan.Runs(sweep.Shape(r.Target, r.Options.Orders))
 			v, err := r.tryAgain(t.Context(), 0, runs[slices.IndexFunc(runs, func(run plan.Run) bool { return run.Name == plan.RunFirsts })].Scenario)
 			if err != nil || v.Judgement.Verdict != want {
 				t.Errorf("%s, want %s: %v\n%s", v.Judgement.Verdict, want, err, toldOf(v))
@@ -138,7 +139,7 @@ func TestAHoldLastsThroughAPause(t *testing.T) {
 faults: [{at: 'app.0/postgres "commit" #1 before', do: hold, until: 'app.1/postgres "commit" #1 after'}]
 `)
 	v := attempt(t, borrow(t), find(t, "polling").Target, sc, 1)[0]
-	if v.Judgement.Verdict != properties.Pass || !v.Fired() {
+	if v.Judgement.Verdict != properties.Pass || !v.AllFired() {
 		t.Errorf("%s, want pass: %s", v.Judgement.Verdict, toldOf(v))
 	}
 }

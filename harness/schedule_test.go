@@ -13,36 +13,33 @@ import (
 func TestAnExchangeByChanceIsNotApplicable(t *testing.T) {
 	s := borrow(t)
 	r := prepared(t, s, reference(t))
-	r.options.Orders = 1
-	if err := r.record(t.Context()); err != nil {
+	r.Options.Orders = 1
+	if err := r.Recorder.RecordAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	var cells []plan.Cell
 	for _, point := range []string{`relay.0/broker "publish" #9 before`, `relay.0/broker "publish" #1 before`} {
-		c := cellAt(t, plan.RunStepwise, point, faults.Fault{Do: faults.Cut})
-		c.Scenario = r.recordings[0].Run.Scenario
+		c := plan.Cell{Run: plan.RunStepwise, Fault: parse(t, faulted(oneOrder, at(point, "cut"))).Faults[0]}
+		c.Scenario = r.Recorder.Recordings[0].Run.Scenario
 		c.Scenario.Faults = []faults.Fault{c.Fault}
 		cells = append(cells, c)
 	}
 	for i, want := range []bool{true, false} {
-		if got, err := r.byChance(t.Context(), 0, cells[i]); err != nil || got != want {
+		if got, err := r.Recorder.DependsOnTiming(t.Context(), r.Worker(0), cells[i]); err != nil || got != want {
 			t.Errorf("%s: %v, %v", cells[i], got, err)
 		}
 	}
-	r.coverage = newCoverage()
-	r.coverage.plan(cells[0])
-	w := r.newWalk(nil, &seconds{})
-	if _, err := w.alone(t.Context(), 0, cells[0]); err != nil {
+	if err := r.Visit(t.Context(), "sweep", cells[:1]); err != nil {
 		t.Fatal(err)
 	}
-	row := r.coverage.matrix("")[0]
+	row := r.Result().Matrix[0]
 	if got := row.Cells[0]; got.Status != report.NotApplicable || got.Reason != plan.ReasonSchedule {
 		t.Errorf("the cell is %s: %s", got.Status, got.Reason)
 	}
 	if report.ReasonSchedule != plan.ReasonSchedule {
 		t.Error("a joined result says it in other words")
 	}
-	if told := r.findings.Result("").Why; len(told) > 0 {
+	if told := r.Findings.Result("").Why; len(told) > 0 {
 		t.Errorf("the verdict is unknown: %v", told)
 	}
 }

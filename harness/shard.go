@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// Shard is a part of the cells: the Index-th, from 1, of Of parts.
+// Shard is one of Of parts of the cells. Index counts from 1.
 type Shard = report.Shard
 
-// ParseShard reads I/N, as [Shard.String] writes it: a leading zero or a sign is
-// refused, so that one shard has one name.
+// ParseShard reads I/N, as [Shard.String] writes it. It refuses a leading zero or a sign, so that
+// each shard has only one name.
 func ParseShard(text string) (Shard, error) {
 	first, second, ok := strings.Cut(text, "/")
 	index, err := strconv.Atoi(first)
@@ -35,7 +35,7 @@ func checkShard(s Shard) error {
 		return fmt.Errorf("%s is no shard: a run is split into at most %d", s, report.MaxShards)
 	}
 	if s.Of < 1 || s.Index < 1 || s.Index > s.Of {
-		return fmt.Errorf("%s is no shard: of %d shards the first is 1/%d and the last %d/%d", s, max(1, s.Of), max(1, s.Of), max(1, s.Of), max(1, s.Of))
+		return fmt.Errorf("%s is no shard: of %d shards the first is 1/%[2]d and the last %[2]d/%[2]d", s, max(1, s.Of))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -51,7 +52,7 @@ func TestRandomScenariosAreShrunk(t *testing.T) {
 	}
 	judgedAgain(t, v, mutant.Expected)
 	for i, again := range attempt(t, s, mutant.Target, small, replays(t, 3)) {
-		if !slices.Contains(triage.Violated(again.Judgement), mutant.Expected) {
+		if !slices.Contains(triage.ViolatedProperties(again.Judgement), mutant.Expected) {
 			t.Errorf("replay %d: %s", i+1, toldOf(again))
 		}
 	}
@@ -66,7 +67,7 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	if len(violations(r)) != 1 {
@@ -81,19 +82,19 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 	if !reflect.DeepEqual(small, want) || x.Order != "o3" {
 		t.Errorf("%s of %+v, want %+v", x.Order, small, want)
 	}
-	if x.Reproduced.Failed != x.Reproduced.Runs || !r.findings.Convicted(v.Scenario) {
+	if x.Reproduced.Failed != x.Reproduced.Runs || !r.Findings.AlreadyFailsAt(v.Scenario) {
 		t.Errorf("the finding is %+v with %+v", x, x.Reproduced)
 	}
 }
 
 // neverByItself runs one relay where nothing is held: on a busy machine the race of two comes ten times in a row.
-type neverByItself struct{ executor }
+type neverByItself struct{ sweep.Job }
 
-func (j neverByItself) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+func (j neverByItself) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	if len(s.Faults) == 0 {
 		s.Replicas = 1
 	}
-	return j.executor.Run(ctx, s, b, m)
+	return j.Job.Execute(ctx, s, b, m)
 }
 
 // A race that was seen once comes back every time, by holds that are saved.
@@ -123,8 +124,8 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	if !triage.Violates(v.Judgement, "no-lost-event") {
 		t.Fatalf("the race loses nothing: %s", toldOf(v))
 	}
-	v.Scenario, r.jobs[0] = race, neverByItself{r.jobs[0]}
-	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
+	v.Scenario, r.Pool.Jobs[0] = race, neverByItself{r.Pool.Jobs[0]}
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	x := violations(r)[0]
@@ -140,11 +141,11 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	judgedAgain(t, x, "no-lost-event")
 	// Which relay starts first is nobody's choice, and the holds let either do so.
 	for i, again := range attempt(t, s, target, small, replays(t, 5)) {
-		if !slices.Contains(triage.Violated(again.Judgement), "no-lost-event") {
+		if !slices.Contains(triage.ViolatedProperties(again.Judgement), "no-lost-event") {
 			t.Errorf("replay %d is %s: %s", i+1, again.Judgement.Verdict, toldOf(again))
 		}
 	}
-	if left, err := filepath.Glob(filepath.Join(r.options.Out, "failures", "*.yaml")); err != nil || len(left) != 1 {
+	if left, err := filepath.Glob(filepath.Join(r.Options.Out, "failures", "*.yaml")); err != nil || len(left) != 1 {
 		t.Errorf("%v was left, %v", left, err)
 	}
 }

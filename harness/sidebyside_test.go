@@ -7,14 +7,15 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/stack"
 )
 
 // divided is a session of so many jobs whose servers were not started.
 func divided(t *testing.T, jobs int) *Session {
-	s := &Session{dir: t.TempDir(), builds: newBuilds()}
+	s := &Session{&session.Session{Dir: t.TempDir()}}
 	for range jobs {
-		s.stacks = append(s.stacks, &stack.Stack{})
+		s.servers.Stacks = append(s.servers.Stacks, &stack.Stack{})
 	}
 	return s
 }
@@ -32,14 +33,14 @@ func TestPartsHaveAllJobsAmongThem(t *testing.T) {
 		{4, 0, nil},
 	} {
 		s := divided(t, c.jobs)
-		all := slices.Clone(s.stacks)
+		all := slices.Clone(s.servers.Stacks)
 		var mu sync.Mutex
 		shares := map[*Session][]*stack.Stack{}
 		done := make([]int, c.things)
 		err := s.SideBySide(t.Context(), c.things, func(_ context.Context, part *Session, i int) error {
 			mu.Lock()
 			defer mu.Unlock()
-			shares[part] = slices.Clone(part.stacks)
+			shares[part] = slices.Clone(part.servers.Stacks)
 			done[i]++
 			return part.Close()
 		})
@@ -49,26 +50,26 @@ func TestPartsHaveAllJobsAmongThem(t *testing.T) {
 		if slices.ContainsFunc(done, func(n int) bool { return n != 1 }) {
 			t.Errorf("%d jobs: each thing is done once, got %v", c.jobs, done)
 		}
-		parts, err := s.parts(len(c.shares))
+		parts, err := s.servers.Split(c.things)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var lent []*stack.Stack
 		for i, part := range parts {
-			if len(part.stacks) != c.shares[i] {
-				t.Errorf("%d jobs for %d things: part %d has %d, want %d", c.jobs, c.things, i, len(part.stacks), c.shares[i])
+			if len(part.Stacks) != c.shares[i] {
+				t.Errorf("%d jobs for %d things: part %d has %d, want %d", c.jobs, c.things, i, len(part.Stacks), c.shares[i])
 			}
-			lent = append(lent, part.stacks...)
+			lent = append(lent, part.Stacks...)
 		}
 		if c.things > 0 && !slices.Equal(lent, all) {
 			t.Errorf("%d jobs for %d things: the parts have %d of the jobs", c.jobs, c.things, len(lent))
 		}
-		if !slices.Equal(s.stacks, all) {
+		if !slices.Equal(s.servers.Stacks, all) {
 			t.Error("a part that was closed took its servers along")
 		}
 		for part, stacks := range shares {
-			if len(stacks) == 0 || part.dir == s.dir {
-				t.Errorf("a part has %d jobs and the folder %s", len(stacks), part.dir)
+			if len(stacks) == 0 || part.servers.Dir == s.servers.Dir {
+				t.Errorf("a part has %d jobs and the folder %s", len(stacks), part.servers.Dir)
 			}
 		}
 	}

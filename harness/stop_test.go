@@ -12,7 +12,7 @@ import (
 // that ends it, and says of the other that it was not, and what does it.
 func TestWhatEndsTheRunIsShrunkAndTheOtherSaysThatItIsNot(t *testing.T) {
 	r := prepared(t, borrow(t), find(t, "save-then-send").Target)
-	r.options.StopAtFirst = true
+	r.Options.StopAtFirst = true
 	v, err := r.try(t.Context(), 0, parse(t, faulted(threeOrders, at(`app.0/postgres "commit" #3 unanswered`, "kill"))))
 	if err != nil {
 		t.Fatal(err)
@@ -25,13 +25,13 @@ func TestWhatEndsTheRunIsShrunkAndTheOtherSaysThatItIsNot(t *testing.T) {
 			break
 		}
 	}
-	if err := r.inquire(0).Take(t.Context(), v, "stepwise"); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	if !r.stopped() {
+	if !r.Stopped() {
 		t.Error("the run goes on")
 	}
-	for _, p := range r.result(0).Properties {
+	for _, p := range r.Result().Properties {
 		for _, x := range p.Violations {
 			told := strings.Join(strings.Fields(strings.Join(report.Details(x), " ")), " ")
 			says := strings.Contains(told, report.ReasonStopped+"; run it again without --stop-at-first to have it shrunk")

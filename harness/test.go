@@ -11,13 +11,15 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Test replays the scenario files in the package's folder [Regressions], sweeps a
-// target, and fails the test for every violation, with its evidence and the file
-// that replays it. An unknown verdict fails the test too: something that was
-// planned was not exercised. A file is replayed Options.Replays times, at least
-// once, in a subtest of its name if t is a *testing.T; failures that were found
-// once are kept there. The package needs a TestMain, because the harness starts
-// the test binary again for its own roles and for the target's Go functions:
+// Test replays the scenario files in the package's folder [Regressions], and then sweeps a target.
+// Every violation fails the test, with its evidence and the file that replays it. An unknown verdict
+// also fails the test, because something that was planned was not exercised.
+//
+// Keep the scenario files of earlier failures in that folder. Each is replayed Options.Replays times,
+// at least once. If t is a *testing.T, each file gets a subtest.
+//
+// The package needs a TestMain, because the harness starts the test binary again for its own roles
+// and for the target's Go functions:
 //
 //	func TestMain(m *testing.M) { harness.Main(m, target()) }
 func Test(t testing.TB, target targets.Target, o Options) {
@@ -42,11 +44,11 @@ func Test(t testing.TB, target targets.Target, o Options) {
 	for _, file := range files {
 		replay := func(t testing.TB) {
 			t.Helper()
-			wrong, err := s.regress(t.Context(), target, file, o)
+			failure, err := s.replayFile(t.Context(), target, file, o)
 			if err != nil {
 				t.Errorf("outboxtest: %v", err)
-			} else if len(wrong) > 0 {
-				t.Error(strings.Join(wrong, "\n"))
+			} else if len(failure) > 0 {
+				t.Error(strings.Join(failure, "\n"))
 			}
 		}
 		if parent, ok := t.(*testing.T); ok {

@@ -18,16 +18,16 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// session is one connection for all requests. Each statement has it for itself, in the order
+// sharedConn is one connection for all requests. Each statement has it for itself, in the order
 // in which they come, and a transaction has not.
-type session struct {
+type sharedConn struct {
 	mu    sync.Mutex
 	queue []chan struct{}
 	busy  bool
 	conn  *pgx.Conn
 }
 
-func (s *session) exec(ctx context.Context, query string, args ...any) error {
+func (s *sharedConn) exec(ctx context.Context, query string, args ...any) error {
 	s.turn()
 	defer s.next()
 	_, err := s.conn.Exec(ctx, query, args...)
@@ -39,7 +39,7 @@ func (s *session) exec(ctx context.Context, query string, args ...any) error {
 	return err
 }
 
-func (s *session) turn() {
+func (s *sharedConn) turn() {
 	s.mu.Lock()
 	if !s.busy {
 		s.busy = true
@@ -52,7 +52,7 @@ func (s *session) turn() {
 	<-turn
 }
 
-func (s *session) next() {
+func (s *sharedConn) next() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.busy = len(s.queue) > 0; s.busy {
@@ -68,7 +68,7 @@ func shareConnection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s := &session{conn: conn}
+	s := &sharedConn{conn: conn}
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		event := parts.NewEvent(req.Order, req.Customer)
 		end := "commit"

@@ -6,11 +6,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -21,26 +21,26 @@ var errServer = errors.New("make the trial's stream: nats: timeout")
 
 // troubled is a job some of whose trials cannot be carried out.
 type troubled struct {
-	executor
+	sweep.Job
 	// hit decides which; n counts the trials that it was asked of.
 	hit  func(s scenario.Scenario, n int) bool
 	n    int
 	hits int
 }
 
-func (j *troubled) Run(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Manner) (trial.Outcome, error) {
+func (j *troubled) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	j.n++
 	if j.hit(s, j.n) {
 		j.hits++
 		return trial.Outcome{}, errServer
 	}
-	return j.executor.Run(ctx, s, b, m)
+	return j.Job.Execute(ctx, s, b, m)
 }
 
 // trouble lets a run's only job have trouble.
 func trouble(r *run, hit func(s scenario.Scenario, n int) bool) *troubled {
-	j := &troubled{executor: r.jobs[0], hit: hit}
-	r.jobs = []executor{j}
+	j := &troubled{Job: r.Pool.Jobs[0], hit: hit}
+	r.Pool.Jobs = []sweep.Job{j}
 	return j
 }
 
@@ -48,8 +48,7 @@ func trouble(r *run, hit func(s scenario.Scenario, n int) bool) *troubled {
 func killsOfPublish(t *testing.T, target targets.Target) *run {
 	t.Helper()
 	r := prepared(t, borrow(t), target)
-	r.begin = time.Now()
-	r.options.Orders, r.options.Faults, r.options.Points, r.options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, DepthSingle
+	r.Options.Orders, r.Options.Faults, r.Options.Points, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, DepthSingle
 	return r
 }
 
@@ -64,13 +63,13 @@ func TestTroubleInATrialIsTheTrialsOwn(t *testing.T) {
 		hits    int
 	}{
 		{"once", 1, properties.Pass, 1},
-		{"as often as it is tried", tries, properties.UnknownResult, tries},
-		{"always", 1000, properties.UnknownResult, tries},
+		{"as often as it is tried", sweep.MaxTries, properties.UnknownResult, sweep.MaxTries},
+		{"always", 1000, properties.UnknownResult, sweep.MaxTries},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := killsOfPublish(t, reference(t))
 			n, undecided := 0, 0
-			r.options.Progress = func(p Progress) { undecided = p.Undecided }
+			r.Options.Progress = func(p Progress) { undecided = p.Undecided }
 			var hit scenario.Scenario // the first one with a fault
 			j := trouble(r, func(s scenario.Scenario, _ int) bool {
 				if len(hit.Faults) == 0 {
@@ -82,7 +81,7 @@ func TestTroubleInATrialIsTheTrialsOwn(t *testing.T) {
 				n++
 				return n <= c.times
 			})
-			result, err := r.whole(t.Context())
+			result, err := r.Execute(t.Context())
 			if err != nil {
 				t.Fatalf("the run ended: %v", err)
 			}
@@ -117,12 +116,12 @@ func TestAGoneEnvironmentEndsTheRun(t *testing.T) {
 		gone = gone || len(s.AllFaults()) > 0
 		return gone
 	})
-	result, err := r.whole(t.Context())
+	result, err := r.Execute(t.Context())
 	if !errors.Is(err, errServer) || !strings.Contains(err.Error(), "not even one without a fault") {
 		t.Errorf("it ended with %v", err)
 	}
-	if j.hits != tries+1 {
-		t.Errorf("it took %d trials to see, want %d", j.hits, tries+1)
+	if j.hits != sweep.MaxTries+1 {
+		t.Errorf("it took %d trials to see, want %d", j.hits, sweep.MaxTries+1)
 	}
 	if result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, "\n"), errServer.Error()) {
 		t.Errorf("the verdict is %s: %v", result.Verdict, result.Why)
@@ -150,7 +149,7 @@ func TestADeadBrokerEndsTheRun(t *testing.T) {
 		Progress: func(p Progress) {
 			if p.Phase == "sweep" && !killed {
 				killed = true
-				if err := s.stacks[0].Broker.Kill(); err != nil {
+				if err := s.servers.Stacks[0].Broker.Kill(); err != nil {
 					t.Error(err)
 				}
 			}
@@ -170,13 +169,13 @@ func TestADeadBrokerEndsTheRun(t *testing.T) {
 // A violation that was found before the end of the environment is told.
 func TestTroubleHidesNoViolation(t *testing.T) {
 	r := killsOfPublish(t, find(t, "mark-before-publish").Target)
-	r.options.Points, r.options.Replays = `relay.0/postgres "commit" #1`, 3
+	r.Options.Points, r.Options.Replays = `relay.0/postgres "commit" #1`, 3
 	violated := false
 	trouble(r, func(s scenario.Scenario, _ int) bool {
-		r.lock(func() { violated = violated || len(violations(r)) > 0 })
+		violated = violated || len(violations(r)) > 0
 		return violated
 	})
-	result, err := r.whole(t.Context())
+	result, err := r.Execute(t.Context())
 	if !errors.Is(err, errServer) {
 		t.Errorf("it ended with %v", err)
 	}
@@ -195,17 +194,16 @@ func TestTroubleHidesNoViolation(t *testing.T) {
 // A replay that could not be carried out says nothing about the violation.
 func TestTroubleInAReplayIsNotCounted(t *testing.T) {
 	r := killsOfPublish(t, find(t, "mark-before-publish").Target)
-	r.options.Points, r.options.Replays, r.options.StopAtFirst = `relay.0/postgres "commit" #1`, 3, true
+	r.Options.Points, r.Options.Replays, r.Options.StopAtFirst = `relay.0/postgres "commit" #1`, 3, true
 	replayed := 0
 	trouble(r, func(s scenario.Scenario, _ int) bool {
-		found := false
-		r.lock(func() { found = len(violations(r)) > 0 })
+		found := len(violations(r)) > 0
 		if found && len(s.AllFaults()) > 0 {
 			replayed++
 		}
-		return found && len(s.AllFaults()) > 0 && replayed <= tries
+		return found && len(s.AllFaults()) > 0 && replayed <= sweep.MaxTries
 	})
-	result, err := r.whole(t.Context())
+	result, err := r.Execute(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,9 +225,9 @@ func TestTroubleInAChain(t *testing.T) {
 // A random scenario with trouble leaves the run unknown.
 func TestTroubleIsNeverAPass(t *testing.T) {
 	r := killsOfPublish(t, reference(t))
-	r.options.SkipSweep, r.options.ExploreTrials, r.options.Seed = true, 2, 1
+	r.Options.SkipSweep, r.Options.ExploreTrials, r.Options.Seed = true, 2, 1
 	trouble(r, func(s scenario.Scenario, _ int) bool { return len(s.AllFaults()) > 0 })
-	result, err := r.whole(t.Context())
+	result, err := r.Execute(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

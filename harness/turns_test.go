@@ -32,9 +32,18 @@ func widen() error {
 	return bound.Set(strconv.Itoa(2 * n))
 }
 
+// needsServers skips a test that starts servers under -short.
+func needsServers(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
+}
+
 // takeTurn is t.Parallel for a test that starts processes.
 func takeTurn(t *testing.T) {
 	t.Helper()
+	needsServers(t)
 	t.Parallel()
 	turns.Lock()
 	defer turns.Unlock()

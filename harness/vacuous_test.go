@@ -69,11 +69,11 @@ var vacuous = []struct {
 
 // The addresses of a session's servers themselves.
 func directPostgres(s *Session) string {
-	user, password := s.stacks[0].Postgres.Credentials()
-	return fmt.Sprintf("postgres://%s:%s@%s/{{.Postgres.Database}}?sslmode=disable", user, password, s.stacks[0].Postgres.Addr())
+	user, password := s.servers.Stacks[0].Postgres.Credentials()
+	return fmt.Sprintf("postgres://%s:%s@%s/{{.Postgres.Database}}?sslmode=disable", user, password, s.servers.Stacks[0].Postgres.Addr())
 }
 
-func directBroker(s *Session) string { return s.stacks[0].Broker.URL() }
+func directBroker(s *Session) string { return s.servers.Stacks[0].Broker.URL() }
 
 func TestVacuousPassesAreUnknown(t *testing.T) {
 	t.Parallel()
@@ -95,7 +95,7 @@ func TestVacuousPassesAreUnknown(t *testing.T) {
 				t.Errorf("the verdict is %s, want unknown", v.Judgement.Verdict)
 			}
 			for _, word := range c.why {
-				if !strings.Contains(strings.Join(v.Reasons(), "\n"), word) {
+				if !strings.Contains(strings.Join(v.UnknownReasons(), "\n"), word) {
 					t.Errorf("nothing says %q", word)
 				}
 			}

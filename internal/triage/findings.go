@@ -9,50 +9,54 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// noFault is the point of a violation that took no fault.
+// noFault takes the place of the point in a violation that needs no fault.
 const noFault = "no fault"
 
-// Findings collects what the trials of a run showed. It can be used from several goroutines.
+// Findings collects what the trials of a run showed. It is safe for concurrent use.
 type Findings struct {
-	mu sync.Mutex
-	// undecided counts the trials that came to no verdict.
-	undecided int
-	order     []string // property names as they were first judged
+	mu            sync.Mutex
+	unknownTrials int
+	propertyNames []string // in the order in which they were first judged
+	list          []*finding
+	// firstConfirmed is the first finding of a claimed property that a replay reproduced.
+	firstConfirmed *finding
+	byKind         map[string]*report.Violation // by property and kind of point
+
+	// The keys of these maps are the names of properties.
 	claimed   map[string]bool
-	verdict   map[string]properties.Verdict
-	why       map[string]*Reasons
-	other     Reasons // for unknown, where they belong to no property
-	look      string  // the command for the first trial that is unknown and has one
-	wrong     *report.WrongStep
-	blame     string // of the first trial that blames somebody else than the target
-	caveat    string // of the first trial that has one
-	found     map[string]*report.Violation
-	list      []*finding
-	more      map[string][]beyond      // by property
-	seen      map[string][]report.Seen // by property
-	doubts    Reasons                  // of the trials without a verdict, and of the run
-	ends      *finding                 // the first one that a run ends at which stops at the first
+	verdicts  map[string]properties.Verdict
+	reasons   map[string]*Reasons
+	untriaged map[string][]untriagedViolation
+	sightings map[string][]report.Seen
+
+	generalReasons Reasons // reasons for unknown that belong to no property
+	allReasons     Reasons // reasons of every unknown trial, and of the run itself
+	debugCommand   string  // repeats the first unknown trial that fits on a command line
+	wrongStep      *report.WrongStep
+	blame          string // from the first trial that blames a party other than the target
+	caveat         string // from the first trial that has a caveat
 }
 
+// finding is a violation that gets a full triage.
 type finding struct {
-	property  string
-	kind      string   // of the point, without its occurrence
-	struck    []string // the roles that its faults strike
-	random    bool     // a random scenario showed it
-	cause     string   // the only fault of what is written down, if that is all it takes
-	base      string   // of the files that are written down; empty where they could not be
-	violation *report.Violation
-	replayed  bool // all its replays are done
-	refined   bool // nothing better is looked for any more
+	property    string
+	pointKind   string   // see [kindOfPoint]
+	roles       []string // the roles that the faults hit
+	random      bool     // a random scenario showed the violation
+	singleFault string   // the [faultKey] of the saved scenario, if it has exactly one fault
+	basePath    string   // the path of the saved files without extension; empty if saving failed
+	violation   *report.Violation
+	replayed    bool // all replays have finished
+	refined     bool // the search for a better scenario has finished
 }
 
-// always reports whether every replay failed again.
-func (x *finding) always() bool {
+// alwaysFails reports whether every replay reproduced the violation. The caller holds the lock.
+func (x *finding) alwaysFails() bool {
 	r := x.violation.Reproduced
 	return x.replayed && r.Failed > 0 && r.Failed == r.Runs
 }
 
-// compare puts a finding whose replays were cut short behind those that had all of theirs.
+// compare sorts a finding whose replays were cancelled after the findings that had all their replays.
 func (x *finding) compare(other *finding) int {
 	switch {
 	case x.replayed == other.replayed:
@@ -63,93 +67,95 @@ func (x *finding) compare(other *finding) int {
 	return 1
 }
 
-// NewFindings returns those of a run without a trial.
+// NewFindings returns an empty collection.
 func NewFindings() *Findings {
-	return &Findings{claimed: map[string]bool{}, verdict: map[string]properties.Verdict{}, why: map[string]*Reasons{},
-		found: map[string]*report.Violation{}, more: map[string][]beyond{}, seen: map[string][]report.Seen{}}
+	return &Findings{claimed: map[string]bool{}, verdicts: map[string]properties.Verdict{}, reasons: map[string]*Reasons{},
+		byKind: map[string]*report.Violation{}, untriaged: map[string][]untriagedViolation{}, sightings: map[string][]report.Seen{}}
 }
 
-func (f *Findings) lock(do func()) {
+func (f *Findings) withLock(do func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	do()
 }
 
-// Counts tells how many different violations there are, and how many trials came to no verdict.
-func (f *Findings) Counts() (violations, undecided int) {
-	f.lock(func() { violations, undecided = len(f.list), f.undecided })
-	return violations, undecided
+// Counts returns the number of different violations, and the number of trials with an unknown verdict.
+func (f *Findings) Counts() (violations, unknownTrials int) {
+	f.withLock(func() { violations, unknownTrials = len(f.list), f.unknownTrials })
+	return violations, unknownTrials
 }
 
 // Failed reports whether a trial has violated the property.
 func (f *Findings) Failed(property string) (failed bool) {
-	f.lock(func() { failed = f.verdict[property] == properties.Fail })
+	f.withLock(func() { failed = f.verdicts[property] == properties.Fail })
 	return failed
 }
 
-// Doubt adds a reason why the run is no pass.
-func (f *Findings) Doubt(why string) {
-	f.lock(func() {
-		f.other.Add("", why)
-		f.doubts.Add("", why)
+// AddUnknownReason adds a reason why the run cannot pass.
+func (f *Findings) AddUnknownReason(why string) {
+	f.withLock(func() {
+		f.generalReasons.Add("", why)
+		f.allReasons.Add("", why)
 	})
 }
 
-// Undecided counts a trial without a verdict whose reason is told elsewhere.
-func (f *Findings) Undecided() { f.lock(func() { f.undecided++ }) }
+// CountUnknownTrial counts a trial with an unknown verdict whose reason is reported elsewhere.
+func (f *Findings) CountUnknownTrial() { f.withLock(func() { f.unknownTrials++ }) }
 
-// Wrong notes the first step that is wrong without any fault, and the command that looks into it.
-// A rule that found nothing to judge behind that step has not passed.
-func (f *Findings) Wrong(step report.WrongStep, look string) {
+// SetWrongStep records the first step that goes wrong without any fault, and the command that
+// helps to debug it. A property that had nothing to judge after that step has not passed.
+func (f *Findings) SetWrongStep(step report.WrongStep, debugCommand string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.wrong != nil {
+	if f.wrongStep != nil {
 		return
 	}
-	f.wrong, f.look = &step, cmp.Or(look, f.look)
-	for name, verdict := range f.verdict {
+	f.wrongStep, f.debugCommand = &step, cmp.Or(debugCommand, f.debugCommand)
+	for name, verdict := range f.verdicts {
 		if verdict == properties.Pass {
-			f.verdict[name] = properties.UnknownResult
-			f.why[name].Add("", "the step "+step.Step+" is wrong, and what follows it was not seen")
+			f.verdicts[name] = properties.UnknownResult
+			f.reasons[name].Add("", "the step "+step.Step+" is wrong, and what follows it was not seen")
 		}
 	}
 }
 
-// tally adds the verdicts of a trial, and their reasons. The caller holds the lock.
-func (f *Findings) tally(j properties.Judgement, whence string) {
-	f.other.Add(whence, j.Why...)
+// addVerdicts adds the verdicts of a trial and their reasons. The caller holds the lock.
+func (f *Findings) addVerdicts(j properties.Judgement, trialName string) {
+	f.generalReasons.Add(trialName, j.Why...)
 	f.caveat, f.blame = cmp.Or(f.caveat, j.Caveat), cmp.Or(f.blame, j.Blame)
 	for _, p := range j.Results {
-		if f.why[p.Property] == nil {
-			f.order = append(f.order, p.Property)
-			f.verdict[p.Property], f.why[p.Property] = properties.Pass, &Reasons{}
+		if f.reasons[p.Property] == nil {
+			f.propertyNames = append(f.propertyNames, p.Property)
+			f.verdicts[p.Property], f.reasons[p.Property] = properties.Pass, &Reasons{}
 		}
 		f.claimed[p.Property] = p.Claimed
-		f.verdict[p.Property] = f.verdict[p.Property].Worse(p.Verdict)
+		f.verdicts[p.Property] = f.verdicts[p.Property].Worse(p.Verdict)
 		if p.Verdict == properties.UnknownResult {
-			f.why[p.Property].Add(whence, p.Why...)
+			f.reasons[p.Property].Add(trialName, p.Why...)
 		}
 	}
 }
 
-// Result is a run's result as far as the findings tell it. Ended is why a violation may not be shrunk yet.
-func (f *Findings) Result(ended string) report.Result {
+// Result returns the part of a run's result that comes from the findings. A violation whose
+// shrinking has not finished gets endReason as the explanation.
+func (f *Findings) Result(endReason string) report.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Why: f.other.Told(), Doubts: f.doubts.Told(), Look: f.look, Wrong: f.wrong, Blame: f.blame}
+	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Blame: f.blame,
+		Why: f.generalReasons.Lines(), Doubts: f.allReasons.Lines(), Look: f.debugCommand, Wrong: f.wrongStep}
 	sorted := slices.SortedStableFunc(slices.Values(f.list), (*finding).compare)
-	for _, name := range f.order {
-		p := report.Property{Name: name, Claimed: f.claimed[name], Verdict: f.verdict[name], Why: f.why[name].Told(), Violations: []report.Violation{}, Seen: slices.Clone(f.seen[name])}
+	for _, name := range f.propertyNames {
+		p := report.Property{Name: name, Claimed: f.claimed[name], Verdict: f.verdicts[name], Why: f.reasons[name].Lines(), Violations: []report.Violation{}, Seen: slices.Clone(f.sightings[name])}
 		for _, x := range sorted {
-			if told := *x.violation; x.property == name {
+			if violation := *x.violation; x.property == name {
 				if !x.refined {
-					told.Unshrunk = ended
+					violation.Unshrunk = endReason
 				}
-				p.Violations = append(p.Violations, told)
+				p.Violations = append(p.Violations, violation)
 			}
 		}
-		for _, b := range f.more[name] {
-			p.More = append(p.More, b.told)
+		for _, u := range f.untriaged[name] {
+			p.More = append(p.More, u.entry)
 		}
 		if p.Claimed {
 			out.Verdict = out.Verdict.Worse(p.Verdict)
@@ -159,29 +165,30 @@ func (f *Findings) Result(ended string) report.Result {
 	return out
 }
 
-// Confirmed reports whether a violation of a claimed property failed again in
-// a replay, and is written down as well as it can be.
-func (f *Findings) Confirmed() bool {
+// FirstConfirmed reports whether a replay has reproduced a violation of a claimed property, and
+// whether the search for a better scenario for the first such violation has finished.
+func (f *Findings) FirstConfirmed() (confirmed, refined bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.ends != nil && f.ends.refined
+	return f.firstConfirmed != nil, f.firstConfirmed != nil && f.firstConfirmed.refined
 }
 
-// Ending reports whether a run that stops at the first violation has one, which may still be shrunk.
-func (f *Findings) Ending() bool { return f.ended(nil) }
-
-// ended reports whether there is a violation that a run ends at which stops at
-// the first, though it may still be shrunk, and is another than x.
-func (f *Findings) ended(x *finding) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.ends != nil && f.ends != x
-}
-
-// note looks whether a finding is the first that has come back in a replay. The
-// caller holds the lock.
-func (f *Findings) note(x *finding) {
-	if f.ends == nil && f.claimed[x.property] && x.replayed && x.violation.Reproduced.Failed > 0 {
-		f.ends = x
+// noteIfFirst remembers the finding if it is the first confirmed one. The caller holds the lock.
+func (f *Findings) noteIfFirst(x *finding) {
+	if f.firstConfirmed == nil && f.claimed[x.property] && x.replayed && x.violation.Reproduced.Failed > 0 {
+		f.firstConfirmed = x
 	}
+}
+
+// isReliable reports whether every replay of the finding has failed so far.
+func (f *Findings) isReliable(x *finding) (reliable bool) {
+	f.withLock(func() { reliable = x.alwaysFails() })
+	return reliable
+}
+
+// hasReliable reports whether some violation of the property comes back in every replay.
+func (f *Findings) hasReliable(property string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.list, func(x *finding) bool { return x.property == property && x.alwaysFails() })
 }

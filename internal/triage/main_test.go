@@ -44,34 +44,34 @@ func loss() properties.Judgement {
 }
 
 // lost is a trial in which a kill lost the only event.
-func lost(t *testing.T, point string) Visit {
+func lost(t *testing.T, point string) Trial {
 	t.Helper()
 	history := []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
-	return Visit{Outcome: trial.Outcome{History: history, Logs: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
+	return Trial{Outcome: trial.Outcome{History: history, Logs: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
 }
 
-// loser is a job on which every fault loses an event. The package harness tests inquiries on real servers.
-type loser struct{}
+// alwaysLoses is an executor on which every fault loses an event. Package harness tests triage on real servers.
+type alwaysLoses struct{}
 
-func (loser) Execute(_ context.Context, s scenario.Scenario, _ trial.Manner) (Visit, error) {
-	return Visit{Scenario: s, Judgement: loss()}, nil
+func (alwaysLoses) Execute(_ context.Context, s scenario.Scenario, _ trial.Options) (Trial, error) {
+	return Trial{Scenario: s, Judgement: loss()}, nil
 }
 
-func (j loser) SideBySide(ctx context.Context, n int, do func(context.Context, Job) error) (err error) {
+func (j alwaysLoses) Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) (err error) {
 	for range n {
 		err = errors.Join(err, do(ctx, j))
 	}
 	return err
 }
 
-func (loser) Calm(context.Context, scenario.Scenario) (properties.Judgement, error) {
+func (alwaysLoses) JudgeBaseline(context.Context, scenario.Scenario) (properties.Judgement, error) {
 	return properties.Judgement{Verdict: properties.Pass}, nil
 }
-func (loser) Fits(scenario.Scenario) bool      { return true }
-func (loser) Command(scenario.Scenario) string { return "" }
-func (loser) Spent() bool                      { return false }
+func (alwaysLoses) Supports(scenario.Scenario) bool  { return true }
+func (alwaysLoses) Command(scenario.Scenario) string { return "" }
+func (alwaysLoses) BudgetSpent() bool                { return false }
 
-func scripted(t *testing.T) *Inquiry {
+func newTestTriager(t *testing.T) *Triager {
 	t.Helper()
-	return &Inquiry{Findings: NewFindings(), Job: loser{}, Name: "shop", Out: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	return &Triager{Findings: NewFindings(), Executor: alwaysLoses{}, FilePrefix: "shop", Out: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 }

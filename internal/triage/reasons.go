@@ -3,55 +3,48 @@ package triage
 import (
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MostReasons bounds the causes that are told of one property: what a thousand
-// trials have in common is told by the first few.
-const MostReasons = 10
+// MaxReasons limits the reasons that are listed for one property. The first few already show
+// what a thousand trials have in common.
+const MaxReasons = 10
 
-// Reasons are why something is unknown, each cause once: that of another order
-// or of another trial is the same, and is counted.
+// Reasons collects the reasons for an unknown verdict. Reasons that differ only in their numbers,
+// such as those of two orders, are listed once and counted.
 type Reasons struct {
-	list []cause
-	more int // beyond the list
+	list    []reason
+	omitted int // reasons that did not fit into the list
 }
 
-type cause struct {
-	key  string
-	text string // of its first time
-	more int
+type reason struct {
+	key        string // the text with every number replaced
+	firstText  string
+	duplicates int
 }
 
-// Add notes reasons and where they were given.
-func (r *Reasons) Add(where string, list ...string) {
-	for _, reason := range list {
-		r.add(where, reason)
-	}
-}
-
-func (r *Reasons) add(where, reason string) {
-	key := regexp.MustCompile(`\d+`).ReplaceAllString(reason, "0")
-	for i := range r.list {
-		if r.list[i].key == key {
-			r.list[i].more++
-			return
+// Add adds reasons. The source, such as the name of a trial, may be empty.
+func (r *Reasons) Add(source string, texts ...string) {
+	for _, text := range texts {
+		key := regexp.MustCompile(`\d+`).ReplaceAllString(text, "0")
+		if source != "" {
+			text = source + ": " + text
+		}
+		switch i := slices.IndexFunc(r.list, func(known reason) bool { return known.key == key }); {
+		case i >= 0:
+			r.list[i].duplicates++
+		case len(r.list) == MaxReasons:
+			r.omitted++
+		default:
+			r.list = append(r.list, reason{key: key, firstText: text})
 		}
 	}
-	if len(r.list) == MostReasons {
-		r.more++
-		return
-	}
-	if where != "" {
-		reason = where + ": " + reason
-	}
-	r.list = append(r.list, cause{key: key, text: reason})
 }
 
-// Judged notes why one trial is unknown: by property, where a reason belongs to
-// one, and those that count.
-func (r *Reasons) Judged(j properties.Judgement) {
+// AddJudgement adds why one trial is unknown. It ignores the properties that the target does not claim.
+func (r *Reasons) AddJudgement(j properties.Judgement) {
 	for _, p := range j.Results {
 		if p.Claimed {
 			r.Add(p.Property, p.Why...)
@@ -59,24 +52,23 @@ func (r *Reasons) Judged(j properties.Judgement) {
 	}
 	r.Add("", j.Why...)
 	if j.Blame != "" {
-		r.add("to blame", j.Blame)
+		r.Add("to blame", j.Blame)
 	}
 }
 
-// Told are the reasons, and how many there were besides.
-func (r *Reasons) Told() []string {
+// Lines returns one line for each reason, and a last line that counts the omitted reasons.
+func (r *Reasons) Lines() (lines []string) {
 	if r == nil {
 		return nil
 	}
-	var told []string
-	for _, c := range r.list {
-		if c.more > 0 {
-			c.text += fmt.Sprintf(" (and %d more like this, of other orders or trials)", c.more)
+	for _, known := range r.list {
+		if known.duplicates > 0 {
+			known.firstText += fmt.Sprintf(" (and %d more like this, of other orders or trials)", known.duplicates)
 		}
-		told = append(told, c.text)
+		lines = append(lines, known.firstText)
 	}
-	if r.more > 0 {
-		told = append(told, fmt.Sprintf("and %d more", r.more))
+	if r.omitted > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", r.omitted))
 	}
-	return told
+	return lines
 }

@@ -12,7 +12,7 @@ import (
 // What comes back most surely is told first, whatever the number of its file.
 func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
 	f := NewFindings()
-	f.order, f.claimed["p"], f.verdict["p"] = []string{"p"}, true, properties.Fail
+	f.propertyNames, f.claimed["p"], f.verdicts["p"] = []string{"p"}, true, properties.Fail
 	for _, x := range []struct {
 		file         string
 		failed, runs int
@@ -30,11 +30,11 @@ func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
 
 // ending is a job whose run ends after one replay.
 type ending struct {
-	loser
+	alwaysLoses
 	end func()
 }
 
-func (j ending) SideBySide(ctx context.Context, _ int, do func(context.Context, Job) error) error {
+func (j ending) Parallel(ctx context.Context, _ int, do func(context.Context, Executor) error) error {
 	defer j.end()
 	return do(ctx, j)
 }
@@ -42,19 +42,19 @@ func (j ending) SideBySide(ctx context.Context, _ int, do func(context.Context, 
 // One lucky replay does not put a race before the violation that was looked into.
 func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
 	for ends, first := range map[bool]string{true: "looked into", false: "lost"} {
-		q := scripted(t)
+		tr := newTestTriager(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		job := ending{end: func() {}}
-		if q.StopAtFirst = true; ends {
+		if tr.StopAtFirst = true; ends {
 			job.end = cancel
 		}
-		q.Job = job
+		tr.Executor = job
 		looked := &report.Violation{Summary: "looked into", Reproduced: report.Reproduced{Failed: 1, Runs: 3}}
-		q.Findings.list = []*finding{{property: properties.NoLostEvent, replayed: true, violation: looked}}
-		if err := q.Take(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
+		tr.Findings.list = []*finding{{property: properties.NoLostEvent, replayed: true, violation: looked}}
+		if err := tr.Add(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
 			t.Fatal(err)
 		}
-		if got := q.Findings.Result("").Properties[0].Violations[0].Summary; got != first {
+		if got := tr.Findings.Result("").Properties[0].Violations[0].Summary; got != first {
 			t.Errorf("the run ends: %t, and %q is told first", ends, got)
 		}
 		cancel()

@@ -7,155 +7,146 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/shrink"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// What a smaller scenario may cost, in calls and in time: a try that loses an
-// event without the manifest's pending takes ten times the promise. Of a cell of
-// the sweep only the orders can be too many. Several faults, random scenarios
-// and chains are worth more: nobody knows which part of them matters.
+// These limits bound the candidates and the time that shrinking may use. Without the manifest's
+// pending query, a candidate that loses an event takes ten times the delivery deadline.
+//
+// In a cell of the sweep, only the orders can be reduced. Several faults, random scenarios and
+// chains get more, because nobody knows which of their parts matter.
 const (
-	cellCalls = 16
-	cellTime  = 10 * time.Second
+	maxCellCalls = 16
+	cellTimeout  = 10 * time.Second
 
-	scenarioCalls = 100
-	scenarioTime  = time.Minute
+	maxScenarioCalls = 100
+	scenarioTimeout  = time.Minute
 )
 
-// fewOrders is a workload that takes no shrinking.
-const fewOrders = 2
+// A cell with no more than these numbers of orders and pins is not worth shrinking.
+// A pin is a hold or a dropped message: it fixes the order of exchanges in a race.
+const (
+	fewOrders = 2
+	fewPins   = 2
+)
 
-// fewKeeps is how many holds and drops need no looking for fewer.
-const fewKeeps = 2
-
-// shrinker asks the target whether smaller scenarios violate a property.
+// shrinker executes smaller scenarios to see whether they still violate a property.
 type shrinker struct {
-	job      Job
+	executor Executor
 	property string
-	// only are the scenarios worth a try.
-	only  func(scenario.Scenario) bool
-	most  int // calls
-	end   time.Time
-	calls int
-	// schedule: the violation takes one, which holds and drops keep. Keeps is how
-	// many the last scenario had that was found failing.
-	schedule bool
-	keeps    int
-	// times is how often a scenario must fail to be taken, where nothing keeps a
-	// schedule.
-	times int
+	// isCandidate selects the scenarios that are worth a trial.
+	isCandidate     func(scenario.Scenario) bool
+	calls, maxCalls int
+	deadline        time.Time
+	// isRace is true if the violation needs an order of exchanges that pins fix.
+	isRace bool
+	// pins is the number of pins in the last scenario that failed.
+	pins int
+	// minFailures is how often a scenario must fail to be accepted, if the violation is no race.
+	minFailures int
 }
 
-// errEnough ends a search for a smaller scenario whose bounds are spent.
-var errEnough = errors.New("the bounds are spent")
+// errLimitReached ends a search for a smaller scenario that has used up its calls or its time.
+var errLimitReached = errors.New("shrinking has reached its limit")
 
-// newShrinker decides how a violation is shrunk; nil when that is not worth it.
-func (q *Inquiry) newShrinker(property string, v Visit) *shrinker {
-	k := &shrinker{job: q.Job, property: property, most: scenarioCalls, end: time.Now().Add(scenarioTime), times: 2}
-	of := v.Scenario
-	k.keeps = keeps(of)
-	k.schedule = holds(of) > 0 || v.Random && k.keeps > 0
-	k.only = func(scenario.Scenario) bool { return true }
-	if struck := size(of).Faults - holds(of); !v.Random && len(of.Segments) == 0 && struck <= 1 && k.keeps <= fewKeeps {
-		// A smaller scenario has to be proven anew, and an order less is not worth minutes.
-		slow := len(v.History) > 0 && v.History[len(v.History)-1].At > scenarioTime
-		if size(of).Orders <= fewOrders || slow {
+// newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
+func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
+	s := t.Scenario
+	sh := &shrinker{executor: tr.Executor, property: property, maxCalls: maxScenarioCalls, deadline: time.Now().Add(scenarioTimeout), minFailures: 2, pins: countPins(s)}
+	sh.isRace = countHolds(s) > 0 || t.Random && sh.pins > 0
+	sh.isCandidate = func(scenario.Scenario) bool { return true }
+	if realFaults := sizeOf(s).Faults - countHolds(s); !t.Random && len(s.Segments) == 0 && realFaults <= 1 && sh.pins <= fewPins {
+		// A smaller scenario needs a new proof, and one order less is not worth minutes.
+		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioTimeout
+		// Without a fault, the recorded run itself fails. That is enough for a user who stops at the first violation.
+		if sizeOf(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {
 			return nil
 		}
-		// Without a fault the recorded run itself fails. Who wants to know no more
-		// than that does not wait for less.
-		if struck == 0 && q.StopAtFirst {
-			return nil
-		}
-		k.most, k.end, k.times, k.only = cellCalls, time.Now().Add(cellTime), 1, sameButOrders(of)
+		sh.maxCalls, sh.deadline, sh.minFailures, sh.isCandidate = maxCellCalls, time.Now().Add(cellTimeout), 1, differsOnlyInOrders(s)
 	}
-	return k
+	return sh
 }
 
-// sameButOrders keeps what a cell of the sweep is: its fault, whatever its
-// occurrence, the pace and the number of relays.
-func sameButOrders(of scenario.Scenario) func(scenario.Scenario) bool {
+// differsOnlyInOrders accepts the scenarios that are still the same cell of the sweep. They have
+// its pace, its number of relays, and its fault at any occurrence.
+func differsOnlyInOrders(cell scenario.Scenario) func(scenario.Scenario) bool {
 	return func(s scenario.Scenario) bool {
-		return kindOfPoint(s) == kindOfPoint(of) && drops(s) == drops(of) && s.Pace == of.Pace && s.Replicas == of.Replicas
+		return kindOfPoint(s) == kindOfPoint(cell) && countDrops(s) == countDrops(cell) && s.Pace == cell.Pace && s.Replicas == cell.Replicas
 	}
 }
 
-// shrink looks for the smallest scenario that violates the property as the trial
-// does, and reports whether it has looked at all there are within its bounds.
-func (k *shrinker) shrink(ctx context.Context, v Visit, order string) (smallest scenario.Scenario, complete bool, err error) {
-	smallest, err = k.leap(ctx, v.Scenario, v.withoutIdleFaults())
+// findSmallest returns the smallest scenario that violates the property as the trial does. It
+// also reports whether the search was complete before it reached its limits.
+func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (smallest scenario.Scenario, complete bool, err error) {
+	smallest, err = sh.firstFailing(ctx, t.withoutUnfiredFaults(), t.Scenario)
 	if err == nil {
-		smallest, err = k.leap(ctx, smallest, leaps(smallest, order))
+		smallest, err = sh.firstFailing(ctx, shortcuts(smallest, order), smallest)
 	}
 	if err == nil {
-		// The bounds are the oracle's: what it refuses without a trial costs nothing.
-		smallest, err = plan.Shrink(ctx, smallest, k.fails, v.History)
+		// sh.fails enforces the limits, so a candidate that it rejects without a trial costs nothing.
+		smallest, err = shrink.Shrink(ctx, smallest, sh.fails, t.History)
 	}
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errLimitReached) {
 		return smallest, false, nil
 	}
 	return smallest, err == nil, err
 }
 
-// leap returns the first of the scenarios that fails, and where it came from if none does.
-func (k *shrinker) leap(ctx context.Context, from scenario.Scenario, to []scenario.Scenario) (scenario.Scenario, error) {
-	for _, s := range to {
-		fails, err := k.fails(ctx, s)
-		if err != nil {
-			return from, err
-		}
-		if fails {
+// firstFailing returns the first candidate that fails, or the fallback if none does.
+func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scenario, fallback scenario.Scenario) (scenario.Scenario, error) {
+	for _, s := range candidates {
+		if fails, err := sh.fails(ctx, s); err != nil {
+			return fallback, err
+		} else if fails {
 			return s, nil
 		}
 	}
-	return from, nil
+	return fallback, nil
 }
 
-// fails executes a scenario until it is sure: a race must not pass for a bug that always comes.
-// A target that cannot carry the scenario out does not violate the property.
-func (k *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool, err error) {
-	if !k.only(s) || !k.job.Fits(s) {
+// fails reports whether a scenario violates the property several times in a row, so that a race is
+// not mistaken for a reliable failure. A scenario that the target cannot execute does not fail.
+func (sh *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool, err error) {
+	if !sh.isCandidate(s) || !sh.executor.Supports(s) {
 		return false, nil
 	}
-	if k.calls == k.most || time.Now().After(k.end) {
-		return false, errEnough
+	if sh.calls == sh.maxCalls || time.Now().After(sh.deadline) {
+		return false, errLimitReached
 	}
 	defer func() {
-		if _, wrong := errors.AsType[*trial.TargetError](err); wrong {
+		if _, isTargetErr := errors.AsType[*trial.TargetError](err); isTargetErr {
 			err = ctx.Err()
 		}
 	}()
-	if calm, err := k.job.Calm(ctx, s.Calm()); err != nil || len(s.AllFaults()) == 0 && !Violates(calm, k.property) {
+	if baseline, err := sh.executor.JudgeBaseline(ctx, s.Calm()); err != nil || len(s.AllFaults()) == 0 && !Violates(baseline, sh.property) {
 		return false, err
 	}
-	k.calls++
-	for range k.timesFailed(s) {
-		v, err := k.job.Execute(ctx, s, trial.Manner{Again: true})
-		if err != nil || !v.Fired() || !Violates(v.Judgement, k.property) {
+	sh.calls++
+	for range sh.failuresNeeded(s) {
+		t, err := sh.executor.Execute(ctx, s, trial.Options{Recheck: true})
+		if err != nil || !t.AllFired() || !Violates(t.Judgement, sh.property) {
 			return false, err
 		}
 	}
-	k.keeps = keeps(s)
+	sh.pins = countPins(s)
 	return true, nil
 }
 
-// timesFailed is how often a scenario must fail, one time after another, to be
-// taken for smaller. Holds stand for a schedule, which may come by itself: that
-// it comes without one of them, luck must not show.
-func (k *shrinker) timesFailed(s scenario.Scenario) int {
+// failuresNeeded returns how often in a row a scenario must fail to be accepted. A scenario with
+// fewer pins needs a full proof, because the race may also happen by luck.
+func (sh *shrinker) failuresNeeded(s scenario.Scenario) int {
 	switch {
-	case !k.schedule:
-		return k.times
-	case keeps(s) < k.keeps:
-		return holdProof
+	case !sh.isRace:
+		return sh.minFailures
+	case countPins(s) < sh.pins:
+		return proofReplays
 	}
-	return holdReplays
+	return pinnedReplays
 }
 
-// holds counts the faults that only keep a schedule.
-func holds(s scenario.Scenario) (n int) {
+func countHolds(s scenario.Scenario) (n int) {
 	for _, f := range s.AllFaults() {
 		if f.Do == faults.Hold {
 			n++
@@ -164,19 +155,18 @@ func holds(s scenario.Scenario) (n int) {
 	return n
 }
 
-// drops counts the messages that faults drop.
-func drops(s scenario.Scenario) (n int) {
+// countDrops counts the messages that the scenario's faults drop.
+func countDrops(s scenario.Scenario) (n int) {
 	for _, f := range s.AllFaults() {
 		n += len(f.Drop)
 	}
 	return n
 }
 
-// keeps counts what keeps a schedule.
-func keeps(s scenario.Scenario) int { return holds(s) + drops(s) }
+// countPins counts the holds and dropped messages that fix the order of exchanges.
+func countPins(s scenario.Scenario) int { return countHolds(s) + countDrops(s) }
 
-// size counts what a scenario is made of.
-func size(s scenario.Scenario) report.Size {
+func sizeOf(s scenario.Scenario) report.Size {
 	placed, aborted := s.Orders()
 	return report.Size{Orders: len(placed) + len(aborted), Faults: len(s.AllFaults())}
 }

@@ -12,7 +12,7 @@ import (
 
 // What a run shrinks, and how far. A cell keeps its holds.
 func TestWhatIsWorthShrinking(t *testing.T) {
-	q := scripted(t)
+	tr := newTestTriager(t)
 	kill := at(`relay.0/broker "publish" #1 unanswered`, "kill")
 	cut := at(`relay.0/postgres "commit" #1 before`, "cut")
 	hold := `{at: 'relay.0/postgres "commit" #2 before', do: hold, until: 'relay.1/postgres "commit" #2 after'}`
@@ -23,22 +23,22 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 	}{
 		{"a cell of few orders", faulted(twoOrders, kill), false, 0},
 		{"no fault, few orders", twoOrders, false, 0},
-		{"a cell of more orders", faulted(threeOrders, kill), false, cellCalls},
-		{"two faults", faulted(oneOrder, kill, cut), false, scenarioCalls},
-		{"a random scenario", faulted(oneOrder, kill), true, scenarioCalls},
+		{"a cell of more orders", faulted(threeOrders, kill), false, maxCellCalls},
+		{"two faults", faulted(oneOrder, kill, cut), false, maxScenarioCalls},
+		{"a random scenario", faulted(oneOrder, kill), true, maxScenarioCalls},
 		{"a schedule of few orders", faulted(twoOrders, hold, kill), false, 0},
-		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, cellCalls},
-		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, scenarioCalls},
+		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, maxCellCalls},
+		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioCalls},
 	} {
-		k := q.newShrinker("no-lost-event", Visit{Scenario: parse(t, c.text), Random: c.random})
+		k := tr.newShrinker("no-lost-event", Trial{Scenario: parse(t, c.text), Random: c.random})
 		most := 0
 		if k != nil {
-			most = k.most
+			most = k.maxCalls
 		}
 		if most != c.most {
 			t.Errorf("%s: %d calls, want %d", c.name, most, c.most)
 		}
-		if k != nil && (!k.only(parse(t, c.text)) || strings.Contains(c.text, "hold") && k.only(parse(t, faulted(oneOrder, kill)))) {
+		if k != nil && (!k.isCandidate(parse(t, c.text)) || strings.Contains(c.text, "hold") && k.isCandidate(parse(t, faulted(oneOrder, kill)))) {
 			t.Errorf("%s: what is worth a try is wrong", c.name)
 		}
 	}
@@ -47,30 +47,30 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 // What keeps a schedule is taken away on proof alone: the schedule comes now and
 // then without it, and luck would take that for smaller.
 func TestAHoldLessTakesProof(t *testing.T) {
-	q := scripted(t)
+	tr := newTestTriager(t)
 	kill := at(`consumer.0/postgres "insert effects" #1 unanswered`, "kill")
 	dropping := `{at: 'consumer.0/postgres "insert effects" #1 unanswered', do: kill, drop: ['consumer.0/postgres "insert effects" #2 before']}`
 	hold := `{at: 'consumer.0/postgres "insert effects" #1 before', do: hold, until: 'consumer.0/postgres "commit" #2 after'}`
-	k := q.newShrinker("applied-once", Visit{Scenario: parse(t, faulted(twoOrders, dropping, hold)), Random: true})
+	k := tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, dropping, hold)), Random: true})
 	for text, want := range map[string]int{
-		faulted(oneOrder, dropping, hold): holdReplays,
-		faulted(twoOrders, kill, hold):    holdProof,
-		faulted(twoOrders, dropping):      holdProof,
-		faulted(twoOrders, kill):          holdProof,
+		faulted(oneOrder, dropping, hold): pinnedReplays,
+		faulted(twoOrders, kill, hold):    proofReplays,
+		faulted(twoOrders, dropping):      proofReplays,
+		faulted(twoOrders, kill):          proofReplays,
 	} {
-		if s := parse(t, text); !k.only(s) || k.timesFailed(s) != want {
-			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.only(s), k.timesFailed(s), want, text)
+		if s := parse(t, text); !k.isCandidate(s) || k.failuresNeeded(s) != want {
+			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.isCandidate(s), k.failuresNeeded(s), want, text)
 		}
 	}
-	k = q.newShrinker("applied-once", Visit{Scenario: parse(t, faulted(twoOrders, kill)), Random: true})
-	if n := k.timesFailed(parse(t, faulted(oneOrder, kill))); n != k.times {
-		t.Errorf("what takes no schedule must fail %d times, want %d", n, k.times)
+	k = tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, kill)), Random: true})
+	if n := k.failuresNeeded(parse(t, faulted(oneOrder, kill))); n != k.minFailures {
+		t.Errorf("what takes no schedule must fail %d times, want %d", n, k.minFailures)
 	}
 }
 
 func TestACellKeepsItsFault(t *testing.T) {
 	of := parse(t, batchPace+faulted(threeOrders, killed(`relay.0/broker "publish" #2 unanswered`, "when backends are gone")))
-	worth := sameButOrders(of)
+	worth := differsOnlyInOrders(of)
 	for text, want := range map[string]bool{
 		batchPace + faulted(oneOrder, killed(`relay.0/broker "publish" #1 unanswered`, "when backends are gone")): true,
 		faulted(oneOrder, killed(`relay.0/broker "publish" #1 unanswered`, "when backends are gone")):             false,
@@ -86,21 +86,21 @@ func TestACellKeepsItsFault(t *testing.T) {
 
 func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
 	known := &finding{property: "no-lost-event", replayed: true, violation: &report.Violation{Reproduced: report.Reproduced{Failed: 1, Runs: 1}}}
-	known.cause = causeOf(parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill"))).Faults[0])
+	known.singleFault = faultKey(parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill"))).Faults[0])
 	f := NewFindings()
 	f.list = []*finding{known}
 	random := parse(t, faulted(twoOrders, at(`relay.*/broker "publish" #2 unanswered`, "kill"), at(`app.0/postgres "commit" #1 before`, "cut")))
-	if f.explains("no-lost-event", random) != known.violation {
+	if f.findBySingleFault("no-lost-event", random) != known.violation {
 		t.Error("the kill is known")
 	}
-	if f.explains("applied-once", random) != nil {
+	if f.findBySingleFault("applied-once", random) != nil {
 		t.Error("another property was never violated by it")
 	}
-	if f.explains("no-lost-event", parse(t, faulted(twoOrders, at(`relay.0/broker "publish" #1 unanswered`, "cut")))) != nil {
+	if f.findBySingleFault("no-lost-event", parse(t, faulted(twoOrders, at(`relay.0/broker "publish" #1 unanswered`, "cut")))) != nil {
 		t.Error("a cut is no kill")
 	}
 	known.violation.Reproduced.Runs = 2
-	if f.explains("no-lost-event", random) != nil {
+	if f.findBySingleFault("no-lost-event", random) != nil {
 		t.Error("what does not come every time explains nothing")
 	}
 }
@@ -110,30 +110,30 @@ func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
 func TestTheSameAgainIsCounted(t *testing.T) {
 	dir := t.TempDir()
 	small := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill")))
-	q := scripted(t)
+	tr := newTestTriager(t)
 	add := func(name, key string) *finding {
 		t.Helper()
-		x := &finding{property: "no-lost-event", base: filepath.Join(dir, name), violation: &report.Violation{Cells: 1}}
-		q.Findings.list = append(q.Findings.list, x)
-		q.Findings.found["no-lost-event "+key] = x.violation
-		if err := scenario.Save(x.base+".yaml", small); err != nil {
+		x := &finding{property: "no-lost-event", basePath: filepath.Join(dir, name), violation: &report.Violation{Cells: 1}}
+		tr.Findings.list = append(tr.Findings.list, x)
+		tr.Findings.byKind["no-lost-event "+key] = x.violation
+		if err := scenario.Save(x.basePath+".yaml", small); err != nil {
 			t.Fatal(err)
 		}
 		return x
 	}
 	first, second := add("first", "one kind"), add("second", "another kind")
 	for _, x := range []*finding{first, second} {
-		if err := q.merge(x, small); err != nil {
+		if err := tr.mergeDuplicate(x, small); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if !slices.Equal(q.Findings.list, []*finding{first}) || first.violation.Cells != 2 {
-		t.Errorf("%d findings, the first with %d cells", len(q.Findings.list), first.violation.Cells)
+	if !slices.Equal(tr.Findings.list, []*finding{first}) || first.violation.Cells != 2 {
+		t.Errorf("%d findings, the first with %d cells", len(tr.Findings.list), first.violation.Cells)
 	}
-	if q.Findings.found["no-lost-event another kind"] != first.violation {
+	if tr.Findings.byKind["no-lost-event another kind"] != first.violation {
 		t.Error("what comes once more of the other kind is not counted to the one that is left")
 	}
-	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{first.base + ".yaml"}) {
+	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{first.basePath + ".yaml"}) {
 		t.Errorf("%v was left, %v", left, err)
 	}
 }

@@ -1,0 +1,35 @@
+package harness
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// OneLine returns the scenario for faults that are given on one line, as a report prints them (see
+// [faults.ParseFaults]). The workload is that of the recorded run with the given name, with
+// Options.Orders orders. An empty name means the stepwise run.
+func OneLine(target targets.Target, line, run string, o Options) (scenario.Scenario, error) {
+	o, err := o.withDefaults()
+	if err != nil {
+		return scenario.Scenario{}, err
+	}
+	list, err := faults.ParseFaults(line)
+	if err != nil {
+		return scenario.Scenario{}, sweep.Invalid("%v", err)
+	}
+	var names []string
+	for _, known := range plan.Runs(sweep.Shape(target.WithDefaults(), o.Orders)) {
+		if known.Name == cmp.Or(run, plan.RunStepwise) {
+			known.Scenario.Faults = list
+			return known.Scenario, nil
+		}
+		names = append(names, known.Name)
+	}
+	return scenario.Scenario{}, sweep.Invalid("%q is no recorded run: use %s", run, strings.Join(names, ", "))
+}

@@ -1,0 +1,200 @@
+// Package doctor checks a target step by step, from its manifest to its first effect, and names the
+// first step that is wrong. If all steps work, it measures the target and estimates how long a sweep takes.
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/load"
+
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Examination is what the doctor has found.
+type Examination struct {
+	// Steps are all steps of the target, in their order.
+	Steps []diagnosis.Step
+	// Result is the result of the fault-free runs if no step is wrong. If the outbox itself may be
+	// wrong, it is the result of one trial that waited for a proof. Otherwise it is nil.
+	Result *report.Result
+	// Transaction says whether the order and its outbox row commit together. It is nil if a step is wrong.
+	Transaction *diagnosis.Transaction
+	// Pace, Estimate and Advice are set after the fault-free runs.
+	Pace     *diagnosis.Pace
+	Estimate *Estimate
+	Advice   []string
+	// Load is the machine's load average over the last minute, or 0 if it is not known. If it is
+	// higher than the number of processors, other programs have slowed the target down.
+	Load float64
+}
+
+// Wrong returns the step that is wrong, or nil.
+func (e Examination) Wrong() *diagnosis.Step {
+	for i := range e.Steps {
+		if e.Steps[i].State == diagnosis.Wrong {
+			return &e.Steps[i]
+		}
+	}
+	return nil
+}
+
+// Verdict returns the verdict of the result. It is unknown if there is no result, or if the result
+// passes although a step is wrong.
+func (e Examination) Verdict() properties.Verdict {
+	if e.Result == nil || e.Wrong() != nil && e.Result.Verdict == properties.Pass {
+		return properties.UnknownResult
+	}
+	return e.Result.Verdict
+}
+
+// Examine checks a target. A wrong step is no error. The estimate is for the given number of jobs.
+// If onStep is not nil, it gets each step as soon as the step is known.
+func Examine(ctx context.Context, s *session.Session, target targets.Target, o sweep.Options, jobs int, onStep func(diagnosis.Step)) (Examination, error) {
+	x := &examiner{target: target.WithDefaults(), jobs: jobs, onStep: onStep}
+	if avg, err := load.AvgWithContext(ctx); err == nil {
+		x.out.Load = avg.Load1
+	}
+	o.SkipSweep, o.Budget = true, 0
+	err := x.examine(ctx, s, o)
+	return x.out, err
+}
+
+// examiner fills in one examination.
+type examiner struct {
+	target targets.Target
+	jobs   int
+	onStep func(diagnosis.Step)
+	out    Examination
+}
+
+func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
+	ok := func(step, what string) { x.add(diagnosis.Step{Name: step, State: diagnosis.OK, What: what}) }
+	if err := x.target.Validate(); err != nil {
+		x.endWith(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
+		return nil
+	}
+	ok(diagnosis.Manifest, "it can be read, and every key makes sense")
+	if err := s.UseBrokerOf(ctx, x.target); err != nil {
+		return err
+	}
+	ok(diagnosis.Servers, describeServers(s))
+
+	start := time.Now()
+	if err := s.Build(ctx, x.target, o.Progress); err != nil {
+		return x.endIfTargetError(err)
+	}
+	if n := len(x.target.Build); n > 0 {
+		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
+	}
+	r, err := s.NewRun(ctx, x.target, o, start)
+	if err != nil {
+		return x.endIfTargetError(err)
+	}
+	ok(diagnosis.Schema, describeSchema(x.target))
+
+	dry, err := DryRun(ctx, r, x.add)
+	// The app's own timeouts may have expired while the machine was busy for a moment, so a refused
+	// order gets a second chance.
+	if wrong := dry.Wrong(); wrong != nil && wrong.Name == diagnosis.Order {
+		dry, err = DryRun(ctx, r, x.add)
+	}
+	if err != nil {
+		return err
+	}
+	x.out.Pace, x.out.Transaction = dry.Pace, dry.Transaction
+	if dry.Wrong() == nil {
+		x.add(dry.Steps...)
+		return x.measure(ctx, r)
+	}
+	if x.endWith(dry.Steps...); x.out.Wrong() != nil && x.out.Wrong().Outbox {
+		return x.proveViolation(ctx, r)
+	}
+	return nil
+}
+
+// add adds each step once. A step that looked fine is replaced if it turns out to be wrong, for
+// example because its process exits later.
+func (x *examiner) add(steps ...diagnosis.Step) {
+	for _, step := range steps {
+		if i := slices.IndexFunc(x.out.Steps, func(s diagnosis.Step) bool { return s.Name == step.Name }); i >= 0 {
+			if step.State != diagnosis.Wrong || x.out.Steps[i].State == diagnosis.Wrong {
+				continue
+			}
+			x.out.Steps = x.out.Steps[:i]
+		}
+		x.out.Steps = append(x.out.Steps, step)
+		if x.onStep != nil {
+			x.onStep(step)
+		}
+	}
+}
+
+// endWith adds the given steps, and all remaining steps as not tried.
+func (x *examiner) endWith(steps ...diagnosis.Step) {
+	x.add(steps...)
+	for _, name := range diagnosis.Names(x.target.Manifest) {
+		x.add(diagnosis.Step{Name: name, State: diagnosis.NotTried})
+	}
+}
+
+// endIfTargetError turns an error of the target into a wrong step. It returns any other error.
+func (x *examiner) endIfTargetError(err error) error {
+	targetErr, ok := errors.AsType[*trial.TargetError](err)
+	if !ok {
+		return err
+	}
+	f := symptom.Failure(targetErr, nil)
+	x.endWith(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence})
+	return nil
+}
+
+// describeServers says which servers the session uses. The text has no passwords.
+func describeServers(s *session.Session) string {
+	st := s.Stacks[0]
+	postgres, broker := " of this machine, started for this run", ", started for this run"
+	if image := st.Postgres.Image(); image != "" {
+		postgres = " in a container of " + image
+	} else if !st.Postgres.Own() {
+		postgres = " at " + st.Postgres.Addr() + ", given by URL"
+	} else if s.Options.Stack.Postgres == "embedded" {
+		postgres = ", downloaded, started for this run"
+	}
+	if image := st.BrokerImage(); image != "" {
+		broker = " in a container of " + image
+	} else if !st.Broker.Own() {
+		broker = " at " + st.Broker.Addr() + ", given by URL"
+	}
+	return fmt.Sprintf("PostgreSQL %s%s; %s %s%s", st.Postgres.Version(), postgres, st.Broker.Descriptor().Title, st.Broker.Version(), broker)
+}
+
+// describeSchema says how the target's schema was created.
+func describeSchema(t targets.Target) string {
+	var parts []string
+	if n := len(t.SchemaSQL); n > 0 {
+		names := strings.Join(t.Schema.Files, ", ")
+		if len(t.Schema.Files) != n {
+			names = fmt.Sprintf("SQL in %d parts", n)
+		}
+		parts = append(parts, names+" applied")
+	}
+	switch {
+	case len(t.Schema.Run) > 0:
+		parts = append(parts, strings.Join(t.Schema.Run, " ")+" succeeded")
+	case t.Schema.ByApp:
+		parts = append(parts, "the app made it")
+	}
+	return cmp.Or(strings.Join(parts, "; "), "the manifest has none")
+}

@@ -1,0 +1,65 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// oneOrder returns the doctor's scenario. It has one order and one relay, so that everything that
+// is observed comes from the same few processes.
+func oneOrder(t targets.Target) scenario.Scenario {
+	return scenario.Scenario{Target: t.Ref, Replicas: 1, Workload: []scenario.Step{{Place: &scenario.Order{Order: "o1", Customer: "c1"}}}}
+}
+
+// DryRun executes one order on the run's first job, without judging it, and diagnoses each step.
+// While the trial runs, onSteps gets the steps that already work.
+func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) (Examination, error) {
+	job, ok := r.Pool.Jobs[0].(*trial.Job)
+	if !ok {
+		return Examination{}, errors.New("a dry run needs a job with real servers")
+	}
+	m := r.Target.Manifest
+	out, seen, err := job.DryRun(ctx, oneOrder(r.Target), func(events []properties.Event) {
+		for _, step := range diagnosis.Steps(events, diagnosis.Facts{Manifest: m}) {
+			if step.State != diagnosis.OK {
+				break
+			}
+			onSteps(step)
+		}
+	})
+	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok {
+		seen.Wrong = append(seen.Wrong, targetErr)
+	} else if err != nil || ctx.Err() != nil {
+		return Examination{}, errors.Join(ctx.Err(), err)
+	}
+	facts := symptom.FinalFacts(m, seen, out.Logs)
+	for _, targetErr := range seen.Wrong {
+		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
+	}
+	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}}
+	if _, wrong := diagnosis.WrongOf(dry.Steps); !wrong {
+		dry.Transaction = new(diagnosis.TransactionOf(out.History, m))
+	}
+	return dry, nil
+}
+
+// proveViolation executes the same order again and waits for a proof. It is for an outbox that may
+// itself be wrong: a proven violation is worth more than a guess about the manifest.
+func (x *examiner) proveViolation(ctx context.Context, r *sweep.Run) error {
+	t, err := r.Worker(0).Execute(ctx, oneOrder(r.Target), trial.Options{})
+	if err == nil {
+		err = r.Worker(0).Triage(ctx, t, "one-order")
+	}
+	if err == nil {
+		x.out.Result = new(r.Result())
+	}
+	return err
+}

@@ -1,0 +1,104 @@
+// Package symptom translates what a trial reports, such as errors, observations and logs, into the
+// input of package diagnosis. The doctor and the sweep both use it, so they give the same advice.
+package symptom
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// maxLogBytes is how much of the end of a log is read.
+const maxLogBytes = 2000
+
+func facts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
+	return diagnosis.Facts{Manifest: m, Published: seen.Published, Stored: seen.Stored, Subjects: seen.Subjects, Idle: seen.Idle, Resting: seen.Resting}
+}
+
+// FinalFacts returns what a finished fault-free trial has shown beside its history.
+func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
+	f := facts(m, seen)
+	f.Logs, f.Whole = logTails(logDir), true
+	return f
+}
+
+// CertainlyWrong returns the check that a fault-free trial repeats while it waits. The check reports
+// whether some step is wrong and will stay wrong. See [trial.Config].
+func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
+	return func(events []properties.Event, seen trial.Observations) bool {
+		_, certain := diagnosis.Certain(events, facts(m, seen))
+		return certain
+	}
+}
+
+// Failure assigns an error of the target to a step, and adds advice if the error has none.
+func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure {
+	f := diagnosis.Failure{Step: string(e.Stage), What: e.What, Mend: e.Mend} // most stages have the name of their step
+	if e.Instance != "" {
+		f.What = e.Instance + " " + e.What
+	}
+	if e.Log != "" {
+		f.Evidence = strings.Split(strings.TrimRight(e.Log, "\n"), "\n")
+	}
+	switch e.Stage {
+	case trial.StageStart, trial.StageReady, trial.StageExit:
+		f.Step = stepOfProcess(e, history.NewView(events))
+		f.Mend = cmp.Or(f.Mend, diagnosis.MendOwnStream(events), "see in its log why it ended; a role runs until it is killed")
+	case trial.StageLog:
+		f.Step = diagnosis.Event
+	}
+	f.Mend = cmp.Or(f.Mend, map[string]string{
+		diagnosis.Build:     "run that command by hand in the same folder: it has to succeed",
+		diagnosis.Schema:    "run that by hand on an empty database: it has to succeed",
+		diagnosis.Committed: "run the committed query by hand: it returns the order's token, and optionally the row's own id",
+		diagnosis.Pending:   "run the pending query by hand: it returns one number",
+		diagnosis.Applied:   "run the applied query by hand: it returns event id, consumer and the number of effects",
+	}[f.Step])
+	return f
+}
+
+// stepOfProcess returns the step that fails when an instance does not start, or exits.
+func stepOfProcess(e *trial.TargetError, v *history.View) string {
+	isReady := func(p *history.Event) bool {
+		return p.Process.Instance == e.Instance && p.Process.What == history.ProcessReady
+	}
+	isSuccess := func(a history.Event) bool { return a.Answer != nil && a.Answer.Outcome == properties.OK }
+	switch role := faults.Role(e.Role()); {
+	case role == faults.Relay:
+		return diagnosis.Relay
+	case role == faults.Consumer:
+		return diagnosis.Applied
+	case slices.ContainsFunc(v.Events, isSuccess):
+		return diagnosis.Event // the app has placed the order, and should have kept running
+	case slices.ContainsFunc(v.Processes, isReady):
+		return diagnosis.Order
+	}
+	return diagnosis.App
+}
+
+// logTails returns the end of each log in a folder, by the name of its instance.
+func logTails(dir string) map[string]string {
+	logs := map[string]string{}
+	paths, _ := filepath.Glob(filepath.Join(dir, "*.log")) // the pattern is valid
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			continue // the diagnosis works without a log
+		}
+		tail := string(text[max(0, len(text)-maxLogBytes):])
+		if _, wholeLines, found := strings.Cut(tail, "\n"); found && len(text) > maxLogBytes {
+			tail = wholeLines
+		}
+		logs[strings.TrimSuffix(filepath.Base(path), ".log")] = tail
+	}
+	return logs
+}

@@ -1,0 +1,80 @@
+// Package parallel runs functions side by side, and waits for all of them.
+package parallel
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+)
+
+// ErrStop ends [While] or [Times] early. They then return nil.
+var ErrStop = errors.New("stop")
+
+// Pool lends workers, which are numbered from 0.
+type Pool interface {
+	// Acquire waits for a worker. It returns false when the context has ended.
+	Acquire(ctx context.Context) (worker int, ok bool)
+	Release(worker int)
+}
+
+// While calls do for i = 0, 1, 2 and so on as long as more(i) is true, each time on the next free
+// worker. It returns when all calls have ended. The first error cancels the other calls, and is returned.
+func While(ctx context.Context, p Pool, more func(i int) bool, do func(ctx context.Context, worker, i int) error) error {
+	var calls sync.WaitGroup
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	for i := 0; more(i); i++ {
+		worker, ok := p.Acquire(ctx)
+		if !ok {
+			break
+		}
+		calls.Go(func() {
+			defer p.Release(worker)
+			if err := do(ctx, worker, i); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	calls.Wait()
+	if err := context.Cause(ctx); !errors.Is(err, ErrStop) {
+		return err
+	}
+	return nil
+}
+
+// Times is [While] for n calls.
+func Times(ctx context.Context, p Pool, n int, do func(ctx context.Context, worker, i int) error) error {
+	return While(ctx, p, func(i int) bool { return i < n }, do)
+}
+
+// All starts n calls at once and cancels none of them. It returns the error with the lowest index.
+func All(n int, do func(i int) error) error {
+	errs := make([]error, n)
+	var calls sync.WaitGroup
+	for i := range n {
+		calls.Go(func() { errs[i] = do(i) })
+	}
+	calls.Wait()
+	return cmp.Or(errs...)
+}
+
+// FixedPool returns a pool that always has n workers.
+func FixedPool(n int) Pool {
+	idle := make(fixedPool, n)
+	for worker := range n {
+		idle <- worker
+	}
+	return idle
+}
+
+// fixedPool holds the idle workers.
+type fixedPool chan int
+
+// Acquire does not need to watch the context while it waits, because every busy worker does.
+func (p fixedPool) Acquire(ctx context.Context) (int, bool) {
+	worker := <-p
+	return worker, ctx.Err() == nil
+}
+
+func (p fixedPool) Release(worker int) { p <- worker }

@@ -1,0 +1,44 @@
+package session
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// builds remembers the builds of a session that have succeeded.
+type builds struct {
+	mu        sync.Mutex
+	succeeded map[string]bool // by folder and commands
+}
+
+// Build runs the target's build commands once in a session, so that a run and its replays use the
+// same build. The function progress may be nil.
+func (s *Session) Build(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {
+	if len(target.Build) == 0 {
+		return nil
+	}
+	commands, err := json.Marshal(target.Build)
+	if err != nil {
+		return fmt.Errorf("encode the build commands: %w", err)
+	}
+	key := target.Dir + " " + string(commands)
+	s.builds.mu.Lock()
+	defer s.builds.mu.Unlock()
+	if s.builds.succeeded[key] {
+		return nil
+	}
+	err = trial.Build(ctx, target, s.Guard, filepath.Join(s.Dir, "build"), func(done, total int) {
+		if progress != nil {
+			progress(sweep.Progress{Phase: sweep.PhaseBuild, Done: done, Total: total})
+		}
+	})
+	s.builds.succeeded[key] = err == nil
+	return err
+}

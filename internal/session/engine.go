@@ -1,0 +1,41 @@
+package session
+
+import (
+	"context"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/engine"
+)
+
+// LazyEngine connects to the container engine when a server or a role first needs it.
+type LazyEngine struct {
+	Options engine.Options
+
+	mu     sync.Mutex
+	engine *engine.Engine
+}
+
+// Connect returns the engine. The first successful call looks for it.
+func (l *LazyEngine) Connect(ctx context.Context) (*engine.Engine, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.engine == nil {
+		e, err := engine.Connect(ctx, l.Options)
+		if err != nil {
+			return nil, err
+		}
+		l.engine = e
+	}
+	return l.engine, nil
+}
+
+// close removes everything that the session has created on the engine. It may be called again.
+func (l *LazyEngine) close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e := l.engine
+	if l.engine = nil; e == nil {
+		return nil
+	}
+	return e.Close()
+}

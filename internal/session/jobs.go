@@ -1,0 +1,58 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// NewRun makes one job on each stack for a target that is already built. The run's duration counts from start.
+func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
+	if err := s.UseBrokerOf(ctx, target); err != nil {
+		return nil, err
+	}
+	postgres, broker := s.Stacks[0].Postgres, s.Stacks[0].Broker
+	descriptor := broker.Descriptor()
+	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), HasCapacity: s.hasCapacity, Log: o.Log}
+	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
+		st, err := s.startStack(ctx, string(descriptor.Kind))
+		if err != nil {
+			return nil, nil, err
+		}
+		job, err := s.newJob(ctx, target, st)
+		return job, st.Close, err
+	}
+	servers := sweep.Servers{Postgres: postgres.Version(), Broker: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	return sweep.New(target, o, servers, pool, start), parallel.All(len(pool.Jobs), func(i int) (err error) {
+		pool.Jobs[i], err = s.newJob(ctx, target, s.Stacks[i])
+		return err
+	})
+}
+
+func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack) (*trial.Job, error) {
+	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
+	return trial.NewJob(ctx, trial.Config{
+		Target: target, Stack: st, Guard: s.Guard, Self: s.RoleCommand, Dir: s.Dir + "/logs-" + number, Files: s.Dir + "/files-" + number,
+		Ports: s.ports, Containers: s.containers, Unreadable: symptom.CertainlyWrong(target.Manifest), Log: s.Options.Stack.Log,
+	})
+}
+
+// UseBrokerOf gives each stack a broker of the kind that the target needs. A running broker of that kind stays.
+func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error {
+	_, kind := s.Options.brokerSource()
+	kind = cmp.Or(kind, target.Broker.Kind)
+	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
+		return sweep.Invalid("%s speaks to %s, and --broker gives %s: give the URL of the former, or have the manifest's broker.kind say %s",
+			target.Name, kind, given.Descriptor().Title, given.Descriptor().Kind)
+	}
+	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].Use(ctx, kind) })
+}

@@ -1,0 +1,49 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/roles"
+	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// RoleCommand returns the command that starts our own binary again as a role.
+func (s *Session) RoleCommand(role string) (argv, env []string) {
+	// With the default GOGC, just loading the harness's packages would trigger a garbage collection at each start.
+	env = []string{roles.Variable + "=" + role, roles.NoProcesses, "GOGC=400"}
+	if role == roles.Consumer || role == roles.SQLApp || stack.IsBrokerRole(role) {
+		// Dozens of these processes run at once and do little, so more threads would only look for work.
+		// The target's own roles keep all their threads.
+		env = append(env, "GOMAXPROCS=1")
+	}
+	return []string{s.Options.Exe}, env
+}
+
+// PlayRole is the main function of a process that [Session.RoleCommand] has started. The role is
+// one of the harness's own, or a Go function of one of the targets.
+func PlayRole(ctx context.Context, role string, list []targets.Target) error {
+	roles.Begun()
+	if played, err := stack.BrokerMain(ctx, role); played {
+		return err
+	}
+	switch role {
+	case roles.Guard:
+		return proc.GuardMain(os.Stdin, os.Stdout, stack.Undo())
+	case roles.SQLApp:
+		return roles.RunSQLApp(ctx)
+	case roles.Consumer:
+		return roles.RunConsumer(ctx)
+	}
+	for _, t := range list {
+		for name, run := range t.Go {
+			if roles.Target(t.Name, name) == role {
+				return run(ctx)
+			}
+		}
+	}
+	return errors.New("this binary has no such role: pass its target to harness.Child or harness.Main")
+}

@@ -1,0 +1,143 @@
+package sweep
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Baselines remembers what each workload showed without faults. A trial with faults is judged
+// against the baseline of its workload. Baselines is safe for concurrent use.
+type Baselines struct {
+	target targets.Target
+
+	mu         sync.Mutex
+	byWorkload map[string]*properties.Baseline
+	judgements map[string]properties.Judgement // by [Baselines.judgementKey]
+	events     eventsPerOrder
+}
+
+func newBaselines(target targets.Target) *Baselines {
+	return &Baselines{target: target, byWorkload: map[string]*properties.Baseline{}, judgements: map[string]properties.Judgement{}}
+}
+
+// For returns the baseline to judge a scenario against. It is nil for a fault-free scenario, and
+// for a workload that was never executed without faults.
+func (b *Baselines) For(s scenario.Scenario) *properties.Baseline {
+	if len(s.AllFaults()) == 0 {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	baseline := b.byWorkload[workloadKey(s)]
+	if n := b.events.fixedCount(); baseline != nil && n > 0 && (!b.events.severalCommits || !interruptsApp(s)) {
+		baseline = new(*baseline)
+		baseline.Each, baseline.Whole = n, !b.events.severalCommits
+	}
+	return baseline
+}
+
+// Learn stores the judgement and the baseline of a fault-free trial.
+func (b *Baselines) Learn(t triage.Trial) {
+	baseline := properties.BaselineOf(t.History)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.judgements[b.judgementKey(t.Scenario)] = t.Judgement
+	if baseline != nil {
+		b.byWorkload[workloadKey(t.Scenario)] = baseline
+		b.events.add(t.Scenario, baseline)
+	}
+}
+
+// DeriveForChain stores a baseline for a chain, derived from the baseline of the cell's workload, and returns it.
+func (b *Baselines) DeriveForChain(chain plan.Links, cell plan.Cell) *properties.Baseline {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	baseline := chain.Baseline(b.byWorkload[workloadKey(cell.Scenario)])
+	b.byWorkload[workloadKey(chain.Scenario)] = baseline
+	return baseline
+}
+
+// set stores a baseline for a scenario's workload.
+func (b *Baselines) set(s scenario.Scenario, baseline *properties.Baseline) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.byWorkload[workloadKey(s)] = baseline
+}
+
+// judgement returns the stored judgement of a fault-free scenario.
+func (b *Baselines) judgement(s scenario.Scenario) (properties.Judgement, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	j, known := b.judgements[b.judgementKey(s)]
+	return j, known
+}
+
+// judgementKey identifies a workload together with its number of relays.
+func (b *Baselines) judgementKey(s scenario.Scenario) string {
+	return fmt.Sprint(b.target.Relays(s.Replicas), " ", workloadKey(s))
+}
+
+// workloadKey identifies a scenario's workload and pace, whatever its faults are.
+func workloadKey(s scenario.Scenario) string {
+	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Workload: s.Workload, Segments: s.Calm().Segments})
+	if err != nil {
+		panic(err) // a scenario is plain data
+	}
+	return string(text)
+}
+
+// interruptsApp reports whether a fault may stop the app halfway through an order. An order can
+// take more than one transaction.
+func interruptsApp(s scenario.Scenario) bool {
+	return slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool {
+		link := f.Target()
+		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
+	})
+}
+
+// eventsPerOrder is how many events the orders of the fault-free runs had.
+type eventsPerOrder struct {
+	min, max int
+	// sawBatch is true if some run had several orders pending at once, so that the target could have merged their events.
+	sawBatch bool
+	// severalCommits is true if, in some run, the order's own commit did not create all its events.
+	severalCommits bool
+}
+
+func (e *eventsPerOrder) add(s scenario.Scenario, b *properties.Baseline) {
+	for _, n := range b.Events {
+		if e.max == 0 {
+			e.min = n
+		}
+		e.min, e.max = min(e.min, n), max(e.max, n)
+	}
+	e.severalCommits = e.severalCommits || !b.Whole
+	e.sawBatch = e.sawBatch || s.Pace == scenario.Batch && len(b.Events) > 1
+}
+
+// fixedCount returns the number of events if every order has the same number, and more than one.
+// Otherwise it returns 0, and a trial with fewer events proves nothing.
+func (e eventsPerOrder) fixedCount() int {
+	if !e.sawBatch || e.min != e.max || e.max < 2 {
+		return 0
+	}
+	return e.max
+}
+
+// caveat says which of an order's events a pass does not cover. It is empty if a pass covers all.
+func (e eventsPerOrder) caveat() string {
+	if e.fixedCount() == 0 || !e.severalCommits {
+		return ""
+	}
+	return fmt.Sprintf("Every order has %d events here, and the order's own commit does not seem to create them all. An event whose row was never written is not reported as lost, and "+
+		"one event is enough if the app was killed or lost Postgres: to judge one kind at a time, give event.when in the manifest", e.max)
+}

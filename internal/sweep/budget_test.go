@@ -1,0 +1,55 @@
+package sweep
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+func TestBudget(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		name string
+		b    Budget
+		want bool
+	}{
+		{"none", NewBudget(0, now.Add(-time.Hour)), false},
+		{"left", NewBudget(time.Hour, now), false},
+		{"spent", NewBudget(time.Minute, now.Add(-time.Hour)), true},
+	} {
+		if got := c.b.spent(); got != c.want {
+			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}
+
+func TestNoCellStartsAfterTheBudget(t *testing.T) {
+	r, job := newFakeRun(t, nil)
+	job.answer = func(call) answer {
+		r.Budget = NewBudget(time.Nanosecond, time.Now().Add(-time.Second))
+		return answer{}
+	}
+	cells := plan.Alone(killCells(t, "a", "b", "c")...)
+	r.PassedFirstLook = []string{cells[2].String()}
+	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.Exercised)
+	wantEqual(t, "trials", job.executed(), "a")
+	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonBudget, Cells: 1})
+}
+
+// After the budget, a cell whose fault did not fire is not retried. A cell that may show a violation is.
+func TestOnlyAnOverdueTrialIsRetriedAfterTheBudget(t *testing.T) {
+	for want, first := range map[report.Status]answer{report.NotTried: notFired(), report.Violated: unknown("an event is missing")} {
+		r, job := newFakeRun(t, nil)
+		next := inOrder(first, loss("o1"))
+		job.answer = func(c call) answer {
+			r.Budget = NewBudget(time.Second, time.Now().Add(-time.Hour))
+			return next(c)
+		}
+		wantEqual(t, "statuses", visit(t, r, killCells(t, "a")), want)
+		if got := r.ShouldGiveUp(true); got != (want == report.Violated) {
+			t.Errorf("after the status %s, an overdue trial is given up: %t", want, got)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// chainResult is the outcome of a chain. Its indexes refer to the cells of the work item.
+type chainResult struct {
+	triage.Trial
+	// cellOfSegment has the cell whose fault fired in each executed segment, or -1.
+	cellOfSegment []int
+	// included is true for the cells that were executed.
+	included map[int]bool
+}
+
+// visitChain injects the faults of several cells into one running system, one after another. The
+// cells count only if the whole history passes. A cell whose fault did not fire gets a trial of its
+// own, and so does the cell that is blamed for a chain that did not pass. The other cells of that
+// chain go back to the queue.
+func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) error {
+	chain, err := s.executeChain(ctx, w, item)
+	unvisited := s.queue.takeUnvisited(item)
+	if err != nil {
+		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
+	}
+	log := s.run.Options.Log
+	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFired()
+	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellOfSegment)
+	if !passed {
+		log.Debug("chain did not pass", "segments", chain.Segments, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
+	}
+	var requeue, suspects []plan.Cell
+	exercised := 0
+	for i, c := range item.cells {
+		switch {
+		case !chain.included[i] || hasBlamed && i == blamed:
+		case !slices.Contains(chain.cellOfSegment, i):
+			log.Debug("a fault did not fire in a chain", "cell", c.String())
+			requeue = append(requeue, plan.Alone(c)...)
+		case passed:
+			exercised++
+			s.setStatus(c, report.Exercised, "")
+		default:
+			requeue = append(requeue, c)
+		}
+	}
+	s.run.progress.countChainedCells(max(0, exercised-1))
+	requeue = append(requeue, unvisited...)
+	if hasBlamed {
+		if suspects = item.cells[blamed : blamed+1]; !passed {
+			s.queue.countChainFailure(suspects[0])
+		}
+	} else if !passed {
+		requeue = plan.Alone(requeue...)
+		suspects = requeue
+	}
+	for _, c := range suspects {
+		if chain.Judgement.Verdict == properties.UnknownResult {
+			s.withLock(func() { s.unknownChains[c.String()] = chainName(c) + ": " + strings.Join(chain.UnknownReasons(), "; ") })
+		}
+	}
+	s.queue.insert(0, requeue...)
+
+	s.keepLogsIfViolated(&chain.Trial)
+	if hasBlamed && s.needsTrial(item.cells[blamed]) {
+		err = s.visitCell(ctx, w, item.cells[blamed])
+	}
+	// A violation is never dropped. If no single trial has shown it for the same fault by now, it is
+	// reported with the whole chain. So is a target that has misbehaved.
+	if chain.TargetMisbehaved || !s.run.Findings.ExplainsChain(chain.Trial) {
+		err = cmp.Or(err, w.Triage(ctx, chain.Trial, chainName(item.cells[0])))
+	}
+	return cmp.Or(err, s.run.errIfStopped())
+}
+
+// executeChain executes the cells of a work item in one trial. It skips the cells that no longer
+// need a trial, and those that another worker has taken over.
+func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) (chainResult, error) {
+	chain, included := plan.Chain(item.cells), map[int]bool{}
+	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
+	t, err := w.Execute(ctx, chain.Scenario, trial.Options{WantSegment: func(segment int) bool {
+		// A fault-free segment belongs to the cell before it, but the last segment is always executed.
+		// A retried trial asks again, and must get the same answers.
+		i, _ := lastCellUpTo(chain.Cells, segment)
+		if _, asked := included[i]; !asked {
+			if included[i] = s.queue.advance(item, i) && s.needsTrial(item.cells[i]); included[i] {
+				s.countDone(item.cells[i])
+			}
+		}
+		return included[i] || segment == len(chain.Cells)-1
+	}})
+	s.run.Baselines.set(t.Scenario, baseline)
+	return chainResult{t, chain.Struck(t.Scenario), included}, err
+}
+
+// keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
+func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
+	if len(triage.ViolatedProperties(t.Judgement)) == 0 {
+		return
+	}
+	copied := filepath.Join(s.run.Servers.TempDir, "kept-"+rand.Text())
+	if err := whole.Folder(copied, t.Logs); err != nil {
+		copied = ""
+		s.run.Options.Log.Warn("the logs of a violation are lost", "error", err)
+	}
+	t.Logs = copied
+}
+
+// BlamedCell returns the cell that made a chain fail: the cell whose order is in a violation, or
+// whose segment did not finish. cellOfSegment has the cell of each segment, or -1.
+func BlamedCell(chain triage.Trial, cellOfSegment []int) (cell int, found bool) {
+	for _, p := range chain.Judgement.Results {
+		for _, violation := range p.Violations {
+			if segment := triage.SegmentOf(chain.Scenario.Segments, violation.Order); segment >= 0 {
+				return lastCellUpTo(cellOfSegment, segment)
+			}
+		}
+	}
+	if chain.InfraErr != nil || chain.Segments > len(cellOfSegment) {
+		return 0, false
+	}
+	// chain.Segments also counts the workload before the first segment, which has no cell.
+	return lastCellUpTo(cellOfSegment, chain.Segments-1)
+}
+
+// lastCellUpTo returns the cell of a segment, or of the last segment before it that has one. If a
+// fault-free segment fails, an earlier fault has caused that.
+func lastCellUpTo(cellOfSegment []int, segment int) (cell int, found bool) {
+	for i := min(segment, len(cellOfSegment)-1); i >= 0; i-- {
+		if cellOfSegment[i] >= 0 {
+			return cellOfSegment[i], true
+		}
+	}
+	return 0, false
+}
+
+// chainName names the chain of a cell in messages.
+func chainName(c plan.Cell) string { return c.Run + ", in a chain" }

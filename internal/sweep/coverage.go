@@ -1,0 +1,136 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+// coverage builds the crash matrix of a run. It keeps a small entry for each cell, and nothing for a trial.
+type coverage struct {
+	rows     []*row
+	rowByKey map[rowKey]*row
+	cells    map[string]*report.Cell // by [plan.Cell.String]
+	// singles are the planned cells that have one fault.
+	singles []plan.Cell
+}
+
+// rowKey identifies a row of the matrix: an exchange of a run. For a second fault, after is the first fault.
+type rowKey struct{ run, after, exchange string }
+
+type row struct {
+	rowKey
+	cells []*report.Cell
+}
+
+func newCoverage() *coverage {
+	return &coverage{rowByKey: map[rowKey]*row{}, cells: map[string]*report.Cell{}}
+}
+
+// addExchanges adds an empty row for each exchange of a recording, so that the matrix lists the
+// exchanges in the order in which they happened.
+func (c *coverage) addExchanges(rec plan.Recording) {
+	for _, e := range rec.History {
+		if e.Wire == nil {
+			continue
+		}
+		link, err := faults.ParseLink(e.Wire.Link)
+		if err != nil {
+			continue
+		}
+		// A point names either one instance, or whichever replica gets there first.
+		for _, index := range []int{link.Index, faults.Any} {
+			link.Index = index
+			c.rowFor(rowKey{run: rec.Run.Name}, faults.Point{Link: link, Label: e.Wire.Label, N: e.Wire.N})
+		}
+	}
+}
+
+// rowFor returns the row of the point's exchange, and creates it if needed.
+func (c *coverage) rowFor(key rowKey, p faults.Point) *row {
+	key.exchange = fmt.Sprintf("%s %q #%d", p.Link, p.Label, p.N)
+	if c.rowByKey[key] == nil {
+		c.rowByKey[key] = &row{rowKey: key}
+		c.rows = append(c.rows, c.rowByKey[key])
+	}
+	return c.rowByKey[key]
+}
+
+// addPlanned adds cells with the status "not tried".
+func (c *coverage) addPlanned(cells ...plan.Cell) {
+	for _, cell := range cells {
+		key := rowKey{run: cell.Run}
+		if n := len(cell.Scenario.Faults); n > 1 {
+			key.after = cell.Scenario.Faults[n-2].String()
+			key.run = strings.TrimSuffix(key.run, ", after "+key.after)
+		} else {
+			c.singles = append(c.singles, cell)
+		}
+		c.add(cell, key, report.NotTried, "")
+	}
+}
+
+// addOmitted adds cells that a rule of the planner leaves out.
+func (c *coverage) addOmitted(cells ...plan.Omitted) {
+	for _, o := range cells {
+		c.add(plan.Cell{Run: o.Run, Fault: o.Fault}, rowKey{run: o.Run}, report.NotApplicable, o.Reason)
+	}
+}
+
+func (c *coverage) add(cell plan.Cell, key rowKey, status report.Status, reason string) {
+	if f := cell.Fault; c.cells[cell.String()] == nil {
+		entry := &report.Cell{Moment: string(f.At.Moment), Fault: strings.Replace(f.String(), " at "+f.At.String(), "", 1), Status: status, Reason: reason}
+		r := c.rowFor(key, *f.At)
+		c.cells[cell.String()], r.cells = entry, append(r.cells, entry)
+	}
+}
+
+// set stores the status of a planned cell.
+func (c *coverage) set(cell plan.Cell, status report.Status, reason string) {
+	const maxReasonBytes = 500
+	if len(reason) > maxReasonBytes {
+		reason = strings.ToValidUTF8(reason[:maxReasonBytes], "") + "..."
+	}
+	entry := c.cells[cell.String()]
+	entry.Status, entry.Reason = status, reason
+}
+
+// visitedFaults returns the faults of the single-fault cells that this shard or another one visits.
+// It leaves out the cells that were not reached or had no turn, because those differ from run to run.
+func (c *coverage) visitedFaults() (list []faults.Fault) {
+	for _, cell := range c.singles {
+		entry := c.cells[cell.String()]
+		if entry.Status != report.NotReached && (entry.Status != report.NotTried || entry.Reason == report.ReasonShard) {
+			list = append(list, cell.Fault)
+		}
+	}
+	return list
+}
+
+// matrix returns the rows for the result. A cell that never had its turn gets endReason.
+func (c *coverage) matrix(endReason string) (rows []report.Row) {
+	moments := []string{string(faults.Before), string(faults.Unanswered), string(faults.After)}
+	for _, r := range c.rows {
+		if len(r.cells) == 0 {
+			continue
+		}
+		out := report.Row{Run: r.run, After: r.after, Exchange: r.exchange}
+		for _, entry := range r.cells {
+			cell := *entry
+			if cell.Status == report.NotTried && cell.Reason == "" {
+				cell.Reason = endReason
+			}
+			out.Cells = append(out.Cells, cell)
+		}
+		slices.SortStableFunc(out.Cells, func(a, b report.Cell) int {
+			return cmp.Or(cmp.Compare(slices.Index(moments, a.Moment), slices.Index(moments, b.Moment)), cmp.Compare(a.Fault, b.Fault))
+		})
+		rows = append(rows, out)
+	}
+	return rows
+}

@@ -1,0 +1,71 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// MaxExploredRelays is the largest number of relays in a random scenario, if the target sets no limit.
+const MaxExploredRelays = 3
+
+// explore executes random scenarios until the requested time or number is reached. The draws prefer
+// what the sweep has not visited. So one seed gives the same scenarios with the same options, unless
+// the sweep ran out of budget or could not reach a cell. Their number may depend on the time.
+func (r *Run) explore(ctx context.Context) error {
+	o := r.Options
+	space := plan.NewSpace(Shape(r.Target, o.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
+	if space.Empty() {
+		return Invalid("there is nothing to explore: the recorded runs show no exchange")
+	}
+	if !o.SkipSweep {
+		space = space.Visited(r.coverage.visitedFaults())
+	}
+	var mu sync.Mutex
+	start, explored := time.Now(), &report.Explored{}
+	r.explored = explored
+	return parallel.Times(ctx, r.Pool, cmp.Or(o.ExploreTrials, math.MaxInt), func(ctx context.Context, worker, i int) error {
+		// The time limits the draws. It does not end the trials that are running.
+		if o.Explore > 0 && time.Since(start) >= o.Explore {
+			return cmp.Or(ctx.Err(), parallel.ErrStop)
+		}
+		if o.Shard.Of > 0 && i%o.Shard.Of != o.Shard.Index-1 {
+			return nil
+		}
+		w, s, name := r.Worker(worker), space.Draw(o.Seed, i), fmt.Sprintf("random scenario %d of seed %d", i, o.Seed)
+		t, err := w.executeWithRetries(ctx, s, exploring, trial.Options{})
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		t.Random = true
+		fired := t.FiredCount()
+		mu.Lock()
+		explored.Trials++
+		explored.Faults += len(s.Faults)
+		explored.Struck += fired
+		if fired < len(s.Faults) {
+			explored.Partly++
+		}
+		mu.Unlock()
+		// A random fault may never fire. Such a trial counts as partly exercised, and not as passed.
+		// Its violations still count.
+		if fired == len(s.Faults) || t.InfraErr != nil || t.Judgement.Verdict == properties.Fail {
+			if err := w.Triage(ctx, t, name); err != nil {
+				return err
+			}
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		r.ReportProgress("explore", explored.Trials, o.ExploreTrials)
+		return r.errIfStopped()
+	})
+}

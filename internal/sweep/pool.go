@@ -1,0 +1,148 @@
+package sweep
+
+import (
+	"context"
+	"log/slog"
+	"math/bits"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// MaxJobs limits the sets of servers that one run starts.
+	MaxJobs = 64
+	// maxJobsPerCPU limits the jobs even on an idle machine, because a waiting target still polls.
+	maxJobsPerCPU = 16
+	// pollInterval is how often a run checks for a free job, or for work.
+	pollInterval = 10 * time.Millisecond
+)
+
+// Job executes one trial at a time on its own servers. Outside tests it is a *[trial.Job].
+type Job interface {
+	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
+}
+
+// Pool lends the jobs of a run to its workers. As many jobs as the run started with may always be
+// busy. More jobs are started and used only while the machine has capacity for them.
+type Pool struct {
+	// Jobs are the jobs that the run starts with.
+	Jobs []Job
+	// HasCapacity reports whether the machine can take one more busy job. If it is nil, no job is added.
+	HasCapacity func() bool
+	// StartJob starts one more job. Its function stop ends the job's servers. It may be set even after an error.
+	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
+	Log      *slog.Logger
+
+	starts      sync.WaitGroup
+	mu          sync.Mutex
+	busy        uint64 // one bit for each of [MaxJobs]
+	added       []Job
+	stops       []func() error
+	maxAdded    int  // the highest number of added jobs so far
+	starting    int  // jobs whose servers are still starting
+	startFailed bool // no more jobs are started
+}
+
+// Acquire implements [parallel.Pool].
+func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
+	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
+		if worker, ok = p.tryAcquire(ctx); ok {
+			break
+		}
+	}
+	return worker, ok
+}
+
+// tryAcquire takes an idle job if one more may be busy. If no job is idle, it starts a new one in the background.
+func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	busy, cpus := bits.OnesCount64(p.busy), runtime.GOMAXPROCS(0)
+	if busy >= len(p.Jobs) && (p.HasCapacity == nil || !p.HasCapacity()) {
+		return 0, false
+	}
+	worker, ok = p.takeIdle(-1)
+	if !ok && !p.startFailed && p.starting < cpus && busy+p.starting < min(MaxJobs, maxJobsPerCPU*cpus) {
+		p.starting++
+		p.starts.Go(func() { p.addJob(ctx) })
+	}
+	return worker, ok
+}
+
+// takeIdle marks an idle job as busy. The caller holds the lock.
+func (p *Pool) takeIdle(except int) (worker int, ok bool) {
+	for worker := range len(p.Jobs) + len(p.added) {
+		if worker != except && p.busy&(1<<worker) == 0 {
+			p.busy |= 1 << worker
+			return worker, true
+		}
+	}
+	return 0, false
+}
+
+// Release implements [parallel.Pool].
+func (p *Pool) Release(worker int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.busy &^= 1 << worker
+}
+
+func (p *Pool) job(worker int) Job {
+	if worker < len(p.Jobs) {
+		return p.Jobs[worker]
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.added[worker-len(p.Jobs)]
+}
+
+// borrow returns the caller's own worker followed by idle ones, at most n in all. The function
+// release gives back only the borrowed workers.
+func (p *Pool) borrow(own, n int) (workers []int, release func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for workers = []int{own}; len(workers) < n; {
+		other, ok := p.takeIdle(own)
+		if !ok {
+			break
+		}
+		workers = append(workers, other)
+	}
+	return workers, func() {
+		for _, other := range workers[1:] {
+			p.Release(other)
+		}
+	}
+}
+
+// addJob starts one more job. If that fails, the run goes on with the jobs that it has.
+func (p *Pool) addJob(ctx context.Context) {
+	job, stop, err := p.StartJob(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.starting--
+	if stop != nil {
+		p.stops = append(p.stops, stop)
+	}
+	if err == nil {
+		p.added = append(p.added, job)
+		p.maxAdded = max(p.maxAdded, len(p.added))
+	} else if ctx.Err() == nil {
+		p.startFailed = true
+		p.Log.Warn("no more jobs are added", "error", err)
+	}
+}
+
+// StopAddedJobs ends the servers of the jobs that the pool has started.
+func (p *Pool) StopAddedJobs() error {
+	p.starts.Wait()
+	stops := p.stops
+	p.added, p.stops = nil, nil
+	return parallel.All(len(stops), func(i int) error { return stops[i]() })
+}

@@ -1,0 +1,86 @@
+package sweep
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
+)
+
+// chainable are cells of one run that their ranks tell apart.
+func chainable(n int) []plan.Cell {
+	cells := make([]plan.Cell, n)
+	for i := range cells {
+		cells[i] = plan.Cell{Rank: i, Segment: &scenario.Segment{}, Fault: faults.Fault{Do: faults.Kill, At: &faults.Point{}}}
+	}
+	return cells
+}
+
+// However chains are split and broken off, a cell is visited by one work item.
+func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		cells := chainable(rapid.IntRange(1, 40).Draw(t, "cells"))
+		for i := range cells {
+			cells[i].Run = rapid.SampledFrom([]string{plan.RunStepwise, plan.RunBatch}).Draw(t, "run")
+		}
+		q, visits := newQueue(cells, rapid.IntRange(1, 20).Draw(t, "length")), make([]int, len(cells))
+		for _, done := q.state(); !done; _, done = q.state() {
+			if len(q.running) == 0 || rapid.Bool().Draw(t, "another job") {
+				q.next()
+			}
+			e := rapid.SampledFrom(q.running).Draw(t, "work item")
+			i := e.next
+			has := q.advance(e, i)
+			e.startedAt, e.readyAt = e.startedAt.Add(-time.Minute), e.readyAt.Add(-time.Minute)
+			if has && e.cells[i].Run == e.cells[0].Run {
+				visits[e.cells[i].Rank]++
+			}
+			if !has || rapid.IntRange(0, 5).Draw(t, "breaks") == 5 {
+				q.insert(0, q.takeUnvisited(e)...)
+				q.finish(e)
+			}
+		}
+		if slices.Min(visits) != 1 || slices.Max(visits) != 1 {
+			t.Fatalf("visits: %v", visits)
+		}
+	})
+}
+
+func TestAChainIsSplitWhereThatSavesMoreThanAStart(t *testing.T) {
+	for start, want := range map[time.Duration]int{time.Second: 4, time.Minute: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			q := newQueue(chainable(9), 9)
+			e := q.next()
+			time.Sleep(start)
+			q.advance(e, 0)
+			time.Sleep(3 * time.Second)
+			got := 0
+			if half := q.next(); half != nil {
+				got = len(half.cells)
+			}
+			if got != want || q.advance(e, 8) != (want == 0) {
+				t.Errorf("with a start of %v another job takes %d cells, want %d", start, got, want)
+			}
+		})
+	}
+}
+
+func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
+	cells := chainable(3)
+	cells[0].Fault.Do, cells[2].Fault.Do = faults.Cut, faults.Cut
+	for breaks, want := range map[int]int{maxChainFailures - 1: 3, maxChainFailures: 2} {
+		q := newQueue(cells, 3)
+		for range breaks {
+			q.countChainFailure(cells[1])
+		}
+		if got := len(q.next().cells); got != want {
+			t.Errorf("after %d breaks the chain has %d cells, want %d", breaks, got, want)
+		}
+	}
+}

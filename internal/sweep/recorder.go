@@ -1,0 +1,172 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// maxRepeats is how many extra recordings decide whether an exchange happens every time.
+const maxRepeats = 5
+
+// Recorder executes the fault-free runs and keeps their histories, from which the cells are planned.
+type Recorder struct {
+	run        *Run
+	Recordings []plan.Recording
+	// AllPassed is true if every recording so far has passed.
+	AllPassed bool
+	ackWait   time.Duration // the longest ack wait in any recording
+
+	mu sync.Mutex
+	// repeats are extra recordings, by the name of their run. They are made when a fault does not fire.
+	repeats map[string][]plan.Recording
+}
+
+// RecordAll executes the fault-free runs that are not recorded yet.
+func (rec *Recorder) RecordAll(ctx context.Context) error { return rec.RecordFirst(ctx, math.MaxInt) }
+
+// RecordFirst is like [Recorder.RecordAll], but only for the first n runs.
+func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
+	r, from := rec.run, len(rec.Recordings)
+	runs := plan.Runs(Shape(r.Target, r.Options.Orders))
+	missing, done := min(n, len(runs))-from, from
+	rec.AllPassed = rec.AllPassed || from == 0
+	rec.Recordings = append(rec.Recordings, make([]plan.Recording, missing)...)
+	return parallel.Times(ctx, r.Pool, missing, func(ctx context.Context, worker, i int) error {
+		w, run := r.Worker(worker), runs[from+i]
+		t, err := w.executeWithRetries(ctx, run.Scenario, recording, trial.Options{})
+		if err != nil {
+			return fmt.Errorf("the fault-free %s run: %w", run.Name, err)
+		}
+		r.Baselines.Learn(t)
+		rec.Recordings[from+i] = plan.Recording{Run: run, History: t.History}
+		if partitioned, err := rec.looksPartitioned(ctx, w, t); err != nil {
+			return fmt.Errorf("the fault-free %s run with all relays: %w", run.Name, err)
+		} else if partitioned {
+			r.Findings.AddUnknownReason(fmt.Sprintf("one relay alone leaves events unpublished, and all %d together publish them: if each has its own part of the events, write limits: {partitioned: true}, and all will run in every trial; if one should do the work of all, events are lost", r.Target.Relays(0)))
+		} else if err := w.Triage(ctx, t, run.Name); err != nil {
+			return err
+		}
+		rec.mu.Lock()
+		defer rec.mu.Unlock()
+		rec.AllPassed = rec.AllPassed && t.Judgement.Verdict == properties.Pass
+		rec.ackWait = max(rec.ackWait, t.Seen.AckWait)
+		done++
+		r.ReportProgress("recording", done, len(runs))
+		return cmp.Or(rec.reportWrongStep(t), r.errIfStopped())
+	})
+}
+
+// looksPartitioned reports whether a loss in a fault-free run only shows that each relay has its
+// own part of the events. In that case too few relays leave events unpublished, and all relays
+// together leave none. One result could be luck, so each must be seen twice.
+func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Trial) (bool, error) {
+	fewer, all := t.Scenario, t.Scenario
+	all.Replicas = 0
+	if target := rec.run.Target; target.Relays(fewer.Replicas) >= target.Relays(0) || !triage.Violates(t.Judgement, properties.NoLostEvent) {
+		return false, nil
+	}
+	for _, s := range []scenario.Scenario{all, fewer, all} {
+		next, err := w.Execute(ctx, s, trial.Options{})
+		asExpected := triage.Violates(next.Judgement, properties.NoLostEvent)
+		if s.Replicas == 0 {
+			asExpected = next.Judgement.Verdict == properties.Pass
+		}
+		if err != nil || !asExpected {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// reportWrongStep adds the doctor's diagnosis of a fault-free run with an unknown verdict to the
+// findings. It stops the recording if the diagnosis is certain or no order could be placed, because
+// the other runs would show the same. If the outbox itself may be wrong, they go on to prove that.
+func (rec *Recorder) reportWrongStep(t triage.Trial) error {
+	target, command := rec.run.Target, ""
+	step := wrongStep(target, t)
+	if step == nil || step.Outbox {
+		return nil
+	}
+	if target.Ref != "" {
+		command = report.Command("doctor", target.Ref)
+	}
+	rec.run.Findings.SetWrongStep(report.WrongStep{Step: step.Name, What: step.What, Mend: step.Mend, Evidence: step.Evidence}, command)
+	if step.Certain || step.Name == diagnosis.Order {
+		return parallel.ErrStop
+	}
+	return nil
+}
+
+// wrongStep returns the step that the doctor would blame for the unknown verdict of a fault-free run, or nil.
+func wrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
+	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
+		return nil
+	}
+	step, found := diagnosis.WrongOf(diagnosis.Steps(t.History, symptom.FinalFacts(target.Manifest, t.Seen, t.Logs)))
+	if !found {
+		return nil
+	}
+	step.Certain = step.Certain || t.Unreadable
+	return &step
+}
+
+// ensureBatchBaseline executes a batch run of at least two orders, if an order has several events
+// and no such run was recorded.
+func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
+	r := rec.run
+	for _, run := range plan.Runs(Shape(r.Target, max(2, r.Options.Orders))) {
+		if events := r.Baselines.events; run.Name == plan.RunBatch && events.max >= 2 && !events.sawBatch {
+			t, err := r.Worker(0).Execute(ctx, run.Scenario, trial.Options{})
+			if err != nil {
+				return fmt.Errorf("the fault-free batch run: %w", err)
+			}
+			r.Baselines.Learn(t)
+		}
+	}
+	return nil
+}
+
+// DependsOnTiming reports whether the exchange of a cell is missing in some fault-free runs. That
+// happens, for example, when two relays share work that one relay did alone in the recording.
+func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell) (bool, error) {
+	index := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == c.Run })
+	if index < 0 {
+		return false, nil
+	}
+	run := rec.Recordings[index].Run
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	for i := range maxRepeats {
+		if i == len(rec.repeats[run.Name]) {
+			t, err := w.Execute(ctx, run.Scenario, trial.Options{})
+			if err != nil {
+				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
+			}
+			if t.Judgement.Verdict != properties.Pass || len(triage.ViolatedProperties(t.Judgement)) > 0 {
+				// This trial does not repeat the recording, so it is a result of its own.
+				return false, w.Triage(ctx, t, run.Name)
+			}
+			rec.repeats[run.Name] = append(rec.repeats[run.Name], plan.Recording{Run: run, History: t.History})
+		}
+		if !rec.repeats[run.Name][i].Shows(c.Fault) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,129 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Replayed is the result of executing one scenario several times.
+type Replayed struct {
+	// Runs counts all executions. Failed, Passed and Unknown count them by verdict.
+	Runs    int `json:"runs"`
+	Failed  int `json:"failed"`
+	Passed  int `json:"passed"`
+	Unknown int `json:"unknown"`
+	// Unclaimed counts the executions that did not fail, but violated a property that the target does not claim.
+	Unclaimed int `json:"unclaimed,omitempty"`
+	// Why lists the first few different reasons of the executions with an unknown verdict.
+	Why []string `json:"why,omitempty"`
+	// Judgement is the worst judgement, and History is the history of that trial.
+	Judgement properties.Judgement `json:"judgement"`
+	History   []properties.Event   `json:"-"`
+	// WithoutFaults is true if Judgement is that of the scenario without its faults. That happens
+	// if the fault-free scenario fails, and the worst execution with faults is unknown.
+	WithoutFaults bool `json:"without_faults,omitempty"`
+	// Logs is the folder with the output of that trial's processes. It is empty if the logs were
+	// not asked for or could not be written.
+	Logs string `json:"logs,omitempty"`
+	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
+	FirstUnknown []properties.Event `json:"-"`
+
+	reasons triage.Reasons
+}
+
+// add counts one more execution, and reports whether it is the worst so far.
+func (r *Replayed) add(j properties.Judgement, history []properties.Event) (isWorst bool) {
+	r.Runs++
+	switch j.Verdict {
+	case properties.Fail:
+		r.Failed++
+	case properties.Pass:
+		r.Passed++
+	default:
+		r.Unknown++
+		if r.FirstUnknown == nil {
+			r.FirstUnknown = history
+		}
+		r.reasons.AddJudgement(j)
+		r.Why = r.reasons.Lines()
+	}
+	if j.Verdict != properties.Fail && len(triage.ViolatedProperties(j)) > 0 {
+		r.Unclaimed++
+	}
+	if isWorst = r.History == nil || r.Judgement.Verdict.Worse(j.Verdict) != r.Judgement.Verdict; isWorst {
+		r.Judgement, r.History = j, history
+	}
+	return isWorst
+}
+
+// preferFailedBaseline reports the fault-free trial if it has failed and the trials with faults are
+// only unknown. Those trials had no baseline to be compared with.
+func (r *Replayed) preferFailedBaseline(baseline triage.Trial) {
+	if r.Unknown > 0 && r.Failed == 0 && baseline.Judgement.Verdict == properties.Fail {
+		r.Judgement, r.History, r.Logs, r.WithoutFaults = baseline.Judgement, baseline.History, "", true
+	}
+}
+
+// Replay executes a scenario once without its faults, as the baseline, and then the given number of
+// times with them.
+func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out Replayed, err error) {
+	var baseline triage.Trial
+	if len(s.AllFaults()) > 0 {
+		if baseline, err = r.Worker(0).Execute(ctx, s.Calm(), trial.Options{}); err != nil {
+			return out, fmt.Errorf("the scenario without its faults: %w", err)
+		}
+		r.Baselines.Learn(baseline)
+		if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
+			return out, err
+		}
+	}
+	var mu sync.Mutex
+	out.Judgement.Verdict = properties.Pass
+	err = parallel.Times(ctx, r.Pool, times, func(ctx context.Context, worker, _ int) error {
+		t, err := r.Worker(worker).executeWithRetries(ctx, s, replaying, trial.Options{})
+		if err != nil {
+			return err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if out.add(t.Judgement, t.History) {
+			out.Logs = keepReplayLogs(t, r.Options)
+		}
+		if t.Judgement.Verdict == properties.UnknownResult {
+			r.Findings.CountUnknownTrial()
+		}
+		r.ReportProgress("replay", out.Runs, times)
+		return nil
+	})
+	out.preferFailedBaseline(baseline)
+	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.events.caveat())
+	return out, cmp.Or(err, r.Pool.StopAddedJobs())
+}
+
+// keepReplayLogs copies the logs of a trial to Options.KeepLogs, and returns that folder or "". An
+// error is only logged: a full disk must not hide a violation.
+func keepReplayLogs(t triage.Trial, o Options) string {
+	if o.KeepLogs == "" || t.Logs == "" {
+		return ""
+	}
+	err := os.MkdirAll(filepath.Dir(o.KeepLogs), 0o755)
+	if err == nil {
+		err = whole.Folder(o.KeepLogs, t.Logs)
+	}
+	if err != nil {
+		o.Log.Warn("the logs of a replay are not kept", "error", err)
+		return ""
+	}
+	return o.KeepLogs
+}

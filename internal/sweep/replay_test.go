@@ -1,0 +1,87 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// A replay tells of every execution: how many came to which verdict, the worst
+// judgement, and why those that are unknown are, each cause once.
+func TestAReplayTellsWhyOthersAreUnknown(t *testing.T) {
+	history := func(n int) []properties.Event { return []properties.Event{{Seq: n}} }
+	unknown := func(why string, rest ...string) properties.Judgement {
+		return properties.Judgement{Verdict: properties.UnknownResult, Why: rest, Results: []properties.Result{
+			{Property: properties.AppliedOnce, Claimed: true, Verdict: properties.UnknownResult, Why: []string{why}},
+			{Property: properties.WritesSurviveBrokerOutages, Verdict: properties.UnknownResult, Why: []string{"what is not claimed"}},
+		}}
+	}
+	var r Replayed
+	for i, j := range []properties.Judgement{
+		{Verdict: properties.Pass},
+		unknown("o1 is not there"),
+		{Verdict: properties.Fail},
+		unknown("o2 is not there", "the fault did not fire"),
+		{Verdict: properties.Pass},
+		{Verdict: properties.Fail},
+	} {
+		r.add(j, history(i+1))
+	}
+	if r.Runs != 6 || r.Failed != 2 || r.Passed != 2 || r.Unknown != 2 {
+		t.Errorf("%+v", r)
+	}
+	if r.Judgement.Verdict != properties.Fail || r.History[0].Seq != 3 || r.FirstUnknown[0].Seq != 2 {
+		t.Errorf("judged is %v: %s; the first unknown one is %v", r.History, r.Judgement.Verdict, r.FirstUnknown)
+	}
+	want := []string{"applied-once: o1 is not there (and 1 more like this, of other orders or trials)", "the fault did not fire"}
+	if !slices.Equal(r.Why, want) {
+		t.Errorf("told %q, want %q", r.Why, want)
+	}
+	for i := range 30 {
+		r.add(unknown("cause "+string(rune('A'+i))+fmt.Sprint(i)), history(7+i))
+	}
+	if len(r.Why) != triage.MaxReasons+1 {
+		t.Errorf("%d reasons are told", len(r.Why))
+	}
+}
+
+// A violation of what a target does not claim is no failure, and comes back all the same.
+func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
+	broken := func(v properties.Verdict) properties.Judgement {
+		return properties.Judgement{Verdict: v, Results: []properties.Result{{Property: "another", Verdict: properties.Fail, Violations: make([]properties.Violation, 1)}}}
+	}
+	var r Replayed
+	for _, j := range []properties.Judgement{broken(properties.Pass), broken(properties.UnknownResult), broken(properties.Fail), {Verdict: properties.Pass}} {
+		r.add(j, nil)
+	}
+	if r.Unclaimed != 2 {
+		t.Errorf("%d executions violate what is not claimed alone, want 2", r.Unclaimed)
+	}
+}
+
+// Who fails without any fault has nothing to be compared with, and is not let off for that.
+func TestAReplayThatFailsWithoutItsFaults(t *testing.T) {
+	baseline := func(v properties.Verdict) triage.Trial {
+		return triage.Trial{Judgement: properties.Judgement{Verdict: v}, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}}
+	}
+	for _, c := range []struct {
+		faulted, baseline properties.Verdict
+		want              bool
+	}{
+		{properties.UnknownResult, properties.Fail, true},
+		{properties.UnknownResult, properties.Pass, false},
+		{properties.Fail, properties.Fail, false},
+		{properties.Pass, properties.Fail, false},
+	} {
+		var r Replayed
+		r.add(properties.Judgement{Verdict: c.faulted}, []properties.Event{{Seq: 1}})
+		r.preferFailedBaseline(baseline(c.baseline))
+		if r.WithoutFaults != c.want || c.want && (r.Judgement.Verdict != properties.Fail || r.History[0].Seq != 9) {
+			t.Errorf("%s, and %s without faults: %+v", c.faulted, c.baseline, r)
+		}
+	}
+}

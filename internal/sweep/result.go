@@ -1,0 +1,61 @@
+package sweep
+
+import (
+	"cmp"
+	"maps"
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Result sums up what the run has shown so far. No trial may be running.
+func (r *Run) Result() report.Result {
+	out, events := r.Findings.Result(r.endReason()), r.Baselines.events
+	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.start).Seconds(), r.progress.current.Trials
+	out.Explored, out.PlanDigest, out.Only = r.explored, r.planDigest, r.Options.Points
+	out.Time, out.Matrix = maps.Clone(r.progress.seconds), r.coverage.matrix(r.endReason())
+	out.Environment = report.Environment{
+		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
+		Jobs: len(r.Pool.Jobs) + r.Pool.maxAdded, Postgres: r.Servers.Postgres, Broker: r.Servers.Broker,
+	}
+	out.Caveat = cmp.Or(out.Caveat, events.caveat())
+	if events.max > 1 && events.fixedCount() == 0 {
+		out.Events = events.max
+	}
+	if r.Options.Shard.Of > 0 {
+		out.Shard = new(r.Options.Shard)
+	}
+	out.Count()
+	if out.Idle() {
+		out.Why = append(out.Why, "no fault has struck: the run shows no more than one without faults")
+	}
+	if out.Seconds > 0 {
+		out.TrialsPerSecond = float64(out.Trials) / out.Seconds
+	}
+	if len(out.Why) > 0 || !out.Complete() {
+		out.Verdict = out.Verdict.Worse(properties.UnknownResult)
+	}
+	return out
+}
+
+// endReason explains the cells that never had their turn.
+func (r *Run) endReason() string {
+	if r.interrupted {
+		return report.ReasonInterrupted
+	}
+	if r.Budget.spent() && !r.Stopped() {
+		return report.ReasonBudget
+	}
+	return report.ReasonStopped
+}
+
+func harnessVersion() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Main.Version == "" {
+		return "devel"
+	}
+	return info.Main.Version
+}

@@ -1,0 +1,47 @@
+package sweep
+
+import (
+	"cmp"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Shape returns what decides the fault-free runs of a target.
+func Shape(t targets.Target, orders int) plan.Shape {
+	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
+	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1
+	return plan.Shape{Target: t.Ref, Orders: orders, Aborts: canAbort(t), Overlaps: overlaps, Together: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
+}
+
+// canAbort reports whether the app can be asked to roll an order back. The harness's own app always can.
+func canAbort(t targets.Target) bool {
+	return t.App.Abort || len(t.App.AbortBy) > 0 || len(t.App.SQL) > 0
+}
+
+// TargetName returns the name of the target in scenario files, commands and results.
+func TargetName(t targets.Target) string { return cmp.Or(t.Ref, t.Name) }
+
+// CheckScenario returns an [InputError] if the target cannot execute the scenario, for example
+// because a fault names a role that has no process.
+func CheckScenario(s scenario.Scenario, target targets.Target) error {
+	if _, aborted := s.Orders(); len(aborted) > 0 && !canAbort(target) {
+		return Invalid("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
+	}
+	instances := trial.Instances(target, s)
+	relays := instances[targets.RoleRelay]
+	if target.Limits.Partitioned && s.Replicas != 0 && s.Replicas != relays {
+		return Invalid("the scenario asks for %d of the %d relays, but each relay of %s has a part of the events of its own (limits.partitioned): leave replicas out", s.Replicas, relays, target.Name)
+	}
+	for i, f := range s.AllFaults() {
+		switch in := f.Instance(); {
+		case instances[in.Role] == 0:
+			return Invalid("fault %d names %s, but the target %s has no process for the role %s (it says relay: app)", i+1, in, target.Name, in.Role)
+		case in.Index >= instances[in.Role]:
+			return Invalid("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, instances[in.Role], in.Role)
+		}
+	}
+	return nil
+}

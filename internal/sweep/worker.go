@@ -1,0 +1,136 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Worker executes trials on one job of the pool. It is the [triage.Executor] for those trials.
+type Worker struct {
+	run   *Run
+	index int
+	// shouldGiveUp is set while the budget limits the worker's trials.
+	shouldGiveUp func(overdue bool) bool
+}
+
+// Worker returns the worker with the given index in the pool.
+func (r *Run) Worker(index int) Worker { return Worker{run: r, index: index} }
+
+// Execute executes a scenario and judges it. If the target misbehaves in a trial with faults, that
+// is no error: the history shows what happened, and the verdict is unknown.
+func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (triage.Trial, error) {
+	return w.executeWithRetries(ctx, s, plain, o)
+}
+
+// ExecuteCell executes a cell in a trial of its own.
+func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, error) {
+	return w.executeWithRetries(ctx, c.Scenario, sweeping, trial.Options{})
+}
+
+// attempt executes a scenario once.
+func (w Worker) attempt(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+	// The job asks only now and then, so a short trial would end before its first question.
+	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
+		return trial.Outcome{}, trial.ErrGivenUp
+	}
+	start := time.Now()
+	out, err := w.run.Pool.job(w.index).Execute(ctx, s, w.run.Baselines.For(s), o)
+	w.run.Options.Log.Debug("trial", "job", w.index, "took", time.Since(start), "pace", s.Pace, "faults", s.Faults, "segments", len(out.Played.Segments))
+	return out, err
+}
+
+// judge counts an attempt, judges its history, and decides who is to blame for its error.
+func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options, out trial.Outcome, err error) (triage.Trial, error) {
+	if errors.Is(err, trial.ErrGivenUp) {
+		return triage.Trial{}, err
+	}
+	w.run.progress.countTrial(story.Time(out.History), o.Recheck)
+	t := triage.Trial{Outcome: out, Scenario: s, Judgement: w.run.judge(out.History)}
+	if o.WantSegment != nil && out.History != nil {
+		t.Scenario = out.Played
+	}
+	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
+	switch {
+	case err == nil:
+	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0:
+		if isTargetErr {
+			targetErr.Mend = symptom.Failure(targetErr, out.History).Mend // the same advice that the doctor gives
+		}
+		return triage.Trial{}, err
+	case isTargetErr:
+		t.TargetMisbehaved = true
+	case t.Judgement.Verdict != properties.Fail: // a failure that the ledgers prove counts even if the cleanup failed
+		why := fmt.Sprintf("the trial could not be carried out, in %d tries: %s", MaxTries, strings.ReplaceAll(err.Error(), "\n", "; "))
+		t.InfraErr, t.Judgement = err, properties.Judgement{Verdict: properties.UnknownResult, Why: []string{why}}
+	}
+	return t, nil
+}
+
+// Triage adds a trial of the named run to the findings. This worker replays and shrinks any new violation.
+func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) error {
+	o, prefix := w.run.Options, w.run.Target.Ref
+	if prefix == "" || strings.ContainsAny(prefix, `./\`) {
+		prefix = w.run.Target.Name
+	}
+	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, Out: o.Out, Replays: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
+	return triager.Add(ctx, t, runName)
+}
+
+// Parallel implements [triage.Executor].
+func (w Worker) Parallel(ctx context.Context, n int, do func(context.Context, triage.Executor) error) error {
+	indexes, release := w.run.Pool.borrow(w.index, n)
+	defer release()
+	return parallel.Times(ctx, parallel.FixedPool(len(indexes)), n, func(ctx context.Context, i, _ int) error {
+		return do(ctx, Worker{w.run, indexes[i], w.shouldGiveUp})
+	})
+}
+
+// Supports implements [triage.Executor].
+func (w Worker) Supports(s scenario.Scenario) bool { return CheckScenario(s, w.run.Target) == nil }
+
+// BudgetSpent implements [triage.Executor].
+func (w Worker) BudgetSpent() bool { return w.run.Budget.spent() }
+
+// JudgeBaseline implements [triage.Executor].
+func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (properties.Judgement, error) {
+	if j, known := w.run.Baselines.judgement(s); known {
+		return j, nil
+	}
+	t, err := w.Execute(ctx, s, trial.Options{Recheck: true})
+	if err == nil {
+		w.run.Baselines.Learn(t)
+	}
+	return t.Judgement, err
+}
+
+// Command implements [triage.Executor]. Only the workload of a recorded run has a command line.
+func (w Worker) Command(s scenario.Scenario) string {
+	placed, _ := s.Orders()
+	target, orders := TargetName(w.run.Target), strconv.Itoa(len(placed))
+	for _, run := range plan.Runs(Shape(w.run.Target, len(placed))) {
+		if len(s.Segments) > 0 || s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
+			continue
+		}
+		if len(s.Faults) == 0 {
+			return report.Command("run", target, "--orders", orders)
+		}
+		return report.Command("replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders)
+	}
+	return ""
+}

@@ -1,0 +1,176 @@
+package triage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// The extensions of the files that are saved for a finding.
+const (
+	scenarioExt = ".yaml"
+	historyExt  = ".jsonl"
+	logsExt     = ".logs"
+)
+
+// addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a
+// file cannot be written, the finding says so: a full disk must not hide a violation.
+func (tr *Triager) addFinding(t Trial, property string, violation properties.Violation, record *report.Violation) *finding {
+	x := &finding{property: property, pointKind: kindOfPoint(t.Scenario), roles: faultedRoles(t.Scenario), random: t.Random, violation: record}
+	tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
+	tr.Findings.withLock(func() { tr.Findings.list = append(tr.Findings.list, x) })
+	return x
+}
+
+// rewrite describes a finding by another trial. It replaces either all existing files of the
+// finding, or none of them and returns the error.
+func (tr *Triager) rewrite(x *finding, t Trial, violation properties.Violation) error {
+	if x.basePath == "" {
+		tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
+		return nil
+	}
+	if err := replaceFiles(x.basePath, t, scenarioHeader(x, violation)); err != nil {
+		return err
+	}
+	tr.fillRecord(x, t, violation, savedFiles{scenario: true, history: true, logs: true})
+	return nil
+}
+
+// savedFiles says which files of a trial were written, and why the others were not.
+type savedFiles struct {
+	scenario, history, logs bool
+	err                     error
+}
+
+// saveFiles writes as many files as it can for a finding that has none yet. If the scenario
+// cannot be written, the other files are of little use, so they are removed again.
+func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation) savedFiles {
+	base, err := tr.reservePath(x.property)
+	if err != nil {
+		return savedFiles{err: fmt.Errorf("its files could not be written: %w", err)}
+	}
+	x.basePath = base
+	saved := writeFiles(base, t, scenarioHeader(x, violation))
+	if !saved.scenario {
+		x.basePath = ""
+		if err := removeFiles(base); err != nil {
+			saved.err = fmt.Errorf("%w; and an empty file stays: %w", saved.err, err)
+		}
+	}
+	return saved
+}
+
+// reservePath returns a path under Out, without extension, that no finding has yet. It creates an
+// empty scenario file there, because other workers save findings at the same time.
+func (tr *Triager) reservePath(property string) (string, error) {
+	dir := filepath.Join(tr.Out, "failures")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	for i := 1; ; i++ {
+		base := filepath.Join(dir, fmt.Sprintf("%s-%s-%d", tr.FilePrefix, property, i))
+		f, err := os.OpenFile(base+scenarioExt, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+		if os.IsExist(err) {
+			continue
+		}
+		if err != nil {
+			return "", err
+		}
+		return base, f.Close()
+	}
+}
+
+// scenarioHeader returns the comment lines at the top of a finding's scenario file.
+func scenarioHeader(x *finding, violation properties.Violation) []string {
+	return []string{x.property + ": " + violation.Summary, "replay it: outboxtest replay " + report.Path(x.basePath+scenarioExt)}
+}
+
+// writeFiles saves a trial. Each file is written completely or not at all.
+func writeFiles(base string, t Trial, header []string) savedFiles {
+	var errs []error
+	succeeded := func(what string, err error) bool {
+		if pathErr, ok := errors.AsType[*whole.Error](err); ok {
+			errs = append(errs, fmt.Errorf("%s could not be written to %w", what, pathErr))
+		} else if err != nil {
+			errs = append(errs, fmt.Errorf("%s could not be written: %w", what, err))
+		}
+		return err == nil
+	}
+	saved := savedFiles{
+		scenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
+		history:  succeeded("the history", whole.File(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
+		logs:     succeeded("the logs", whole.Folder(base+logsExt, t.Logs)),
+	}
+	saved.err = errors.Join(errs...)
+	return saved
+}
+
+// replaceFiles saves a trial in place of another one. The old files stay unless all new files were written.
+func replaceFiles(base string, t Trial, header []string) error {
+	next := base + ".next"
+	if saved := writeFiles(next, t, header); saved.err != nil {
+		return errors.Join(saved.err, removeFiles(next))
+	}
+	if err := os.RemoveAll(base + logsExt); err != nil {
+		return fmt.Errorf("replace the logs of a failure: %w", err)
+	}
+	for _, ext := range []string{scenarioExt, historyExt, logsExt} {
+		if err := os.Rename(next+ext, base+ext); err != nil {
+			return fmt.Errorf("replace a failure: %w", err)
+		}
+	}
+	return nil
+}
+
+func removeFiles(base string) error {
+	return errors.Join(os.RemoveAll(base+scenarioExt), os.RemoveAll(base+historyExt), os.RemoveAll(base+logsExt))
+}
+
+// fillRecord describes a trial's violation and its saved files in the finding's record for the report.
+func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violation, saved savedFiles) {
+	all, singleFault := t.Scenario.AllFaults(), ""
+	if len(all) == 1 {
+		singleFault = faultKey(all[0])
+	}
+	point, near := noFault, t.Scenario.Near(violation.Order)
+	if len(near) > 0 {
+		last := near[len(near)-1]
+		if point = "clock " + last.Clock.String(); last.At != nil {
+			point = last.At.String()
+		}
+	}
+	whyNotSaved, command := "", ""
+	if saved.err != nil {
+		whyNotSaved = strings.ReplaceAll(saved.err.Error(), "\n", "; ")
+		tr.Log.Warn("the files of a finding could not be saved", "property", x.property, "error", saved.err)
+	}
+	if !saved.scenario {
+		command = tr.Executor.Command(t.Scenario)
+	}
+	pathIf := func(written bool, ext string) string {
+		if !saved.scenario || !written {
+			return ""
+		}
+		return report.Path(x.basePath + ext)
+	}
+	explanation := story.Tell(t.History, x.property, violation)
+	text, _ := scenario.Format(t.Scenario) // saved.err already has any error of Format
+	tr.Findings.withLock(func() {
+		record := x.violation
+		record.Story, record.ScenarioText = explanation, string(text)
+		record.Summary, record.Order, record.Evidence = violation.Summary, violation.Order, violation.Evidence
+		record.Point, record.Fault, record.Others = point, faults.FormatFaults(near), len(all)-len(near)
+		record.Scenario, record.History, record.Logs = pathIf(saved.scenario, scenarioExt), pathIf(saved.history, historyExt), pathIf(saved.logs, logsExt)
+		record.Unkept, record.Command, x.singleFault = whyNotSaved, command, singleFault
+	})
+}

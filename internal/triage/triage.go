@@ -1,0 +1,166 @@
+// Package triage turns a violation into a finding. It checks whether the violation is new, replays
+// it, looks for holds that make a race repeatable, shrinks the scenario, and saves the files.
+//
+// The package starts no server and never retries a trial: it gets its trials from an [Executor].
+package triage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Triager examines the trials of one worker. It adds what they show to the findings, which all
+// workers of a run share.
+type Triager struct {
+	Findings *Findings
+	Executor Executor
+	// FilePrefix starts the name of each saved file. The files go below the folder Out.
+	FilePrefix, Out string
+	// Replays is how often a violation is replayed. With 0 the Triager decides.
+	Replays int
+	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.
+	StopAtFirst bool
+	Log         *slog.Logger
+}
+
+// Executor is all that triage knows of the target, the servers and the run.
+type Executor interface {
+	// Execute executes a scenario and judges it.
+	Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (Trial, error)
+	// Parallel calls do n times, on this executor and on idle ones.
+	Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) error
+	// JudgeBaseline judges a fault-free scenario, and executes it at most once in a run. Later
+	// trials of the same workload are compared with that baseline.
+	JudgeBaseline(ctx context.Context, s scenario.Scenario) (properties.Judgement, error)
+	// Supports reports whether the target has every role and ability that the scenario needs.
+	Supports(s scenario.Scenario) bool
+	// Command returns a command line that executes the scenario without a file, or "" if there is none.
+	Command(s scenario.Scenario) string
+	// BudgetSpent reports whether the run's time is over.
+	BudgetSpent() bool
+}
+
+// Add adds a judged trial of the named run to the findings. A violation of a new kind is saved,
+// replayed and shrunk before Add returns.
+func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
+	f := tr.Findings
+	f.withLock(func() {
+		f.addVerdicts(t.Judgement, t.Describe(run))
+		if t.Judgement.Verdict == properties.UnknownResult {
+			f.unknownTrials++
+			f.allReasons.Add(t.Describe(run), t.WhyUnknown())
+			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.Command(t.Scenario))
+		}
+	})
+	// Every violation is saved before the first replay, because the job's next trial deletes the logs.
+	var added []*finding
+	for _, p := range t.Judgement.Results {
+		for i, violation := range p.Violations {
+			sighting := newSighting(t, p.Property, violation)
+			f.withLock(func() { f.sightings[p.Property] = report.See(f.sightings[p.Property], sighting) })
+			if i > 0 {
+				continue // a cell counts once, even if it affects several orders
+			}
+			if record := tr.recordIfNew(p.Property, t); record != nil {
+				record.Sighting = sighting
+				added = append(added, tr.addFinding(t, p.Property, violation, record))
+			}
+		}
+	}
+	for _, x := range added {
+		if err := tr.confirm(ctx, t, x); err != nil && !errors.Is(err, trial.ErrGivenUp) {
+			return err
+		}
+	}
+	return nil
+}
+
+func newSighting(t Trial, property string, violation properties.Violation) report.Sighting {
+	cause := ""
+	if s := story.Tell(t.History, property, violation); s != nil && s.Cause != nil {
+		cause = s.Cause.Name
+	}
+	return report.Sight(t.faultsNear(violation.Order), cause)
+}
+
+// recordIfNew returns an empty record for a violation that needs triage. It counts any other
+// violation with the similar ones and returns nil.
+func (tr *Triager) recordIfNew(property string, t Trial) *report.Violation {
+	f, key := tr.Findings, property+" "+kindOfPoint(t.Scenario)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	known := f.byKind[key]
+	if faultFree := f.byKind[property+" "+noFault]; known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 {
+		known = faultFree // a violation that needs no fault is not new when it appears with one
+	}
+	if known == nil && t.Random {
+		known = f.findBySingleFault(property, t.Scenario)
+	}
+	switch {
+	case known != nil:
+		known.Cells++
+	case f.hasEnough(property, t.Scenario, t.Random):
+		f.addUntriaged(property, t.Scenario, tr.Executor.Command(t.Scenario))
+	default:
+		f.byKind[key] = &report.Violation{Cells: 1}
+		return f.byKind[key]
+	}
+	return nil
+}
+
+// confirm replays a saved finding, and then looks for a better scenario for it.
+func (tr *Triager) confirm(ctx context.Context, t Trial, x *finding) error {
+	if err := tr.countReplays(ctx, x, t.Scenario, tr.replaysFor(x.property)); err != nil {
+		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
+	}
+	if ctx.Err() != nil {
+		return nil // the run has ended at another violation and has cancelled these replays
+	}
+	tr.Findings.withLock(func() {
+		x.replayed = true
+		tr.Findings.noteIfFirst(x)
+	})
+	if err := tr.refine(ctx, x, t); err != nil {
+		if ctx.Err() != nil || errors.Is(err, trial.ErrGivenUp) {
+			return fmt.Errorf("look for a smaller scenario of %s: %w", x.property, err)
+		}
+		// The finding is already saved, so the run can go on without a smaller scenario.
+		tr.Log.Warn("the search for a smaller scenario ended early", "scenario", x.violation.Scenario, "error", err)
+	}
+	tr.Findings.withLock(func() { x.refined = true })
+	return nil
+}
+
+// countReplays replays a finding's scenario and counts how often the violation comes back. A
+// replay does not count if the servers failed, or if it ended early because a role misbehaved,
+// for example after its server died.
+func (tr *Triager) countReplays(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
+	return tr.Executor.Parallel(ctx, times, func(ctx context.Context, e Executor) error {
+		t, err := e.Execute(ctx, s, trial.Options{Recheck: true})
+		failed := Violates(t.Judgement, x.property)
+		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
+			tr.Findings.withLock(func() { x.violation.Reproduced.Count(failed) })
+		}
+		return err
+	})
+}
+
+// replaysFor returns how often the next violation of the property is replayed.
+func (tr *Triager) replaysFor(property string) int {
+	if tr.Replays > 0 {
+		return tr.Replays
+	}
+	if tr.Findings.hasReliable(property) {
+		return 1
+	}
+	return 3
+}

@@ -1,0 +1,131 @@
+package triage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Trial is an executed trial with its judgement.
+type Trial struct {
+	trial.Outcome
+	Scenario  scenario.Scenario
+	Judgement properties.Judgement
+	// Random is true if the scenario was drawn at random. It may then have faults that do not matter.
+	Random bool
+	// InfraErr is the failure of a server or of the machine that kept the trial from finishing. It is usually nil.
+	InfraErr error
+	// TargetMisbehaved is true if the trial ended with a [trial.TargetError]. The judgement has the details.
+	TargetMisbehaved bool
+}
+
+// AllFired reports whether the trial finished and every planned fault fired.
+func (t Trial) AllFired() bool {
+	return t.InfraErr == nil && t.FiredCount() == len(t.Scenario.AllFaults())
+}
+
+// FiredCount returns how many of the planned faults fired.
+func (t Trial) FiredCount() int { return len(t.firedIndexes()) }
+
+// firedIndexes returns the faults that fired, as indexes into [scenario.Scenario.AllFaults].
+func (t Trial) firedIndexes() map[int]bool {
+	fired := map[int]bool{}
+	for _, e := range history.NewView(t.History).Fired {
+		fired[e.Fault.Index] = true
+	}
+	return fired
+}
+
+// HoldsReleased reports whether every hold that fired was released as planned: by its release
+// point or by a lock.
+func (t Trial) HoldsReleased() bool {
+	return !slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
+		return f.Kind == faults.Hold && f.Fired != nil && (f.Released == nil || f.Why != "")
+	})
+}
+
+// WhyNotFired says why some faults did not fire, and which problems the harness met.
+func (t Trial) WhyNotFired() string {
+	if t.InfraErr != nil {
+		return strings.Join(t.Judgement.Why, "; ")
+	}
+	var why []string
+	for _, e := range t.History {
+		if e.Fault != nil && e.Fault.What == history.FaultNotFired {
+			why = append(why, e.Fault.Why)
+		}
+		if e.Kind == properties.KindProblem {
+			why = append(why, e.Problem)
+		}
+	}
+	return strings.Join(why, "; ")
+}
+
+// WhyUnknown joins all reasons for an unknown verdict into one line.
+func (t Trial) WhyUnknown() string {
+	return cmp.Or(strings.Join(t.UnknownReasons(), "; "), "no reason was given")
+}
+
+// UnknownReasons returns all reasons for an unknown verdict.
+func (t Trial) UnknownReasons() []string {
+	why := slices.Clone(t.Judgement.Why)
+	for _, p := range t.Judgement.Results {
+		if p.Verdict == properties.UnknownResult {
+			why = append(why, p.Why...)
+		}
+	}
+	return why
+}
+
+// Describe names the trial in a message, by the given name of its run and by its last fault.
+func (t Trial) Describe(run string) string {
+	all := t.Scenario.AllFaults()
+	if len(all) == 0 {
+		return run + ", no fault"
+	}
+	return fmt.Sprintf("%s: %s", run, all[len(all)-1])
+}
+
+// faultsNear returns, on one line, the faults that probably caused a violation for the order.
+func (t Trial) faultsNear(order string) string {
+	if t.FiredCount() == 0 { // a list of known failures must not match a fault that never fired
+		return ""
+	}
+	return faults.FormatFaults(t.Scenario.Near(order))
+}
+
+// Violates reports whether a judgement has a violation of the property.
+func Violates(j properties.Judgement, property string) bool {
+	_, violated := ViolationOf(j, property, "")
+	return violated
+}
+
+// ViolationOf returns the first violation of the property for the given order. If that order has
+// none, it returns the first violation for any order.
+func ViolationOf(j properties.Judgement, property, order string) (found properties.Violation, ok bool) {
+	for _, p := range j.Results {
+		for _, v := range p.Violations {
+			if p.Property == property && (!ok || v.Order == order && found.Order != order) {
+				found, ok = v, true
+			}
+		}
+	}
+	return found, ok
+}
+
+// ViolatedProperties lists the properties that have a violation, whether or not the target claims them.
+func ViolatedProperties(j properties.Judgement) (names []string) {
+	for _, p := range j.Results {
+		if len(p.Violations) > 0 {
+			names = append(names, p.Property)
+		}
+	}
+	return names
+}
