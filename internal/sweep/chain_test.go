@@ -1,0 +1,74 @@
+package sweep
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// losesAt answers with a loss in each trial that has a fault at the label. If onlyInChain is true, a
+// trial of that cell alone passes.
+func losesAt(label string, onlyInChain bool) func(call) answer {
+	return func(c call) answer {
+		for i, segment := range c.scenario.All() {
+			if len(segment.Faults) > 0 && segment.Faults[0].At.Label == label && (i > 0 || !onlyInChain) {
+				return loss(segment.Workload[0].Place.Order)
+			}
+		}
+		return answer{}
+	}
+}
+
+func TestCellsShareATrialUpToTheChainLength(t *testing.T) {
+	r, job := newFakeRun(t, inOrder(answer{}))
+	r.Options.Chain = 2
+	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Exercised, report.Exercised)
+	wantEqual(t, "trials", job.executed(), "a b", "c")
+	if n := r.Result().Trials; n != 3 {
+		t.Errorf("%d trials are counted, want one for each cell", n)
+	}
+}
+
+func TestTheBlamedCellOfAChainGetsItsOwnTrial(t *testing.T) {
+	r, job := newFakeRun(t, losesAt("b", false))
+	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Violated, report.Exercised)
+	wantEqual(t, "trials", job.executed(), "a b c", "b", "a c")
+	if violations, _ := r.Findings.Counts(); violations != 1 {
+		t.Errorf("%d violations, want only that of the cell", violations)
+	}
+}
+
+func TestAViolationThatOnlyAChainShowsIsReported(t *testing.T) {
+	r, _ := newFakeRun(t, losesAt("b", true))
+	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Exercised, report.Exercised)
+	if result := r.Result(); result.Verdict != properties.Fail || len(result.Properties[0].Violations) != 1 {
+		t.Errorf("the verdict is %s: %+v", result.Verdict, result.Properties)
+	}
+}
+
+// unknownInChains answers a chain with an unknown verdict, after it has called do.
+func unknownInChains(do func()) func(call) answer {
+	return func(c call) answer {
+		if len(c.scenario.Segments) == 0 {
+			return answer{}
+		}
+		do()
+		return unknown("segment 3 did not drain")
+	}
+}
+
+// With time left, the cells of a chain with an unknown verdict get trials of their own. If the time
+// ends before their turn, the run reports the chain's reason.
+func TestAnUnknownChainOutlastsTheBudget(t *testing.T) {
+	for budget, want := range map[time.Duration][]string{time.Hour: {"a b", "a", "b"}, time.Second: {"a b"}} {
+		r, job := newFakeRun(t, nil)
+		job.answer = unknownInChains(func() { r.Budget = NewBudget(budget, time.Now().Add(-time.Minute)) })
+		visit(t, r, killCells(t, "a", "b"))
+		wantEqual(t, "trials", job.executed(), want...)
+		if why := r.Findings.Result("").Why; len(why) != map[time.Duration]int{time.Second: 1}[budget] {
+			t.Errorf("with a budget of %v the reasons are %v", budget, why)
+		}
+	}
+}

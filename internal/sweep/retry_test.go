@@ -1,0 +1,140 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// describeCalls names the options of each attempt, with "-" for none.
+func describeCalls(calls []call) string {
+	var list []string
+	for _, c := range calls {
+		var names []string
+		for name, set := range map[string]bool{
+			"short": c.options.Recheck, "ackwait": c.options.FullAckWait, "poll": c.options.WaitForFirstPoll,
+			"overdue": c.options.StartOverdue, "faultfree": len(c.scenario.Faults) == 0,
+		} {
+			if set {
+				names = append(names, name)
+			}
+		}
+		slices.Sort(names)
+		list = append(list, cmp.Or(strings.Join(names, "+"), "-"))
+	}
+	return strings.Join(list, " ")
+}
+
+// earlyRedelivery is a trial in which a shortened ack wait has left the consumer's verdict open.
+func earlyRedelivery() answer {
+	a := unknown("not proven")
+	a.judgement.Results = []properties.Result{{Property: properties.AppliedOnce, Verdict: properties.UnknownResult}}
+	a.events = []properties.Event{{Drain: &properties.Drain{Hastened: time.Second}}}
+	return a
+}
+
+func TestRetryPolicy(t *testing.T) {
+	pass, broken, missed, open := answer{}, answer{err: errServer}, answer{missedOverlap: true}, unknown("so")
+	failedEarly := loss("o1")
+	failedEarly.notFired = true
+	for _, c := range []struct {
+		name    string
+		purpose purpose
+		answers []answer
+		want    string
+		verdict properties.Verdict // empty for an error
+	}{
+		{"a pass", sweeping, []answer{pass}, "-", properties.Pass},
+		{"a failure", sweeping, []answer{loss("o1")}, "-", properties.Fail},
+		{"a failure before the fault", sweeping, []answer{failedEarly}, "-", properties.Fail},
+		{"a missed overlap", plain, []answer{missed}, "- -", properties.Pass},
+		{"servers that fail twice", plain, []answer{broken, broken, pass}, "- - -", properties.Pass},
+		{"servers that fail at the fault", sweeping, []answer{broken, broken, broken, pass}, "- - - faultfree", properties.UnknownResult},
+		{"servers that are gone", sweeping, []answer{broken}, "- - - faultfree", ""},
+		{"a health check with an overlap", plain, []answer{broken, broken, broken, missed}, "- - - faultfree faultfree", properties.UnknownResult},
+		{"a target that misbehaves", plain, []answer{{err: &trial.TargetError{What: "exited"}}}, "-", properties.UnknownResult},
+		{"an early redelivery", plain, []answer{earlyRedelivery()}, "- ackwait+overdue", properties.UnknownResult},
+		{"a cell that never fires", sweeping, []answer{notFired()}, "- poll poll", properties.UnknownResult},
+		{"a cell that stays unknown", sweeping, []answer{open}, "- overdue overdue", properties.UnknownResult},
+		{"a cell that fires late", sweeping, []answer{notFired(), open, pass}, "- poll overdue+poll", properties.Pass},
+		{"each round has its own limits", sweeping, []answer{broken, broken, earlyRedelivery(), open, broken, broken, pass},
+			"- - - ackwait+overdue overdue overdue overdue", properties.Pass},
+		{"a random fault that does not fire", exploring, []answer{notFired()}, "-", properties.UnknownResult},
+		{"a replay that does not fire", replaying, []answer{notFired()}, "- poll", properties.UnknownResult},
+		{"a replay that stays unknown", replaying, []answer{open}, "-", properties.UnknownResult},
+		{"a recording that stays unknown", recording, []answer{open}, "faultfree faultfree", properties.UnknownResult},
+		{"a recording that fails", recording, []answer{loss("o1")}, "faultfree", properties.Fail},
+		{"a recording without servers", recording, []answer{broken}, "faultfree faultfree faultfree", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r, job := newFakeRun(t, inOrder(c.answers...))
+			s := killCells(t, "commit")[0].Scenario
+			if c.purpose == recording {
+				s = s.Calm()
+			}
+			got, err := r.Worker(0).executeWithRetries(t.Context(), s, c.purpose, trial.Options{})
+			if attempts := describeCalls(job.calls); attempts != c.want {
+				t.Errorf("the attempts are %q, want %q", attempts, c.want)
+			}
+			if errors.Is(err, errServer) != (c.verdict == "") || err == nil && got.Judgement.Verdict != c.verdict {
+				t.Errorf("got %q and the error %v, want %q", got.Judgement.Verdict, err, c.verdict)
+			}
+		})
+	}
+}
+
+func TestAMissedOverlapAndItsRetryAreOneTrial(t *testing.T) {
+	r, _ := newFakeRun(t, inOrder(answer{missedOverlap: true}))
+	if _, err := r.Worker(0).Execute(t.Context(), parse(t, oneOrder), trial.Options{}); err != nil || r.Result().Trials != 1 {
+		t.Errorf("%d trials, %v", r.Result().Trials, err)
+	}
+}
+
+// runWithEnoughLosses returns a run that has proven as many losses after a kill of the relay as triage wants.
+func runWithEnoughLosses(t *testing.T) (*Run, *fakeJob) {
+	t.Helper()
+	r, job := newFakeRun(t, inOrder(loss("o1")))
+	r.Options.Replays = 1
+	visit(t, r, plan.Alone(killCells(t, "a", "b", "c", "d", "e")...))
+	return r, job
+}
+
+func TestAnExpectedLossNeedsNoFullProof(t *testing.T) {
+	ghost := loss("o1")
+	ghost.judgement.Results[0].Property = properties.NoGhostEvent
+	for want, answers := range map[string][]answer{
+		"short":                         {loss("o1")},
+		"short overdue":                 {ghost},
+		"short overdue overdue overdue": {unknown("so")},
+	} {
+		r, job := runWithEnoughLosses(t)
+		job.calls, job.answer = nil, inOrder(answers...)
+		if _, err := r.Worker(0).ExecuteCell(t.Context(), killCells(t, "f")[0]); err != nil || describeCalls(job.calls) != want {
+			t.Errorf("the attempts are %q, want %q: %v", describeCalls(job.calls), want, err)
+		}
+	}
+}
+
+// The comment of executeWithRetries promises 4 rounds of 4 attempts and a health check, each at most doubled.
+func TestRetriesAreBounded(t *testing.T) {
+	r, job := runWithEnoughLosses(t)
+	s := killCells(t, "f")[0].Scenario
+	answers := []answer{{}, {err: errServer}, {missedOverlap: true}, unknown("so"), notFired(), earlyRedelivery(), loss("o1")}
+	rapid.Check(t, func(t *rapid.T) {
+		job.calls, job.answer = nil, func(call) answer { return answers[rapid.IntRange(0, len(answers)-1).Draw(t, "answer")] }
+		_, _ = r.Worker(0).executeWithRetries(context.Background(), s, purpose(rapid.IntRange(0, int(healthCheck)).Draw(t, "purpose")), trial.Options{})
+		if len(job.calls) > 4*(4+1)*2 {
+			t.Fatalf("%d attempts: %s", len(job.calls), describeCalls(job.calls))
+		}
+	})
+}

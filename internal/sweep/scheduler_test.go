@@ -1,0 +1,54 @@
+package sweep
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+)
+
+func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {
+	answers := map[string]answer{"lost": loss("o1"), "missed": notFired(), "open": unknown("so"), "broken": {err: errServer}}
+	r, job := newFakeRun(t, func(c call) answer { return answers[labelsOf(c.scenario)] })
+	got := visit(t, r, plan.Alone(killCells(t, "fine", "lost", "missed", "open", "broken")...))
+	wantEqual(t, "statuses", got, report.Exercised, report.Violated, report.NotReached, report.Exercised, report.NotReached)
+	wantEqual(t, "trials", slices.Compact(job.executed()), "fine", "lost", "missed", "open", "broken", "")
+	if violations, unknownTrials := r.Findings.Counts(); violations != 1 || unknownTrials != 3 {
+		t.Errorf("%d violations and %d unknown trials, want 1 and 3", violations, unknownTrials)
+	}
+}
+
+func TestAPointThatAlreadyFailsIsNotVisitedForAnotherOrder(t *testing.T) {
+	r, job := newFakeRun(t, inOrder(loss("o1")))
+	cells := plan.Alone(killCells(t, "commit", "commit")...)
+	cells[1].Fault.At.N = 2
+	wantEqual(t, "statuses", visit(t, r, cells), report.Violated, report.NotApplicable)
+	wantEqual(t, "trials", job.executed(), "commit")
+}
+
+func TestStopAtFirstLeavesTheOtherCellsUntried(t *testing.T) {
+	r, _ := newFakeRun(t, inOrder(answer{}, loss("o1")))
+	r.Options.StopAtFirst = true
+	wantEqual(t, "statuses", visit(t, r, plan.Alone(killCells(t, "a", "b", "c")...)), report.Exercised, report.Violated, report.NotTried)
+	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonStopped, Cells: 1})
+}
+
+func TestASecondFaultThatDoesNotFireIsNotApplicable(t *testing.T) {
+	r, _ := newFakeRun(t, inOrder(notFired()))
+	cells := plan.Alone(killCells(t, "a")...)
+	cells[0].Second = true
+	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
+}
+
+func TestEveryCellIsVisitedOnceOnSeveralJobs(t *testing.T) {
+	r, job := newFakeRun(t, func(call) answer { return answer{} })
+	r.Pool.Jobs, r.Options.Chain = []Job{job, job, job}, 2
+	var done []int
+	r.Options.Progress = func(p Progress) { done = append(done, p.Done) }
+	labels := strings.Fields("a b c d e f g")
+	visit(t, r, killCells(t, labels...))
+	wantEqual(t, "faults", slices.Sorted(strings.FieldsSeq(strings.Join(job.executed(), " "))), labels...)
+	wantEqual(t, "progress", slices.Compact(done), 1, 2, 3, 4, 5, 6, 7)
+}
