@@ -62,10 +62,10 @@ func TestAnUncommittedPublishIsTold(t *testing.T) {
 		does []func(*builder)
 		want string
 	}{
-		{"never committed", []func(*builder){publish, in(txCommit, "1", Wire{What: WireHeld})}, "no tx.commit of it reached the broker"},
-		{"another one committed", []func(*builder){publish, in(txCommit, "2", request)}, "no tx.commit of it reached the broker"},
-		{"rolled back", []func(*builder){publish, in(txRollback, "1", request)}, "the client rolled it back"},
-		{"committed", []func(*builder){publish, in(txCommit, "1", request)}, ""},
+		{"never committed", []func(*builder){publish, in("tx.commit", "1", Wire{What: WireHeld})}, "no tx.commit of it reached the broker"},
+		{"another one committed", []func(*builder){publish, in("tx.commit", "2", request)}, "no tx.commit of it reached the broker"},
+		{"rolled back", []func(*builder){publish, in("tx.rollback", "1", request)}, "the client rolled it back"},
+		{"committed", []func(*builder){publish, in("tx.commit", "1", request)}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := begin("o1").place("o1")

@@ -3,9 +3,14 @@ package properties
 import (
 	"fmt"
 	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/check"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+	"github.com/outboxtest/outboxtest/properties/internal/rules"
 )
 
-// Verdict is pass, fail or unknown. Fail beats unknown beats pass.
+// Verdict is pass, fail or unknown. Fail outranks unknown, and unknown outranks pass.
 type Verdict string
 
 // The verdicts.
@@ -15,7 +20,7 @@ const (
 	UnknownResult Verdict = "unknown"
 )
 
-// Worse returns the verdict that counts when both were reached.
+// Worse returns the worse of two verdicts.
 func (v Verdict) Worse(other Verdict) Verdict {
 	for _, w := range []Verdict{Fail, UnknownResult} {
 		if v == w || other == w {
@@ -27,142 +32,158 @@ func (v Verdict) Worse(other Verdict) Verdict {
 
 // Violation is one proof that a property does not hold.
 type Violation struct {
-	// Summary is one deterministic sentence: no ids, ports or times in it.
+	// Summary is one sentence. It has no ids, ports or times, so a replay gives the same sentence.
 	Summary string `json:"summary"`
-	// Order is the order's token, empty when none could be read.
+	// Order is the order's token. It is empty if no order could be read.
 	Order    string `json:"order,omitempty"`
 	EventID  string `json:"event_id,omitempty"`
 	Consumer string `json:"consumer,omitempty"`
-	// Evidence is what a person reads to believe it, a line each, in order.
+	// Evidence are the lines with which a person can check the violation, in order.
 	Evidence []string `json:"evidence"`
 }
 
-// Result is what one property says of one history.
+// Result is the verdict of one property on one history.
 type Result struct {
 	Property string  `json:"name"`
 	Claimed  bool    `json:"claimed"`
 	Verdict  Verdict `json:"verdict"`
-	// Why explains unknown.
+	// Why lists the reasons for an unknown verdict.
 	Why        []string    `json:"why,omitempty"`
 	Violations []Violation `json:"violations,omitempty"`
 }
 
-// Judgement is what all properties say of one history.
+// Judgement is the verdict of all properties on one history.
 type Judgement struct {
 	Verdict Verdict  `json:"verdict"`
 	Results []Result `json:"results"`
-	// Why lists the reasons for unknown that belong to no single property: the
-	// history breaks its own assumptions, or a pass was not earned.
+	// Why lists the reasons for unknown that belong to no single property: the history is invalid, or a pass was
+	// not earned.
 	Why []string `json:"why,omitempty"`
-	// Blame says whose fault it is that something is missing, when it is not the
-	// target's: a broker that no longer holds what it had acknowledged.
+	// Blame is set if events are missing through no fault of the target, because the broker no longer holds what
+	// it had acknowledged.
 	Blame string `json:"blame,omitempty"`
-	// Caveat says what the verdict takes from the wire because a server could not be asked.
+	// Caveat says which facts had to be taken from the wire, because the log of Postgres could not be read.
 	Caveat string `json:"caveat,omitempty"`
 }
 
-// Judge says what every property says of the history. It is pure, accepts any
-// events, and never panics: what it cannot judge is unknown, with the reason.
+// Judge returns what every property says about the history. It is pure, accepts any events, and
+// never panics. Whatever it cannot judge is unknown, with the reason.
 func Judge(h []Event) Judgement {
-	if broken := checkItself(h); len(broken) > 0 {
-		return unjudged(h, broken)
+	var claims []string
+	if len(h) > 0 && h[0].Trial != nil {
+		claims = h[0].Trial.Claims
 	}
-	var ix *index
-	if why := guard("arranging the history", func() { ix = newIndex(h) }); why != "" {
-		return unjudged(h, []string{why})
-	}
-	j := Judgement{Verdict: Pass, Caveat: caveat(h)}
-	for _, rule := range All() {
-		if r, told := judgeRule(ix, rule); told {
-			j.Results = append(j.Results, r)
+	j := Judgement{Verdict: Pass, Caveat: caveat(history.NewView(h))}
+	f, invalid := factsOf(h)
+	for _, rule := range rules.All() {
+		claimed := rule.Always || slices.Contains(claims, rule.Name)
+		finding := rules.Finding{NotApplicable: true}
+		if f == nil {
+			finding.Why = []string{"nothing can be judged: " + invalid[0]}
+		} else {
+			finding = applyRule(rule, f)
+		}
+		if claimed || !rule.Optional || !finding.NotApplicable {
+			j.add(rule.Name, claimed, finding)
 		}
 	}
-	j.Results = append(j.Results, unruled(h)...)
-	for _, r := range j.Results {
-		if r.Claimed {
-			j.Verdict = j.Verdict.Worse(r.Verdict)
+	if f == nil {
+		j.Why = invalid
+		return j
+	}
+	for _, claim := range claims { // a claim without a rule must not pass in silence
+		if !slices.ContainsFunc(j.Results, func(r Result) bool { return r.Property == claim }) {
+			j.add(claim, true, rules.Finding{Why: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"}})
 		}
 	}
-	if why := guard("asking whether a pass was earned", func() { j.Why = ix.unearned() }); why != "" {
-		j.Why = append(j.Why, why)
-	}
-	if why := guard("asking who is to blame", func() { j.Blame = ix.blame() }); why != "" {
-		j.Why = append(j.Why, why)
-	}
-	if len(j.Why) > 0 {
+	crash := guard("asking who is to blame", func() { j.Blame = check.Blame(f) })
+	if j.Why = append(unearned(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)
 	}
 	return j
 }
 
-// judgeRule reports false when there is nothing to tell.
-func judgeRule(ix *index, rule Rule) (r Result, told bool) {
-	r = Result{Property: rule.Name, Claimed: claimed(ix.h, rule), Verdict: Pass}
-	var f finding
-	if why := guard("judging "+rule.Name, func() { f = rule.judge(ix) }); why != "" {
-		f = finding{why: []string{why}}
-	}
-	r.Why, r.Violations = f.why, f.violations
+// add appends the result of one property, and updates the overall verdict.
+func (j *Judgement) add(property string, claimed bool, finding rules.Finding) {
+	r := Result{Property: property, Claimed: claimed, Verdict: Pass, Why: finding.Why}
 	if len(r.Why) > 0 {
 		r.Verdict = UnknownResult
 	}
-	if len(r.Violations) > 0 {
-		r.Verdict = Fail
+	for _, v := range finding.Violations {
+		r.Verdict, r.Violations = Fail, append(r.Violations, Violation(v))
 	}
-	return r, r.Claimed || !rule.optional || !f.absent
+	if j.Results = append(j.Results, r); claimed {
+		j.Verdict = j.Verdict.Worse(r.Verdict)
+	}
 }
 
-// unjudged is the judgement of a history that breaks its own assumptions:
-// every property is unknown.
-func unjudged(h []Event, broken []string) Judgement {
-	j := Judgement{Verdict: UnknownResult, Why: broken, Caveat: caveat(h)}
-	for _, rule := range All() {
-		if rule.optional && !claimed(h, rule) {
-			continue
+// Earned returns the reasons why a history without a violation does not earn a pass. It returns
+// none if the pass is earned. A fault-free run must have exercised everything that the rules read.
+// A run with faults must have injected each of them.
+func Earned(h []Event) []string {
+	f, invalid := factsOf(h)
+	if f == nil {
+		return invalid
+	}
+	return unearned(f)
+}
+
+// BaselineOf returns the baseline of a fault-free history, or nil if the history does not pass.
+func BaselineOf(h []Event) *Baseline {
+	if Judge(h).Verdict != Pass || len(h[0].Trial.Faults) > 0 {
+		return nil
+	}
+	return facts.New(h).Baseline()
+}
+
+// PositionShown reports whether a relay confirmed a slot's position after the broker had an event.
+// A fault-free run needs that to show anything about [PositionNeverPassesDelivery]. The result is
+// also true if nothing streams from a replication slot.
+func PositionShown(h []Event) bool {
+	f := facts.New(h)
+	replication := f.Traffic.Replication()
+	return replication.Streams == 0 || replication.ConfirmedAfterAny(f.Publishes.StoredSince())
+}
+
+// factsOf returns the facts of a valid history. For any other history it returns nil and the reasons.
+func factsOf(h []Event) (f *facts.Facts, invalid []string) {
+	crash := guard("checking the history", func() {
+		if invalid = check.Validate(h); len(invalid) == 0 {
+			f = facts.New(h)
 		}
-		j.Results = append(j.Results, Result{
-			Property: rule.Name, Claimed: claimed(h, rule), Verdict: UnknownResult,
-			Why: []string{"nothing can be judged: " + broken[0]},
-		})
-	}
-	return j
+	})
+	return f, append(invalid, crash...)
 }
 
-// unruled are claims that no rule judges: they are never passed over.
-func unruled(h []Event) []Result {
-	var results []Result
-	for _, claim := range h[0].Trial.Claims {
-		if slices.ContainsFunc(All(), func(r Rule) bool { return r.Name == claim }) ||
-			slices.ContainsFunc(results, func(r Result) bool { return r.Property == claim }) {
-			continue
-		}
-		results = append(results, Result{
-			Property: claim, Claimed: true, Verdict: UnknownResult,
-			Why: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"},
-		})
-	}
-	return results
+func applyRule(rule rules.Rule, f *facts.Facts) (finding rules.Finding) {
+	crash := guard("judging "+rule.Name, func() { finding = rule.Judge(f) })
+	finding.Why = append(finding.Why, crash...)
+	return finding
 }
 
-func claimed(h []Event, rule Rule) bool {
-	return rule.Always || len(h) > 0 && h[0].Trial != nil && slices.Contains(h[0].Trial.Claims, rule.Name)
+func unearned(f *facts.Facts) (reasons []string) {
+	crash := guard("asking whether a pass was earned", func() { reasons = check.Unearned(f) })
+	return append(reasons, crash...)
 }
 
-func checkItself(h []Event) (broken []string) {
-	if why := guard("checking the history", func() { broken = validate(h) }); why != "" {
-		broken = append(broken, why)
-	}
-	return broken
-}
-
-// guard runs do and turns a panic into a reason: a checker that crashes has
-// proved nothing.
-func guard(what string, do func()) (why string) {
+// guard runs a step and turns a panic into a reason for unknown: a checker that crashes has proved nothing.
+func guard(step string, run func()) (reasons []string) {
 	defer func() {
 		if p := recover(); p != nil {
-			why = fmt.Sprintf("%s failed, which is a defect of outboxtest: %v", what, p)
+			reasons = []string{fmt.Sprintf("%s failed, which is a defect of outboxtest: %v", step, p)}
 		}
 	}()
-	do()
+	run()
+	return nil
+}
+
+// caveat says what the verdict takes from the wire if the log of Postgres could not be read.
+func caveat(view *history.View) string {
+	for _, reading := range view.Readings(LedgerCommits) {
+		if why := reading.Ledger.Unread; why != "" {
+			return why + ". Which request commits an order, which exchanges are idle, whether an order that is gone was committed, and the order of " +
+				"commits rest on the text of the SQL and on its replies: a write by a function or a trigger may be missed"
+		}
+	}
 	return ""
 }

@@ -5,10 +5,13 @@ import (
 	"testing"
 )
 
+// manyPolls is more than the evidence shows on one side of a commit.
+const manyPolls = 12
+
 // What has emptied the outbox is told with the event that is missing, however much later it came.
 func TestAnEmptiedTableIsTold(t *testing.T) {
 	b := begin("o1").place("o1")
-	for range 2 * around {
+	for range manyPolls {
 		b.sql(relay, "select outbox", "commit")
 	}
 	h := b.sql(relay, "truncate outbox").drain(BasisPromise).end()
@@ -24,11 +27,11 @@ func TestAnEmptiedTableIsTold(t *testing.T) {
 func TestTheWriteBesideACommitIsTold(t *testing.T) {
 	b := begin("o1", "o2").call("o1").sql(app, "begin", work, "insert outbox")
 	b.add(Event{Kind: KindCall, Call: &Call{Op: "place", Order: "o2", Customer: "c1", Instance: "app.1"}}).sql("app.1/postgres", "begin", work, "commit").answer("o2", OK).row("o2")
-	for range 2 * around {
+	for range manyPolls {
 		b.sql(relay, "select outbox")
 	}
 	b.sql(relay, "select horizon").sql(app, "commit").answer("o1", OK).row("o1")
-	for range 2 * around {
+	for range manyPolls {
 		b.sql(relay, "select outbox")
 	}
 	h := b.next(relay, "update outbox", request, Wire{What: WireReply, Write: true, Rows: 2}).publish(broker, "o2").drain(BasisPromise).end()

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/properties/internal/check"
 )
 
 // together puts the events of the orders into the log as one message.
@@ -166,7 +168,7 @@ func TestPartsAreInOrder(t *testing.T) {
 	} {
 		b := complete("o1")
 		b.log = c.log
-		if broken := has(validate(b.end()), "positions in order"); broken == c.good {
+		if broken := has(check.Validate(b.end()), "positions in order"); broken == c.good {
 			t.Errorf("%+v: refused: %v", c.log, broken)
 		}
 	}

@@ -1,6 +1,10 @@
 package properties
 
-import "time"
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
 
 // watched is a trial that has drained, after which the slots were read twice, some
 // time apart. The harness wrote up to 1000.
@@ -18,7 +22,7 @@ func watched(apart time.Duration, between func(*builder), list ...Slot) []Event 
 func heldBy(apart time.Duration, restart uint64, checkpointed bool, holders ...Holder) func() []Event {
 	return func() []Event {
 		h := watched(apart, nothing, Slot{Name: "s", Active: true, Confirmed: 1200, Restart: restart, Retained: int64(1200 - restart)})
-		last := newIndex(h).slots[1].Ledger
+		last := history.NewView(h).Latest(LedgerSlots)
 		last.Holders, last.Checkpointed = holders, checkpointed
 		return h
 	}

@@ -2,6 +2,9 @@ package properties
 
 import "testing"
 
+// The labels with which a Kafka producer commits, and with which it starts.
+const txnCommit, txnInit = "txn commit", "api init producer id"
+
 // A producer starts between the publish of o2 and a commit of the same transactional id.
 func TestAStartingProducerAbortsWhatWasOpen(t *testing.T) {
 	const aborted, blamed = `in the transaction "relay", which did not commit`, "the broker's loss"

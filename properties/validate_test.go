@@ -3,6 +3,9 @@ package properties
 import (
 	"slices"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+	"github.com/outboxtest/outboxtest/properties/internal/rules"
 )
 
 // without drops the events that match and numbers the rest again.
@@ -128,9 +131,10 @@ func TestBrokenAssumptions(t *testing.T) {
 
 // A rule that panics has proved nothing, and takes no other rule with it.
 func TestPanickingRule(t *testing.T) {
-	ix := newIndex(complete("o1").end())
-	r, _ := judgeRule(ix, Rule{Name: "panics", Always: true, judge: func(*index) finding { panic("index 3") }})
-	if r.Verdict != UnknownResult || !has(r.Why, "judging panics failed, which is a defect of outboxtest: index 3") {
+	rule := rules.Rule{Name: "panics", Judge: func(*facts.Facts) rules.Finding { panic("index 3") }}
+	var j Judgement
+	j.add(rule.Name, true, applyRule(rule, facts.New(complete("o1").end())))
+	if r := j.Results[0]; r.Verdict != UnknownResult || !has(r.Why, "judging panics failed, which is a defect of outboxtest: index 3") {
 		t.Errorf("%+v", r)
 	}
 }
@@ -148,8 +152,8 @@ func TestWorse(t *testing.T) {
 
 func TestAllAreExplained(t *testing.T) {
 	seen := map[string]bool{}
-	for _, r := range All() {
-		if r.Name == "" || seen[r.Name] || len(r.About) < 100 || r.judge == nil {
+	for _, r := range rules.All() {
+		if r.Name == "" || seen[r.Name] || len(r.About) < 100 || r.Judge == nil {
 			t.Errorf("rule %+v", r)
 		}
 		seen[r.Name] = true

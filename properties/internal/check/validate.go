@@ -1,0 +1,231 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+// Validate returns each way in which the history breaks the assumptions of the rules. The rules may
+// rely on what Validate checks, and on nothing else.
+func Validate(h []history.Event) []string {
+	if len(h) == 0 {
+		return []string{"the history is empty"}
+	}
+	for i, e := range h {
+		if e.Seq != i+1 {
+			return []string{fmt.Sprintf("event %d has the number %d: the order of the history is lost", i+1, e.Seq)}
+		}
+		if err := history.Shape(e); err != nil {
+			return []string{fmt.Sprintf("event %d: %v", i+1, err)}
+		}
+	}
+	if h[0].Kind != history.KindTrial {
+		return []string{"the history does not begin with its trial"}
+	}
+	if v := h[0].Trial.Version; v != history.Version {
+		return []string{fmt.Sprintf("the history has version %d, and this checker reads version %d", v, history.Version)}
+	}
+	var list reasons
+	if h[len(h)-1].Kind != history.KindEnd {
+		list.addf("the history does not run to its end: the trial was interrupted")
+	}
+	for _, e := range h[1:] {
+		if e.Kind == history.KindTrial {
+			list.addf("event %d is a second trial in one history", e.Seq)
+		}
+	}
+	for _, e := range h[:len(h)-1] {
+		if e.Kind == history.KindEnd {
+			list.addf("something follows the end of the history")
+		}
+	}
+	if p := h[0].Trial.Promise; p.Polls < 0 || p.Time < 0 {
+		list.addf("the promised drain is negative")
+	}
+	for _, e := range h {
+		if e.Kind == history.KindProblem {
+			list.addf("the harness met a problem: %s", e.Problem)
+		}
+		if e.Kind == history.KindStall {
+			switch s := *e.Stall; {
+			case s.From < 0:
+				list.addf("event %d: a stall from before the trial began", e.Seq)
+			case s.For <= 0:
+				list.addf("event %d: a stall of no length", e.Seq)
+			case s.End() > e.At:
+				list.addf("event %d: a stall that had not ended when it was noted", e.Seq)
+			}
+		}
+	}
+	return slices.Concat(list, validateCalls(h), validateWire(h), validateFinalReadings(h), validateReadings(h))
+}
+
+func validateCalls(h []history.Event) (list reasons) {
+	trial := h[0].Trial
+	calls, answers := map[string]string{}, map[string]bool{}
+	for _, e := range h {
+		switch e.Kind {
+		case history.KindCall:
+			c := e.Call
+			if _, twice := calls[c.Order]; twice {
+				list.addf("%s was called twice: a token belongs to one call", c.Order)
+			}
+			calls[c.Order] = c.Op
+			planned := trial.Orders
+			if c.Op == history.OpAbort {
+				planned = trial.Aborts
+			} else if c.Op != history.OpPlace {
+				list.addf("%s was called to %q, which is neither place nor abort", c.Order, c.Op)
+			}
+			if !slices.Contains(planned, c.Order) {
+				list.addf("%s was called and is not in the trial's plan", c.Order)
+			}
+		case history.KindAnswer:
+			a := e.Answer
+			switch op, called := calls[a.Order]; {
+			case !called:
+				list.addf("%s was answered before it was called", a.Order)
+			case op != a.Op:
+				list.addf("%s was called to %s and answered to %s", a.Order, op, a.Op)
+			case answers[a.Order]:
+				list.addf("%s was answered twice", a.Order)
+			}
+			answers[a.Order] = true
+			if a.Outcome != history.OK && a.Outcome != history.Failed && a.Outcome != history.Unknown {
+				list.addf("%s was answered %q, which is no outcome", a.Order, a.Outcome)
+			}
+		}
+	}
+	return list
+}
+
+func validateWire(h []history.Event) (list reasons) {
+	links := map[int]string{}
+	requests, replies := map[history.Key]bool{}, map[history.Key]bool{}
+	for _, e := range h {
+		if e.Kind != history.KindWire {
+			continue
+		}
+		w := e.Wire
+		if link, known := links[w.Conn]; known && link != w.Link {
+			list.addf("event %d: connection %d is on %s and on %s", e.Seq, w.Conn, link, w.Link)
+		}
+		links[w.Conn] = w.Link
+		key := history.KeyOf(w)
+		switch w.What {
+		case history.WireRequest:
+			requests[key] = true
+		case history.WireReply, history.WireAnswered:
+			if !requests[key] {
+				list.addf("event %d: a reply on %s to a request that was never delivered", e.Seq, w.Link)
+			}
+			if w.What == history.WireReply && replies[key] {
+				list.addf("event %d: a second reply on %s to one request", e.Seq, w.Link)
+			}
+			replies[key] = replies[key] || w.What == history.WireReply
+		case history.WireOpen, history.WireClose, history.WireOneWay, history.WirePush, history.WireHeld, history.WireReleased, history.WireDropped, history.WireOpaque:
+		default:
+			list.addf("event %d: %q is nothing that happens on a wire", e.Seq, w.What)
+		}
+	}
+	return list
+}
+
+// validateFinalReadings checks that each final reading exists once, and that nothing could still
+// change when it was made.
+func validateFinalReadings(h []history.Event) (list reasons) {
+	quiesced := 0
+	for _, e := range h {
+		if e.Kind == history.KindQuiesced {
+			quiesced = e.Seq
+		}
+	}
+	if quiesced == 0 {
+		list.addf("the servers were never seen quiet: a transaction may have been open when the ledgers were read")
+	}
+	finals := map[string]int{}
+	for _, e := range h {
+		switch {
+		case e.Kind == history.KindLedger && e.Ledger.Final:
+			finals[e.Ledger.Name]++
+			if e.Seq < quiesced {
+				list.addf("the final %s ledger was read before the servers were quiet", e.Ledger.Name)
+			}
+		case quiesced == 0 || e.Seq < quiesced:
+		case e.Kind == history.KindCall,
+			e.Kind == history.KindProcess && facts.IsStart(e.Process),
+			e.Kind == history.KindWire && (e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay):
+			list.addf("event %d: something was still done after the servers were quiet", e.Seq)
+		}
+	}
+	for _, name := range []string{history.LedgerCommitted, history.LedgerLog, history.LedgerApplied} {
+		if n := finals[name]; n != 1 {
+			list.addf("the final %s ledger was read %d times, and must be read once", name, n)
+		}
+	}
+	return list
+}
+
+// canFollow reports whether a message can come next in a log. The events of one message share its
+// position, and are numbered by their part.
+func canFollow(before []history.Message, m history.Message) bool {
+	if len(before) == 0 {
+		return m.Part == 0
+	}
+	last := before[len(before)-1]
+	return m.Position > last.Position && m.Part == 0 || m.Position == last.Position && m.Part == last.Part+1
+}
+
+// validateReadings checks each reading of a ledger. The three ledgers that decide the verdict must
+// not be read again after their final reading.
+func validateReadings(h []history.Event) (list reasons) {
+	final := map[string]bool{}
+	for _, e := range h {
+		if e.Kind != history.KindLedger {
+			continue
+		}
+		l := e.Ledger
+		report := func(what string) {
+			list.addf("event %d: the %s ledger %s", e.Seq, l.Name, what)
+		}
+		decidesVerdict := l.Name == history.LedgerCommitted || l.Name == history.LedgerLog || l.Name == history.LedgerApplied
+		if decidesVerdict && final[l.Name] {
+			report("was read again after its final reading")
+		}
+		final[l.Name] = final[l.Name] || l.Final
+		switch l.Name {
+		case history.LedgerLog:
+			for i, m := range l.Log {
+				if !canFollow(l.Log[:i], m) {
+					report("does not have its positions in order")
+					break
+				}
+			}
+		case history.LedgerApplied:
+			for _, a := range l.Applied {
+				if a.Count < 0 {
+					report("counts below zero")
+				}
+			}
+		case history.LedgerPending:
+			if l.Pending == nil {
+				report("has no number")
+			} else if *l.Pending < 0 {
+				report("counts below zero")
+			}
+		case history.LedgerSlots:
+			for _, slot := range l.Slots {
+				if slot.Retained < 0 {
+					report("has a slot that keeps less than nothing")
+				}
+			}
+		case history.LedgerCommitted, history.LedgerBroker, history.LedgerBackends, history.LedgerCommits:
+		default:
+			report("is none that this checker knows")
+		}
+	}
+	return list
+}

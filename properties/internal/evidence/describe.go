@@ -1,0 +1,143 @@
+package evidence
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+// Time formats a time since the start of the trial.
+func Time(at time.Duration) string {
+	return fmt.Sprintf("%+.1fms", float64(at)/float64(time.Millisecond))
+}
+
+// LSN formats a WAL position as Postgres does.
+func LSN(position uint64) string { return fmt.Sprintf("%X/%X", position>>32, uint32(position)) }
+
+// Describe says in one line everything that the wire showed of an exchange.
+func Describe(x *facts.Exchange) string {
+	name := x.Name()
+	if orders := x.Orders(); len(orders) > 0 {
+		name += " of " + strings.Join(orders, ", ")
+	}
+	var steps []string
+	for _, e := range x.Events {
+		step := map[string]string{
+			history.WireRequest:  "delivered",
+			history.WireOneWay:   "delivered without a confirmation",
+			history.WirePush:     "the server's message delivered",
+			history.WireHeld:     "held at the proxy",
+			history.WireReleased: "released",
+			history.WireDropped:  "dropped",
+			history.WireReply:    "answered",
+			history.WireAnswered: "processed, its reply withheld",
+		}[e.Wire.What]
+		if e != x.First {
+			step += " at " + Time(e.At)
+		}
+		if list := details(x, e.Wire); len(list) > 0 {
+			step += " (" + strings.Join(list, ", ") + ")"
+		}
+		steps = append(steps, step)
+	}
+	if x.Request != nil && x.Answer == nil {
+		steps = append(steps, "and its end was never seen")
+	}
+	return name + ": " + strings.Join(steps, ", ")
+}
+
+// details lists what came with one wire event of the exchange.
+func details(x *facts.Exchange, w *history.Wire) (list []string) {
+	switch {
+	case w.Position == 0:
+	case x.TypedServer() == faults.Postgres:
+		list = append(list, "position "+LSN(w.Position))
+	default:
+		list = append(list, fmt.Sprintf("position %d", w.Position))
+	}
+	if len(w.Orders) > 0 {
+		list = append(list, "a row with "+strings.Join(w.Orders, ", "))
+	}
+	if w.Error != "" {
+		list = append(list, "error "+w.Error)
+	}
+	if w.Ended != "" {
+		list = append(list, "the transaction ended: "+w.Ended)
+	}
+	succeeded := (w.What == history.WireReply || w.What == history.WireAnswered) && w.Error == ""
+	isWrite := slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge}, x.Label.Verb())
+	switch {
+	case w.Write && w.Rows > 0:
+		list = append(list, fmt.Sprintf("%d rows written", w.Rows))
+	case succeeded && isWrite && x.Label.Idle(): // as with ON CONFLICT DO NOTHING, or a WHERE that no row matched
+		list = append(list, "no row written")
+	}
+	return list
+}
+
+func describeProcess(p *history.Process) string {
+	if (p.What == history.ProcessExited || p.What == history.ProcessKilled) && p.Status != "" {
+		return p.Instance + " " + p.Status // the status is a phrase, such as "exited with status 1"
+	}
+	return p.Instance + " " + strings.TrimSpace(p.What+" "+p.Status)
+}
+
+func describeFault(f *history.Fault) string {
+	text := "fault " + f.What + ": " + f.Text
+	if f.On != "" {
+		text += " (on " + f.On + ")"
+	}
+	if f.Unaware > 0 {
+		text += "; new connections work, and only a timeout or TCP keepalives can tell the client that the open ones never will; one that takes longer than the wait below wants a larger drain.seconds"
+	}
+	return facts.Because(text, f.Why)
+}
+
+func describeDrain(d *history.Drain) string {
+	health := "everything was healthy"
+	if !d.Healthy {
+		health = "not everything was healthy"
+	}
+	return facts.Because(fmt.Sprintf("the wait for the outbox ended on: %s, after %d polls and %v; %s", d.Basis, d.Polls, d.Time, health), d.Why)
+}
+
+// CommittedNote says when the order's row was first seen.
+func CommittedNote(f *facts.Facts, order string) string {
+	row := f.Orders.Committed[order]
+	return fmt.Sprintf("%s is committed: %s was first read at %s", order, strings.TrimSpace("its row "+row.ID), Time(row.FirstRead.At))
+}
+
+// FinalLogNote says what the broker's log holds at the end.
+func FinalLogNote(f *facts.Facts) string {
+	const maxListed = 20
+	final, ignored := f.History.Final(history.LedgerLog), ""
+	if final.Other > 0 {
+		ignored = fmt.Sprintf("; the when rule of the manifest leaves out %d of the log's messages", final.Other)
+	}
+	var events []string
+	for _, m := range final.Log[:min(len(final.Log), maxListed)] {
+		events = append(events, fmt.Sprintf("%s at position %d", f.Orders.Token(m.Order), m.Position))
+	}
+	switch n := len(final.Log); {
+	case n == 0 && ignored == "":
+		return "the final log is empty"
+	case n == 0:
+		return "the final log holds no event" + ignored
+	case n == 1:
+		return "the final log holds 1 event: " + events[0] + ignored
+	case n > maxListed:
+		events = append(events, "and more")
+	}
+	return fmt.Sprintf("the final log holds %d events: %s", len(final.Log), strings.Join(events, ", ")) + ignored
+}
+
+// PositionNote says where the log holds an event, and when the harness first saw it there.
+func PositionNote(event string, entry facts.LogEntry) string {
+	return fmt.Sprintf("the log holds %s at position %d, first read at %s", event, entry.Position, Time(entry.FirstRead.At))
+}

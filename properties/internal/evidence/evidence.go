@@ -1,0 +1,111 @@
+// Package evidence writes the lines with which a person can check a violation: a timeline of the
+// relevant events, followed by notes from the ledgers. No verdict depends on these lines.
+package evidence
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+// maxLines limits the timeline of one violation.
+const maxLines = 120
+
+// Lines returns the evidence for a violation that concerns the order and the event id. Either
+// may be empty.
+//
+// The timeline has the order's call, commit and answer, its publishes and deliveries, the extra
+// exchanges, the faults with the exchanges around them, the starts and ends of processes, and the
+// end of the wait for the outbox. The notes follow it.
+func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*facts.Exchange) []string {
+	lines := timeline{}
+	lines.addCall(f.History.Call(order))
+	if e := f.History.Answer(order); e != nil {
+		lines.add(e, facts.Because(fmt.Sprintf("the app's answer for %s: %s", order, e.Answer.Outcome), e.Answer.Error))
+	}
+	lines.addExchanges(slices.Concat(exchangesOf(f, order, eventID), extra))
+	important := slices.Collect(maps.Keys(lines))
+
+	for _, fault := range f.History.Faults {
+		for _, e := range []*history.Event{fault.Fired, fault.Released, fault.Healed, fault.NotFired} {
+			if e != nil {
+				lines.add(e, describeFault(e.Fault))
+			}
+		}
+		lines.addExchanges(aroundFault(f, fault))
+	}
+	for _, x := range f.Traffic.Exchanges {
+		if lines[x.First.Seq] != "" && x.TypedRole() == faults.App {
+			lines.addCall(callBehind(f, x))
+		}
+	}
+	for i := range f.History.Events {
+		switch e := &f.History.Events[i]; {
+		case e.Process != nil && !facts.After(e, f.History.Drain): // the shutdown of the trial explains nothing
+			lines.add(e, describeProcess(e.Process))
+		case e.Stall != nil:
+			lines.add(e, fmt.Sprintf("the harness stood still for %v: nothing before this counts as waited", e.Stall.For))
+		case e == f.History.Drain:
+			lines.add(e, describeDrain(e.Drain))
+		}
+	}
+
+	text := lines.shorten(important, maxLines)
+	for _, note := range notes {
+		text = append(text, "ledgers: "+note) // internal/report finds the notes by this prefix
+	}
+	return text
+}
+
+// timeline maps the seq of an event to its line.
+type timeline map[int]string
+
+func (t timeline) add(e *history.Event, text string) { t[e.Seq] = Time(e.At) + "  " + text }
+
+func (t timeline) addCall(e *history.Event) {
+	if e != nil {
+		t.add(e, fmt.Sprintf("%s is asked to %s %s", e.Call.Instance, e.Call.Op, e.Call.Order))
+	}
+}
+
+func (t timeline) addExchanges(list []*facts.Exchange) {
+	for _, x := range list {
+		t.add(x.First, Describe(x))
+	}
+}
+
+// shorten returns the lines in order. If there are more than limit, it leaves out the lines that
+// are farthest from the important seqs, and says where it did.
+func (t timeline) shorten(important []int, limit int) (text []string) {
+	seqs := slices.Sorted(maps.Keys(t))
+	distance := map[int]int{} // by seq: how many lines away the nearest important line is
+	slices.Sort(important)
+	for i, seq := range seqs {
+		// Without an important line, the lines at both ends come first.
+		distance[seq] = len(seqs) + min(i, len(seqs)-i)
+		next, _ := slices.BinarySearch(important, seq)
+		for _, other := range important[max(0, next-1):min(next+1, len(important))] {
+			k, _ := slices.BinarySearch(seqs, other)
+			distance[seq] = min(distance[seq], max(i-k, k-i))
+		}
+	}
+	nearest := slices.SortedStableFunc(slices.Values(seqs), func(a, b int) int { return distance[a] - distance[b] })
+	kept, skipped := nearest[:min(len(nearest), limit)], 0
+	for i, seq := range seqs {
+		keep := slices.Contains(kept, seq)
+		if !keep {
+			skipped++
+		}
+		if skipped > 0 && (keep || i == len(seqs)-1) {
+			text, skipped = append(text, fmt.Sprintf("(%d lines left out; the history has them)", skipped)), 0
+		}
+		if keep {
+			text = append(text, t[seq])
+		}
+	}
+	return text
+}

@@ -1,0 +1,142 @@
+package evidence
+
+import (
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+// contextSize is how many exchanges are shown on each side of a fault or a commit.
+const contextSize = 6
+
+// exchangesOf returns the exchanges that placed the order, and the exchanges that carried its
+// events, or the event with the id, all the way to their effects.
+func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange) {
+	positions := map[uint64]bool{}
+	for _, entry := range f.Log.WithID(eventID) {
+		positions[entry.Position] = eventID != ""
+	}
+	type delivery struct {
+		conn int
+		tag  uint64
+	}
+	deliveries, window := map[delivery]bool{}, f.Orders.Window(order)
+	for _, x := range f.Traffic.Exchanges {
+		carries := x.HasOrder(order) || x.HasEvent(eventID)
+		if x.Push != nil && x.Tag != 0 && carries {
+			deliveries[delivery{x.Conn, x.Tag}] = true
+		}
+		switch {
+		case x.On(faults.App, faults.Postgres) && window.Spans(x) && (x.CommitsOrder || !x.Label.Idle()),
+			x.TypedServer() == faults.Broker && carries,
+			x.On(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
+			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // a recovery comes long after its fault
+			list = append(list, x)
+		}
+		if x.Push != nil && x.TypedRole() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
+			list = append(list, statementsAfter(f, x)...)
+		}
+	}
+	return list
+}
+
+// callBehind returns the call that the app was working on during the exchange, or nil. The call
+// may be for another order: without it, that order's statements would be hard to understand.
+func callBehind(f *facts.Facts, x *facts.Exchange) *history.Event {
+	for _, call := range slices.Backward(f.History.Calls) {
+		if x.Instance() == call.Call.Instance && f.Orders.Window(call.Call.Order).Spans(x) {
+			return call
+		}
+	}
+	return nil
+}
+
+// statementsAfter returns what a consumer sent to Postgres from a delivery until its acknowledgement,
+// its redelivery, or the end of the process. Statements that changed nothing are included, because
+// they may explain a missing effect.
+func statementsAfter(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange {
+	from, until := delivery.Push.Seq, math.MaxInt
+	for _, x := range f.Traffic.Exchanges {
+		sameMessage := x.Link == delivery.Link && x.Position == delivery.Position && x.Tag == delivery.Tag
+		if x.First.Seq > from && sameMessage && x.First.Wire.Consumer == delivery.Push.Wire.Consumer {
+			until = min(until, x.First.Seq)
+		}
+	}
+	for _, e := range f.History.Processes {
+		if e.Seq > from && e.Process.Instance == delivery.Instance() {
+			until = min(until, e.Seq)
+		}
+	}
+	return f.Traffic.Where(func(x *facts.Exchange) bool {
+		return x.First.Seq > from && x.First.Seq < until && x.Instance() == delivery.Instance() && x.TypedServer() == faults.Postgres
+	})
+}
+
+// aroundFault returns the exchanges of the affected instance just before and just after the fault.
+func aroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Exchange {
+	if fault.Fired == nil {
+		return nil
+	}
+	list := f.Traffic.Where(func(x *facts.Exchange) bool { return x.Instance() == history.InstanceOf(fault.On) })
+	return around(list, fault.Fired.Seq)
+}
+
+// around returns the last few exchanges of the list up to seq, and the first few after it.
+func around(list []*facts.Exchange, seq int) []*facts.Exchange {
+	i := sort.Search(len(list), func(i int) bool { return list[i].First.Seq > seq })
+	return list[max(0, i-contextSize):min(i+contextSize, len(list))]
+}
+
+// Following returns an exchange and the next few of its instance. They show why the instance makes no progress.
+func Following(f *facts.Facts, first *facts.Exchange) []*facts.Exchange {
+	list := f.Traffic.Where(func(x *facts.Exchange) bool {
+		return x.Instance() == first.Instance() && x.First.Seq >= first.First.Seq
+	})
+	return list[:min(1+contextSize, len(list))]
+}
+
+// RacingWithCommit returns what the publishers sent to Postgres around the order's commit. It shows
+// the other side of a race, in which a publisher skipped a row that was not visible yet, or took it
+// for published.
+//
+// Each instance gets its last few exchanges before the commit and its first few after it. Writes
+// are counted apart from reads, which may be many. A truncate is included however late it comes.
+// Idle polls and all begins are left out. So is the app that placed the order, because the evidence
+// has its exchanges anyway.
+func RacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
+	window, commitSeq := f.Orders.Window(order), 0
+	for _, x := range f.Orders.WireCommits(order).Seen {
+		if x.Instance() == window.Instance { // the commit of another app belongs to another order
+			commitSeq = x.Events[len(x.Events)-1].Seq // the harness may have held the request for a long time
+		}
+	}
+	if commitSeq == 0 {
+		return nil
+	}
+	type group struct {
+		instance string
+		writes   bool
+	}
+	groups := map[group][]*facts.Exchange{}
+	for _, x := range f.Traffic.Exchanges {
+		switch {
+		case x.TypedServer() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.From:
+		case x.Instance() == window.Instance || x.TypedRole() == faults.Consumer || x.TypedRole() == faults.App && f.History.HasRole(faults.Relay):
+		case x.Label.Verb() == label.Truncate && x.Label.Object() != "":
+			list = append(list, x)
+		default:
+			g := group{x.Instance(), slices.ContainsFunc(x.Events, func(e *history.Event) bool { return e.Wire.Write })}
+			groups[g] = append(groups[g], x)
+		}
+	}
+	for _, exchanges := range groups {
+		list = append(list, around(exchanges, commitSeq)...)
+	}
+	return list
+}

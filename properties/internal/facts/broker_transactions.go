@@ -1,0 +1,70 @@
+package facts
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// The labels of requests that end a transaction at the broker.
+const (
+	kafkaCommit label.Label = "txn commit"
+	kafkaAbort  label.Label = "txn abort"
+	// kafkaInitProducer aborts whatever is open under the producer's transactional id.
+	kafkaInitProducer label.Label = "api init producer id"
+	rabbitRollback    label.Label = "tx.rollback"
+)
+
+// markAborted marks the publishes in Kafka transactions that did not commit. The broker has
+// acknowledged them, but no reader will see them.
+func markAborted(exchanges []*Exchange) {
+	for i, x := range exchanges {
+		if x.IsPublish() && x.Answer != nil && x.brokerTx != "" {
+			x.aborted = !mayHaveCommitted(x, exchanges[i+1:])
+		}
+	}
+}
+
+// mayHaveCommitted reports whether the publish's transaction may have committed. A commit without
+// an answer may have happened.
+func mayHaveCommitted(publish *Exchange, later []*Exchange) bool {
+	var nextProducer *history.Event // the answer to the next producer that starts with the same id
+	for _, x := range later {
+		switch {
+		case x.brokerTx != publish.brokerTx || x.Request == nil:
+		case x.Label == kafkaInitProducer && !x.Refused() && nextProducer == nil:
+			nextProducer = x.Answer
+		case x.Link != publish.Link:
+		case x.Label == kafkaAbort:
+			return false
+		case x.Label == kafkaCommit && !x.Refused():
+			return nextProducer == nil || x.Request.Seq < nextProducer.Seq
+		}
+	}
+	return false
+}
+
+// uncommittedNotes name the order's publishes that RabbitMQ discarded because their transaction did
+// not commit. RabbitMQ confirms nothing inside a transaction, so these publishes have no answer.
+func (p Publishes) uncommittedNotes(order string) (notes []string) {
+	for _, x := range p.traffic.PublishesOf(order) {
+		if x.OneWay == nil || x.brokerTx == "" {
+			continue
+		}
+		why := "no tx.commit of it reached the broker"
+		for _, end := range x.conn.exchanges {
+			switch {
+			case end.brokerTx != x.brokerTx || end.Request == nil:
+			case end.Label == rabbitRollback:
+				why = "the client rolled it back"
+			case end.Label == label.TxCommit:
+				why = ""
+			}
+		}
+		if why != "" {
+			notes = append(notes, fmt.Sprintf("%s was in a transaction of the broker's that did not commit: %s", x.Name(), why))
+		}
+	}
+	return notes
+}

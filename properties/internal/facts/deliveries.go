@@ -1,0 +1,127 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Deliveries tells what the broker gave to the consumers, and what the consumers did with it.
+type Deliveries struct {
+	view    *history.View
+	traffic *Traffic
+	health  Health
+}
+
+// MayGoTo reports whether the exchange is a delivery that may have gone to the consumer.
+func (d Deliveries) MayGoTo(x *Exchange, consumer string) bool {
+	return x.Push != nil && x.TypedRole() == faults.Consumer && d.mayMean(x.Push.Wire.Consumer, consumer)
+}
+
+// mayMean reports whether a name at the broker may mean the consumer. The broker's names need not
+// be those of the manifest.
+func (d Deliveries) mayMean(name, consumer string) bool {
+	return name == consumer || !slices.Contains(d.view.Trial.Consumers, name)
+}
+
+// CountWhileHealthy counts the deliveries of the event to the consumer since everything was
+// healthy. It returns 0 unless that has lasted for ten times the delivery deadline.
+func (d Deliveries) CountWhileHealthy(eventID, consumer string) int {
+	if d.view.Drain == nil || d.health.Waited()/10 < d.view.Trial.Promise.Time {
+		return 0
+	}
+	healthySince := d.health.LastDisturbance()
+	return len(d.traffic.Where(func(x *Exchange) bool {
+		return d.MayGoTo(x, consumer) && x.HasEvent(eventID) && x.Push.Seq >= healthySince && x.Push.Seq <= d.view.Drain.Seq
+	}))
+}
+
+// Stuck reports whether the consumer will never apply its backlog, because the wait has outlasted
+// every timer that the broker reports.
+//
+// A history does not record the delay of a nak. So a message that the consumer gave back may still
+// come, unless it was already redelivered many times.
+func (d Deliveries) Stuck(consumer string) bool {
+	stuckFor := min(d.view.Drain.Drain.Stuck, d.health.Waited())
+	hasBacklog := slices.ContainsFunc(d.view.Latest(history.LedgerBroker).Broker, func(b history.Backlog) bool {
+		return d.mayMean(b.Consumer, consumer) && b.Holds()
+	})
+	if stuckFor == 0 || stuckFor/10 < d.view.Trial.Promise.Time || !hasBacklog {
+		return false
+	}
+	givenBack, deliveries, healthySince := map[uint64]bool{}, map[uint64]int{}, d.health.LastDisturbance()
+	for _, x := range d.traffic.Exchanges {
+		if x.TypedRole() != faults.Consumer || x.Position == 0 || !d.mayMean(x.First.Wire.Consumer, consumer) {
+			continue
+		}
+		givenBack[x.Position] = x.Label == label.Nak
+		if x.Push != nil && x.Push.Seq > healthySince {
+			deliveries[x.Position]++
+		}
+	}
+	for position, waits := range givenBack {
+		if waits && deliveries[position] < history.VainLeast {
+			return false
+		}
+	}
+	return true
+}
+
+// MayHaveHiddenEffects reports whether the consumers may have applied events where the applied
+// query does not look. The links rule that out if the consumers got no event, or committed no write
+// after they got one.
+func (d Deliveries) MayHaveHiddenEffects() bool {
+	if !d.traffic.Seen(faults.Consumer, faults.Broker) || d.traffic.WhyUnreadable(faults.Consumer, "") != "" {
+		return true // the proxies did not see what the consumers did
+	}
+	delivered, wrote := false, map[int]bool{} // wrote is by connection
+	for _, e := range d.view.Events {
+		switch w := e.Wire; {
+		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
+		case history.Joins(w.Link, faults.Consumer, faults.Broker):
+			delivered = delivered || w.What == history.WirePush || len(w.Carried()) > 0
+		case delivered && history.TypedServerOf(w.Link) == faults.Postgres && history.TypedRoleOf(w.Link) != faults.Relay: // the app may write for a consumer
+			if wrote[w.Conn] = wrote[w.Conn] || w.Write; wrote[w.Conn] && w.Ended == history.EndedCommit {
+				return true
+			}
+			wrote[w.Conn] = wrote[w.Conn] && w.Ended == ""
+		}
+	}
+	return delivered && !d.traffic.Seen(faults.Consumer, faults.Postgres) // the consumers write to another store
+}
+
+// longestWriteAfterAck measures [history.Baseline.Later].
+func (d Deliveries) longestWriteAfterAck() (longest time.Duration) {
+	type delivery struct {
+		consumer      string
+		position, tag uint64
+	}
+	unacked := map[string]map[delivery]bool{} // by instance
+	lastAck := map[string]time.Duration{}     // by instance
+	allAcked := map[int]bool{}                // by connection: nothing was unacknowledged at its last request
+	for _, e := range d.view.Events {
+		w := e.Wire
+		if w == nil || history.TypedRoleOf(w.Link) != faults.Consumer {
+			continue
+		}
+		instance, message := history.InstanceOf(w.Link), delivery{w.Consumer, w.Position, w.Tag}
+		switch {
+		case w.What == history.WirePush && w.EventID != "":
+			if unacked[instance] == nil {
+				unacked[instance] = map[delivery]bool{}
+			}
+			unacked[instance][message] = true
+		case w.What == history.WireOneWay && unacked[instance][message]:
+			delete(unacked[instance], message)
+			lastAck[instance] = e.At
+		case w.What == history.WireRequest && history.TypedServerOf(w.Link) == faults.Postgres:
+			allAcked[w.Conn] = len(unacked[instance]) == 0 && lastAck[instance] > 0
+		case w.What == history.WireReply && w.Write && w.Rows > 0 && allAcked[w.Conn]:
+			longest = max(longest, e.At-lastAck[instance])
+		}
+	}
+	return longest
+}

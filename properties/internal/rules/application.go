@@ -1,0 +1,155 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/properties/internal/evidence"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+// application is one event and one consumer that must apply it. The rule [AppliedOnce] judges every such pair.
+type application struct {
+	f        *facts.Facts
+	event    facts.LoggedEvent
+	consumer string
+}
+
+// effectsOf counts how often a consumer has applied the event in the end.
+func (a application) effectsOf(consumer string) int {
+	return history.Effects(a.f.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
+}
+
+// whyMayStillApply says why a missing effect may still come.
+func (a application) whyMayStillApply() string {
+	f, drain := a.f, a.f.History.Drain
+	if !slices.ContainsFunc(f.History.Final(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
+		return "the final log does not hold the event: the broker's loss"
+	}
+	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstRead.At <= drain.At-loop.Time/2 {
+		return ""
+	}
+	switch why := f.Health.WhyUnsettled(faults.Consumer); {
+	case why != "":
+		return why
+	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.VainLeast || f.Deliveries.Stuck(a.consumer):
+		return ""
+	case !drain.Drain.Consumers:
+		return facts.Because("the consumer did not have its grace", drain.Drain.Grace)
+	case f.Health.StalledNearEnd():
+		return "the consumer did not have its grace since the harness last stood still"
+	}
+	return a.whyMayBeInBacklog()
+}
+
+// whyMayBeInBacklog says why the broker may still hold the event for the consumer.
+func (a application) whyMayBeInBacklog() string {
+	last, readings := a.f.History.Latest(history.LedgerBroker), a.f.History.Readings(history.LedgerBroker)
+	isOwn := func(b history.Backlog) bool { return b.Consumer == a.consumer }
+	hasOwn := slices.ContainsFunc(last.Broker, isOwn)
+	switch {
+	case len(last.Broker) == 0:
+		return "nothing tells what the broker still holds for the consumer"
+	case !last.Final && readings[len(readings)-1].Seq < a.atBrokerSeq():
+		return "the event came after the last look at what the broker still holds"
+	case !hasOwn && slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return slices.Contains(a.f.Trial.Consumers, b.Consumer) }):
+		return "the broker knows others by their names, and not this consumer: it has not subscribed yet"
+	case slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return (!hasOwn || isOwn(b)) && b.Holds() }):
+		return "the broker still holds something for the consumer"
+	}
+	return ""
+}
+
+// atBrokerSeq returns the seq by which the event is known to be at the broker.
+func (a application) atBrokerSeq() int {
+	seq := a.event.FirstRead.Seq
+	for _, x := range a.f.Traffic.Exchanges {
+		// If the id could not be read from a publish, its order has to do.
+		hasID, hasOrderOnly := x.HasEvent(a.event.EventID), a.event.Token != "" && slices.Contains(x.Carries, history.Carried{Order: a.event.Token})
+		if x.IsPublish() && x.Acknowledged() && (hasID || hasOrderOnly) {
+			seq = min(seq, x.Answer.Seq)
+		}
+		if x.Push != nil && hasID {
+			seq = min(seq, x.Push.Seq)
+		}
+	}
+	return seq
+}
+
+func (a application) violation(summary, order string, extra ...*facts.Exchange) Violation {
+	return Violation{
+		Summary: summary, Order: order, EventID: a.event.EventID, Consumer: a.consumer,
+		Evidence: evidence.Lines(a.f, order, a.event.EventID, a.notes(), extra...),
+	}
+}
+
+// laterAck returns the consumer's first acknowledgement of a later message, if it never acknowledged
+// the event itself. The consumer or the broker may have taken it to cover all earlier messages.
+func (a application) laterAck() (later []*facts.Exchange) {
+	entries := a.f.Log.WithID(a.event.EventID)
+	for _, x := range a.f.Traffic.Exchanges {
+		switch {
+		case x.OneWay == nil || x.Label != label.Ack || x.OneWay.Wire.Consumer != a.consumer:
+		case slices.ContainsFunc(entries, func(e facts.LogEntry) bool { return e.Position == x.OneWay.Wire.Position }):
+			return nil
+		case later == nil && x.OneWay.Wire.Position > a.event.Position:
+			later = append(later, x)
+		}
+	}
+	return later
+}
+
+func (a application) notes() []string {
+	f, n := a.f, a.effectsOf(a.consumer)
+	notes := []string{fmt.Sprintf("the final applied ledger holds %d effects of %s for this event", n, a.consumer)}
+	for _, other := range f.Trial.Consumers {
+		if other != a.consumer {
+			notes = append(notes, fmt.Sprintf("and %d of %s", a.effectsOf(other), other))
+		}
+	}
+	for _, entry := range f.Log.WithID(a.event.EventID) {
+		notes = append(notes, evidence.PositionNote("the event", entry))
+	}
+	if n > 0 {
+		return notes
+	}
+	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.VainLeast {
+		notes = append(notes, fmt.Sprintf("%s was given the event %d times since everything was healthy", a.consumer, times))
+	}
+	notes = slices.Concat(notes, a.stuckNotes(), f.Health.CrashLoopNotes(faults.Consumer))
+	for _, b := range f.History.Latest(history.LedgerBroker).Broker {
+		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged for %s", b.Pending, b.Unacked, b.Consumer))
+		if b.PassedOver > 0 {
+			notes = append(notes, fmt.Sprintf("%s passed over %d that its dead process was to take: it had committed no offset, and without one its setting is to begin with what is new (auto.offset.reset=latest, or what its client calls that)", b.Consumer, b.PassedOver))
+		}
+	}
+	return notes
+}
+
+// stuckNotes say at which event a stuck consumer stopped, and what it did next.
+func (a application) stuckNotes() []string {
+	f := a.f
+	if !f.Deliveries.Stuck(a.consumer) {
+		return nil
+	}
+	notes := []string{fmt.Sprintf("%s has applied nothing for %v in good health, and no timer of the broker is still to run out",
+		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second))}
+	deliveries := f.Traffic.Where(func(x *facts.Exchange) bool { return len(x.Carries) > 0 && f.Deliveries.MayGoTo(x, a.consumer) })
+	if len(deliveries) == 0 {
+		return notes
+	}
+	last := deliveries[len(deliveries)-1]
+	note := fmt.Sprintf("the last that %s was given is the event of %s, at %s", last.Instance(), last.Carries[0].Order, evidence.Time(last.Push.At))
+	if times := f.Deliveries.CountWhileHealthy(last.Carries[0].EventID, a.consumer); times > 1 {
+		note += fmt.Sprintf(", and %d times in all", times)
+	}
+	notes = append(notes, note)
+	for _, next := range evidence.Following(f, last)[1:] {
+		notes = append(notes, "then "+evidence.Describe(next))
+	}
+	return notes
+}

@@ -1,0 +1,52 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/evidence"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+func comesToRest() Rule {
+	return Rule{
+		Name:   ComesToRest,
+		Always: true,
+		About: "With everything healthy a relay stops publishing what is out already. It is a violation when an event that is in " +
+			"the broker's log is still published again and again after ten times the promised drain, as when its row cannot be " +
+			"marked. Heartbeats, new events, and one event that goes to several topics are no repeats.",
+		Judge: judgeComesToRest,
+	}
+}
+
+func judgeComesToRest(f *facts.Facts) (r Finding) {
+	if f.History.Drain == nil || f.History.Drain.Drain.Restless == "" {
+		return r
+	}
+	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbance()
+	entries := f.Log.WithID(id)
+	duplicates := f.Traffic.Where(func(x *facts.Exchange) bool {
+		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstRead.Seq)
+	})
+	why := f.Health.WhyUnsettled(f.History.Publisher())
+	if why == "" && len(duplicates) < history.VainLeast {
+		why = "the links show few repeats of it since it was in the log and everything was healthy"
+	}
+	if why != "" {
+		return undecided("an event was still published again when the wait for the outbox ended, but " + why)
+	}
+	order, last := entries[0].Token, duplicates[len(duplicates)-1]
+	notes := []string{
+		evidence.PositionNote("the event of "+order, entries[0]),
+		fmt.Sprintf("it was published %d more times in good health, last at %s", len(duplicates), evidence.Time(last.First.At)),
+	}
+	if final := f.History.Final(history.LedgerPending); final != nil {
+		notes = append(notes, fmt.Sprintf("pending is %d at the end", *final.Pending))
+	}
+	r.fail(Violation{
+		Summary: "the event of " + order + " is with the broker, and is published again and again",
+		Order:   order, EventID: id,
+		Evidence: evidence.Lines(f, "", "", notes, append(evidence.Following(f, duplicates[0]), last)...),
+	})
+	return r
+}

@@ -1,0 +1,186 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/evidence"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+func noLostEvent() Rule {
+	return Rule{
+		Name:   NoLostEvent,
+		Always: true,
+		About: "Every committed order has at least one event in the broker's log. Where every order has the same number without " +
+			"faults, it has all that come of its one commit, or else one for each of its rows in the outbox. An order counts as committed when any " +
+			"reading of the trial shows its row, and as published when any reading of the log shows its event. A missing " +
+			"event is a loss only when every fault was healed and either nothing was pending or ten times the promised " +
+			"drain was spent in good health, or in a crash loop of the relay. An event that the broker acknowledged and no longer holds is the broker's " +
+			"loss, and the verdict is unknown; one that it took for a repeat of another event, because both came " +
+			"with one id or sequence number, is the target's.",
+		Judge: JudgeLostEvents,
+	}
+}
+
+// JudgeLostEvents judges the property [NoLostEvent].
+func JudgeLostEvents(f *facts.Facts) (r Finding) {
+	for _, order := range f.Orders.All {
+		if !f.Orders.IsCommitted(order) {
+			continue
+		}
+		missing, expected := f.Expected.Missing(order)
+		if len(f.Log.ByOrder[order]) > 0 && missing == 0 {
+			r.judgeDroppedAsDuplicate(f, order)
+			continue
+		}
+		if why := whyNotLost(f, order); why != "" {
+			r.unknown(fmt.Sprintf("the event of %s is missing, but %s", order, why))
+			continue
+		}
+		summary := order + " was committed and its event never reached the broker's log"
+		notes := []string{evidence.CommittedNote(f, order), evidence.FinalLogNote(f)}
+		if missing > 0 {
+			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the broker's log", order, missing, expected)
+			notes = append(notes, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; where one may stand for another, event.when names those that are owed",
+				expected-missing, order, f.Trial.Baseline.Each))
+		}
+		notes = append(notes, publishNotes(f, order)...)
+		r.fail(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes, evidence.RacingWithCommit(f, order)...)})
+	}
+	return r
+}
+
+// judgeDroppedAsDuplicate looks for a lost event of an order that has another event in the log.
+func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
+	dropped, kept := f.Publishes.DroppedAsDuplicate(order)
+	if dropped == nil || f.Log.WhyMayBeHidden(order) != "" || f.Log.LostMessages {
+		return
+	}
+	cause := "the relay gives both the same id for the broker to find repeats by"
+	if dropped.StoredAs() != "" {
+		cause = facts.SameDeduplicationKey
+	}
+	r.fail(Violation{
+		Summary: order + " was committed, and the broker took one of its events for a repeat of another and dropped it",
+		Order:   order,
+		Evidence: evidence.Lines(f, order, "", []string{
+			evidence.CommittedNote(f, order), evidence.FinalLogNote(f),
+			fmt.Sprintf("the broker acknowledged %s with the position of %s, which has another event id: %s", dropped.Name(), kept.Name(), cause),
+		}),
+	})
+}
+
+// whyNotLost says why a missing event does not prove that the target lost it.
+func whyNotLost(f *facts.Facts, order string) string {
+	if why := cmp.Or(f.Log.WhyMayBeHidden(order), f.Log.WhyIncomplete()); why != "" {
+		return why
+	}
+	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.Deletion(); {
+	case lostByBroker && deletion != "":
+		return "the broker acknowledged it and does not hold it, and " + deletion + " may have asked for that"
+	case lostByBroker:
+		return "the broker acknowledged it and does not hold it: the broker's loss"
+	}
+	if why := f.Traffic.WhyUnreadable("", faults.Broker); why != "" {
+		return why + ", so the broker may have acknowledged it"
+	}
+	if _, proven := f.Health.CrashLoop(f.History.Publisher()); !proven {
+		if why := whyWaitProvesNothing(f); why != "" {
+			return why
+		}
+	}
+	return whyCommittedTooLate(f, order)
+}
+
+// whyWaitProvesNothing says why a missing event may still come after the final wait for the outbox.
+func whyWaitProvesNothing(f *facts.Facts) string {
+	const (
+		sinceStall     = "since the harness last stood still"
+		sinceStart     = "since a process that publishes had started and connected to a server"
+		sinceReconnect = "since a process that publishes was answered by a server again, from which a fault had parted it"
+	)
+	h, deadline := f.History, f.Trial.Promise
+	if why := f.Health.WhyUnsettled(h.Publisher()); why != "" {
+		return why
+	}
+	outlook := history.Outlook{
+		Events: h.Events[:h.Drain.Seq-1], Stalls: h.Stalls, At: h.Drain.At,
+		Publisher: string(h.Publisher()), Promise: deadline, Waited: f.Health.Waited(), Polls: h.Drain.Drain.Polls,
+	}
+	switch h.Drain.Drain.Basis {
+	case history.BasisPendingZero:
+		switch pending := h.Final(history.LedgerPending); {
+		case f.Health.StalledNearEnd():
+			return "the promised drain was not spent " + sinceStall
+		case !f.Trial.Pending:
+			return "the wait for the outbox ended on pending, and the target has no pending query"
+		case pending != nil && *pending.Pending != 0:
+			return "the wait for the outbox ended on pending, and its final reading is not 0"
+		case outlook.Arrived() < deadline.Time:
+			return "the promised drain was not spent " + sinceStart
+		}
+	case history.BasisPromise:
+		switch shortfall := outlook.Shortfall(); {
+		case deadline.Time <= 0:
+			return noDeadline
+		case shortfall == history.ShortSinceHealthy && len(h.Stalls) > 0:
+			return waitTooShort + " " + sinceStall
+		case shortfall == history.ShortSinceHealthy:
+			return waitTooShort
+		case shortfall == history.ShortSinceStart:
+			return waitTooShort + " " + sinceStart
+		case shortfall == history.ShortSinceReconnect:
+			return waitTooShort + " " + sinceReconnect
+		}
+	case history.BasisComplete:
+		return "the wait for the outbox ended as complete, and an event is missing: the order committed later, or the log lost it"
+	default:
+		return facts.Because("the wait for the outbox ended without evidence", h.Drain.Drain.Why)
+	}
+	return ""
+}
+
+// Two reasons why a wait proves nothing, which the rule [WALIsBounded] gives too.
+const (
+	noDeadline   = "the target promises no time for its drain"
+	waitTooShort = "ten times the promised drain was not spent"
+)
+
+// whyCommittedTooLate says that the order may have committed too late for the final wait to see
+// its event. A Postgres backend can commit seconds after its client has died.
+func whyCommittedTooLate(f *facts.Facts, order string) string {
+	proofs := []*history.Event{f.Orders.Committed[order].FirstRead}
+	if f.Orders.AnsweredOK(order) {
+		proofs = append(proofs, f.History.Answer(order))
+	}
+	if commits := f.Orders.WireCommits(order); len(commits.Seen) > 0 && !commits.Ambiguous {
+		proofs = append(proofs, commits.Seen[0].Answer)
+	}
+	drain := f.History.Drain
+	for _, e := range proofs {
+		longAgo := history.Waited(f.History.Stalls, e.At, drain.At)/10 >= f.Trial.Promise.Time
+		if e.Seq <= drain.Seq && (drain.Drain.Basis == history.BasisPendingZero || longAgo) {
+			return ""
+		}
+	}
+	return "it may have committed too late for the wait for the outbox to see its event"
+}
+
+// publishNotes say what became of the order's publishes, or that there were none.
+func publishNotes(f *facts.Facts, order string) []string {
+	notes := append(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher())...)
+	if f.Log.Unroutable[order] > 0 {
+		notes = append(notes, "the broker took an event of "+order+" and had no queue for it: it confirms such a message and forgets it")
+	}
+	if len(f.Traffic.PublishesOf(order)) == 0 {
+		note := "no publish of " + order + " was seen on any link"
+		if f.Log.Ignored > 0 { // such a message may name the order too
+			note += ", not counting the messages that the when rule leaves out"
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}

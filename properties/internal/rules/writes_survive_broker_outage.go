@@ -1,0 +1,87 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/evidence"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+func writesSurviveBrokerOutage() Rule {
+	return Rule{
+		Name: WritesSurviveBrokerOutages,
+		About: "No order is refused because the broker is away: that is what the outbox is for. An order that failed, or whose " +
+			"outcome is unknown, and that never committed is a violation when the app's own link to the broker was cut or hung " +
+			"while it was being placed, and its process and its database link had nothing to suffer. An order that has no event " +
+			"in a run of the same workload without faults either is one that the business itself refuses.",
+		Judge: judgeWritesDuringOutage,
+	}
+}
+
+func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
+	for _, order := range f.Trial.Orders {
+		call, answer := f.History.Call(order), f.History.Answer(order)
+		if f.Orders.IsCommitted(order) || answer == nil || answer.Answer.Outcome == history.OK {
+			continue
+		}
+		i := slices.IndexFunc(f.History.Faults, func(fault history.FaultRecord) bool { return isBrokerOutage(f, fault, call.Seq, answer.Seq) })
+		if i < 0 || hadOtherReasonToRefuse(f, call, answer) {
+			continue
+		}
+		if why := whyMayHaveCommitted(f, order); why != "" {
+			r.unknown(fmt.Sprintf("%s was not written while the broker was away, but %s", order, why))
+			continue
+		}
+		outage := f.History.Faults[i]
+		notes := []string{
+			fmt.Sprintf("%s held from %s, and %s was called at %s and answered %s at %s",
+				outage.Text, evidence.Time(outage.Fired.At), order, evidence.Time(call.At), answer.Answer.Outcome, evidence.Time(answer.At)),
+			order + " is in no committed reading of the trial",
+			"no fault touched the app's process or its link to Postgres",
+		}
+		r.fail(Violation{Summary: order + " was refused while the broker was away", Order: order, Evidence: evidence.Lines(f, order, "", notes)})
+	}
+	return r
+}
+
+// isBrokerOutage reports whether the fault kept the app from the broker at some time between two
+// seqs. A hang lasts until it is healed. A cut ends earlier if a new connection carries a message.
+//
+// The rule names cut and hang, and so it ignores silence, although that acts on a link too. Asking
+// for the trait instead would change verdicts.
+func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, from, until int) bool {
+	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.Joins(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > until {
+		return false
+	}
+	healed := facts.After(fault.Healed, fault.Fired) && fault.Healed.Seq <= from
+	reconnected := fault.Kind.Traits().Ends == faults.AtReconnect && slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
+		return x.Link == fault.On && x.ConnectedSeq() > fault.Fired.Seq && x.First.Seq <= from
+	})
+	return !healed && !reconnected
+}
+
+// hadOtherReasonToRefuse reports whether something besides the broker explains a refused order:
+// the business logic refuses it anyway, the app's process died, or its database was cut off.
+func hadOtherReasonToRefuse(f *facts.Facts, call, answer *history.Event) bool {
+	if baseline := f.Trial.Baseline; baseline != nil && baseline.Events[call.Call.Order] == 0 {
+		return true
+	}
+	return f.Health.DeathAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
+		firedOnApp := facts.After(answer, fault.Fired) && history.TypedRoleOf(fault.On) == faults.App
+		return firedOnApp && (fault.Kind == faults.Kill || history.TypedServerOf(fault.On) != faults.Broker)
+	})
+}
+
+// whyMayHaveCommitted says why an order without a row may have been written all the same.
+func whyMayHaveCommitted(f *facts.Facts, order string) string {
+	if f.Traffic.WhyUnreadable(faults.App, faults.Postgres) != "" || len(f.Traffic.Bypassed) > 0 {
+		return "its commit may have passed unseen"
+	}
+	if commits := f.Orders.WireCommits(order); len(commits.Seen) > 0 || len(commits.Unanswered) > 0 {
+		return "a transaction may have committed it, and its row been removed"
+	}
+	return ""
+}
