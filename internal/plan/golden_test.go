@@ -58,11 +58,14 @@ var reasonKeys = map[string]string{
 // NAME.cells has a line for each cell, in the order of the sweep: its rank, how it is visited, a
 // digest of its scenario and segment, and its name. NAME.omitted.gz lists the omitted cells.
 //
-// To record the histories anew, run "go test ./internal/plan -run Golden -update -scenarios DIR".
-// That writes DIR/TARGET/RUN.yaml for each stored history. Execute each file with "outboxtest
-// replay FILE" (add --broker for the targets on other brokers), and gzip the history that the
-// command leaves under --out to testdata/TARGET/RUN.history.gz. Then run the test with -update.
-// A history must not contain a path of your machine.
+// To record the histories anew:
+//  1. Run "go test ./internal/plan -run Golden -scenarios DIR" with an absolute DIR. It writes
+//     DIR/TARGET/RUN.yaml for each stored history.
+//  2. Run "outboxtest replay DIR/TARGET/RUN.yaml --out OUT" for each file. Add --broker for the
+//     targets on other brokers than NATS.
+//  3. Gzip OUT/replays/RUN.jsonl to testdata/TARGET/RUN.history.gz. First replace any path of your
+//     machine in it: the ids of Kafka's clients have one.
+//  4. Run the test with -update.
 func TestGoldenCells(t *testing.T) {
 	for _, target := range recordedTargets {
 		t.Run(target.dir, func(t *testing.T) {
