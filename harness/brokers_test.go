@@ -58,7 +58,7 @@ func TestKafka(t *testing.T) {
 		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		if !convicts(t, r, plan.Slowly(r.Recorder.Recordings[0], plan.Options{})) {
+		if !convicts(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("slow-publish", "slow-effect")) {
 			t.Error("no kill behind a slow publish convicts it")
 		}
 	})

@@ -130,7 +130,7 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := plan.AtWork(r.Recorder.Recordings[0], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"})
+			cells := plan.New(r.Recorder.Recordings[:1], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"}).OfRow("lingering-session")
 			if len(cells) != 1 {
 				t.Fatalf("the cells are %v", cells)
 			}

@@ -31,5 +31,5 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 		}
 		names = append(names, known.Name)
 	}
-	return scenario.Scenario{}, sweep.Invalid("%q is no recorded run: use %s", run, strings.Join(names, ", "))
+	return scenario.Scenario{}, sweep.Invalid("%q is not a recorded run: use %s", run, strings.Join(names, ", "))
 }

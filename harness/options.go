@@ -109,7 +109,7 @@ func (o Options) withDefaults() (Options, error) {
 	byURL := session.IsURL(o.Postgres) || session.IsURL(o.Broker)
 	switch {
 	case o.Jobs < 0 || o.Orders < 0 || o.Replays < 0 || o.Explore < 0 || o.ExploreTrials < 0:
-		return o, sweep.Invalid("jobs, orders, replays and explore are not negative")
+		return o, sweep.Invalid("jobs, orders, replays and explore must not be negative")
 	case o.Depth < DepthLikely || o.Depth > DepthPairs:
 		return o, sweep.Invalid("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
 	case o.Chain < 0:

@@ -119,7 +119,7 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 				t.Fatal(err)
 			}
 			visited := 0
-			for _, cell := range plan.Outage(r.Recorder.Recordings[0], plan.Options{}) {
+			for _, cell := range outageCells(r) {
 				if cell.Fault.At.Link.Role != targets.RoleConsumer || cell.Fault.At.Moment != faults.Before {
 					continue
 				}
@@ -178,7 +178,7 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := slices.DeleteFunc(plan.Outage(r.Recorder.Recordings[0], plan.Options{}), func(c plan.Cell) bool {
+			cells := slices.DeleteFunc(outageCells(r), func(c plan.Cell) bool {
 				return c.Fault.At.Link.Role != targets.RoleRelay || c.Fault.At.Moment == faults.Before && len(c.Scenario.Faults) == 1
 			})
 			if len(cells) != 2 {
@@ -191,4 +191,9 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 			}
 		})
 	}
+}
+
+// outageCells are the outages that a sweep plans for the first recorded run.
+func outageCells(r *run) []plan.Cell {
+	return plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("broker-outage", "relay-postgres-outage", "consumer-outage", "claim-outage")
 }

@@ -105,7 +105,7 @@ func TestAnAcknowledgementOutOfTurn(t *testing.T) {
 			}
 			var cells []plan.Cell
 			for _, rec := range r.Recorder.Recordings[1:] {
-				cells = append(cells, plan.Slowly(rec, plan.Options{})...)
+				cells = append(cells, plan.New([]plan.Recording{rec}, plan.Options{}).OfRow("slow-publish", "slow-effect")...)
 			}
 			// Which message a cell keeps back is the schedule's choice, and nothing is lost
 			// where it is the last one.

@@ -86,7 +86,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		x.endWith(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
 		return nil
 	}
-	ok(diagnosis.Manifest, "it can be read, and every key makes sense")
+	ok(diagnosis.Manifest, "the manifest can be read, and every key is valid")
 	if err := s.UseBrokerOf(ctx, x.target); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func describeSchema(t targets.Target) string {
 	case len(t.Schema.Run) > 0:
 		parts = append(parts, strings.Join(t.Schema.Run, " ")+" succeeded")
 	case t.Schema.ByApp:
-		parts = append(parts, "the app made it")
+		parts = append(parts, "the app created the schema")
 	}
-	return cmp.Or(strings.Join(parts, "; "), "the manifest has none")
+	return cmp.Or(strings.Join(parts, "; "), "the manifest has no schema")
 }

@@ -40,7 +40,7 @@ func (x *examiner) measure(ctx context.Context, r *sweep.Run) error {
 	for _, rec := range r.Recorder.Recordings {
 		histories = append(histories, rec.History)
 	}
-	pace := diagnosis.PaceOf(histories, x.target.Manifest)
+	pace := diagnosis.MeasurePace(histories)
 	pace.AckWait = x.out.Pace.AckWait
 	if result.Trials > 0 {
 		pace.Trial = took * time.Duration(len(r.Pool.Jobs)) / time.Duration(result.Trials)

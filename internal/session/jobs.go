@@ -20,7 +20,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	if err := s.UseBrokerOf(ctx, target); err != nil {
 		return nil, err
 	}
-	postgres, broker := s.Stacks[0].Postgres, s.Stacks[0].Broker
+	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), HasCapacity: s.hasCapacity, Log: o.Log}
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
@@ -31,7 +31,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		job, err := s.newJob(ctx, target, st)
 		return job, st.Close, err
 	}
-	servers := sweep.Servers{Postgres: postgres.Version(), Broker: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	servers := sweep.Servers{Postgres: s.Stacks[0].Postgres.Version(), Broker: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	return sweep.New(target, o, servers, pool, start), parallel.All(len(pool.Jobs), func(i int) (err error) {
 		pool.Jobs[i], err = s.newJob(ctx, target, s.Stacks[i])
 		return err
@@ -51,7 +51,7 @@ func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error 
 	_, kind := s.Options.brokerSource()
 	kind = cmp.Or(kind, target.Broker.Kind)
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
-		return sweep.Invalid("%s speaks to %s, and --broker gives %s: give the URL of the former, or have the manifest's broker.kind say %s",
+		return sweep.Invalid("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().Title, given.Descriptor().Kind)
 	}
 	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].Use(ctx, kind) })

@@ -22,6 +22,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
@@ -109,7 +110,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 	shared.Broker, shared.Kind = s.Options.brokerSource()
 	shared.Engine, shared.Guard, shared.Role = s.Engine.Connect, s.Guard, s.RoleCommand
 	if s.Options.Jobs > 1 {
-		shared.Seed = stack.NewSeed(s.Dir + "/seed")
+		shared.Seed = postgres.NewSeed(s.Dir + "/seed")
 	}
 	var started atomic.Int64
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {

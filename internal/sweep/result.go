@@ -30,7 +30,7 @@ func (r *Run) Result() report.Result {
 	}
 	out.Count()
 	if out.Idle() {
-		out.Why = append(out.Why, "no fault has struck: the run shows no more than one without faults")
+		out.Why = append(out.Why, "no fault has fired, so the run shows no more than a fault-free run")
 	}
 	if out.Seconds > 0 {
 		out.TrialsPerSecond = float64(out.Trials) / out.Seconds

@@ -117,7 +117,7 @@ func (r *Run) executePhases(ctx context.Context) error {
 	}
 	if !o.SkipSweep {
 		if r.Budget.spent() && len(r.PassedFirstLook) == 0 {
-			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and without them no cell is known; give more with --budget",
+			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and the cells are planned from them; set a longer --budget",
 				r.Budget.total, time.Since(r.start).Seconds()))
 		}
 		if err := r.Sweep(ctx); err != nil || r.Stopped() {

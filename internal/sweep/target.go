@@ -33,12 +33,12 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	instances := trial.Instances(target, s)
 	relays := instances[targets.RoleRelay]
 	if target.Limits.Partitioned && s.Replicas != 0 && s.Replicas != relays {
-		return Invalid("the scenario asks for %d of the %d relays, but each relay of %s has a part of the events of its own (limits.partitioned): leave replicas out", s.Replicas, relays, target.Name)
+		return Invalid("the scenario asks for %d of the %d relays, but each relay of %s has its own part of the events (limits.partitioned): remove the key replicas", s.Replicas, relays, target.Name)
 	}
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
 		case instances[in.Role] == 0:
-			return Invalid("fault %d names %s, but the target %s has no process for the role %s (it says relay: app)", i+1, in, target.Name, in.Role)
+			return Invalid("fault %d names %s, but the target %s has no process for the role %s (its manifest says relay: app)", i+1, in, target.Name, in.Role)
 		case in.Index >= instances[in.Role]:
 			return Invalid("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, instances[in.Role], in.Role)
 		}

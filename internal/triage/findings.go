@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -40,11 +41,11 @@ type Findings struct {
 // finding is a violation that gets a full triage.
 type finding struct {
 	property    string
-	pointKind   string   // see [kindOfPoint]
-	roles       []string // the roles that the faults hit
-	random      bool     // a random scenario showed the violation
-	singleFault string   // the [faultKey] of the saved scenario, if it has exactly one fault
-	basePath    string   // the path of the saved files without extension; empty if saving failed
+	pointKind   string        // see [kindOfPoint]
+	roles       []faults.Role // the roles that the faults hit
+	random      bool          // a random scenario showed the violation
+	singleFault string        // the [faultKey] of the saved scenario, if it has exactly one fault
+	basePath    string        // the path of the saved files without extension; empty if saving failed
 	violation   *report.Violation
 	replayed    bool // all replays have finished
 	refined     bool // the search for a better scenario has finished
@@ -114,7 +115,7 @@ func (f *Findings) SetWrongStep(step report.WrongStep, debugCommand string) {
 	for name, verdict := range f.verdicts {
 		if verdict == properties.Pass {
 			f.verdicts[name] = properties.UnknownResult
-			f.reasons[name].Add("", "the step "+step.Step+" is wrong, and what follows it was not seen")
+			f.reasons[name].Add("", "the step "+step.Step+" is wrong, so the later steps were not observed")
 		}
 	}
 }

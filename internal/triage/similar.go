@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/shrink"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // maxTriaged is how many violations of one property, caused by faults on the same role, are
@@ -91,7 +90,7 @@ func (f *Findings) NeedsNoProof(t Trial, random bool) bool {
 // reliable violations of the property. Cells and random scenarios are counted separately. Once the
 // answer is true, it stays true. The caller holds the lock.
 func (f *Findings) hasEnough(property string, s scenario.Scenario, random bool) bool {
-	return slices.ContainsFunc(faultedRoles(s), func(role string) bool {
+	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
 		for _, x := range f.list {
 			if x.property == property && x.random == random && x.refined && x.alwaysFails() && slices.Contains(x.roles, role) {
@@ -115,13 +114,13 @@ func (f *Findings) hasUntriaged(property, pointKind string) bool {
 
 // faultedRoles returns the roles that a scenario's faults hit. With segments these include the
 // relay, which is killed before each segment that places its orders in a batch.
-func faultedRoles(s scenario.Scenario) (roles []string) {
+func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
 	if len(s.Segments) > 0 {
-		roles = append(roles, targets.RoleRelay)
+		roles = append(roles, faults.Relay)
 	}
 	for _, f := range s.AllFaults() {
-		if f.Do != faults.Hold {
-			roles = append(roles, f.Target().Role)
+		if !f.Do.Traits().OnlyReorders {
+			roles = append(roles, faults.Role(f.Target().Role))
 		}
 	}
 	slices.Sort(roles)

@@ -52,16 +52,16 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	switch e.Stage {
 	case trial.StageStart, trial.StageReady, trial.StageExit:
 		f.Step = stepOfProcess(e, history.NewView(events))
-		f.Mend = cmp.Or(f.Mend, diagnosis.MendOwnStream(events), "see in its log why it ended; a role runs until it is killed")
+		f.Mend = cmp.Or(f.Mend, diagnosis.MendOwnStream(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
 	}
 	f.Mend = cmp.Or(f.Mend, map[string]string{
-		diagnosis.Build:     "run that command by hand in the same folder: it has to succeed",
-		diagnosis.Schema:    "run that by hand on an empty database: it has to succeed",
-		diagnosis.Committed: "run the committed query by hand: it returns the order's token, and optionally the row's own id",
-		diagnosis.Pending:   "run the pending query by hand: it returns one number",
-		diagnosis.Applied:   "run the applied query by hand: it returns event id, consumer and the number of effects",
+		diagnosis.Build:     "run that command by hand in the same folder: it must succeed",
+		diagnosis.Schema:    "run that by hand on an empty database: it must succeed",
+		diagnosis.Committed: "run the committed query by hand: it must return the order's token, and optionally the row's own id",
+		diagnosis.Pending:   "run the pending query by hand: it must return one number",
+		diagnosis.Applied:   "run the applied query by hand: it must return event id, consumer and the number of effects",
 	}[f.Step])
 	return f
 }
