@@ -35,7 +35,7 @@ func TestWhatABatchPromises(t *testing.T) {
 		}
 		h := b.drain(BasisPromise).end()
 		why := strings.Join(rules.JudgeLostEvents(facts.New(h)).Why, "; ")
-		if got := Judge(h).Verdict; got != c.want || strings.Contains(why, "the broker's loss") != (c.want == UnknownResult) {
+		if got := Judge(h).Verdict; got != c.want || strings.Contains(why, "the broker lost") != (c.want == UnknownResult) {
 			t.Errorf("%s: %s, want %s: %s", c.name, got, c.want, why)
 		}
 	}

@@ -285,7 +285,7 @@ func cases() []judgedCase {
 		{name: "complete", history: func() []Event { return complete("o1", "o2", "o3").end() }, verdict: Pass},
 
 		{name: "two orders with one event id", history: func() []Event { return oneID("o1", "o2", "o3") },
-			verdict: Fail, applied: Fail, summary: "the events of o2 and o3 have one id, and kitchen took one for a repeat of the other"},
+			verdict: Fail, applied: Fail, summary: "the events of o2 and o3 have the same id, and kitchen skipped one as a duplicate of the other"},
 		{name: "event ids that tell no orders apart", history: func() []Event { return oneID("o1", "o2") },
 			verdict: u, applied: u, why: "the manifest's id rule does not tell events apart"},
 
@@ -301,7 +301,7 @@ func cases() []judgedCase {
 			return bend(ofEach(2, 1, BasisPendingZero), func(b *builder) { b.trial.Baseline.Whole = true }).end()
 		}, verdict: Fail, lost: Fail, summary: "o1 was committed and 1 of its 2 events never reached the broker's log"},
 		{name: "one of two events missing and the wait unproven", history: func() []Event { return ofEach(2, 3, BasisComplete).end() },
-			verdict: u, lost: u, why: "the wait for the outbox ended as complete"},
+			verdict: u, lost: u, why: "nothing was missing when the wait for the outbox ended"},
 		{name: "one event and more are not usual", history: func() []Event { return ofEach(0, 3, BasisPendingZero).end() }, verdict: Pass},
 		{name: "one of two events missing and the app died", history: func() []Event {
 			return bend(ofEach(2, 3, BasisPendingZero), func(b *builder) {
@@ -321,7 +321,7 @@ func cases() []judgedCase {
 			return b.drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "second event taken for a repeat of the first", history: func() []Event { return secondEvent(reply).end() },
-			verdict: Fail, lost: Fail, summary: "the broker took one of its events for a repeat of another and dropped it"},
+			verdict: Fail, lost: Fail, summary: "the broker dropped one of its events as a duplicate of another"},
 		{name: "repeat under a new id that the broker knows, after a fault", history: func() []Event {
 			b := secondEvent(reply)
 			b.trial.Faults = []string{killMark}
@@ -333,7 +333,7 @@ func cases() []judgedCase {
 			b.fault("fired", "crash", "broker").fault("healed", "crash", "broker")
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}, Wire{What: WireReply, Position: 1})
 			return b.drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "the broker's loss", blame: "the broker: it acknowledged the event of o2"},
+		}, verdict: u, lost: u, why: "the broker lost", blame: "the broker: it acknowledged the event of o2"},
 		{name: "lost one-way publish", history: func() []Event {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			b.next(broker, "publish", Wire{What: WireOneWay, Order: "o2", EventID: "e-o2"})
@@ -341,29 +341,29 @@ func cases() []judgedCase {
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and the promise not spent", history: func() []Event {
 			return lostOne(BasisPromise, func(d *Drain) { d.Polls = 29 }).end()
-		}, verdict: u, lost: u, why: "ten times the promised drain was not spent"},
+		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "missing and the time not spent", history: func() []Event {
 			return lostOne(BasisPromise, func(d *Drain) { d.Time = 199 * time.Millisecond }).end()
-		}, verdict: u, lost: u, why: "ten times the promised drain was not spent"},
+		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "lost by a relay that listens", history: func() []Event { return silent(200*time.Millisecond, 6*time.Second).end() },
 			verdict: Fail, lost: Fail},
 		{name: "missing and the relay was silent for less than its pauses", history: func() []Event {
 			return silent(300*time.Millisecond, 6*time.Second).end()
-		}, verdict: u, lost: u, why: "ten times the promised drain was not spent"},
+		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "missing and the relay was silent for a moment", history: func() []Event {
 			return silent(10*time.Millisecond, 4*time.Second).end()
-		}, verdict: u, lost: u, why: "ten times the promised drain was not spent"},
+		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "lost after a stall", history: func() []Event { return stood(true, BasisPromise, time.Minute, 200*time.Millisecond) },
 			verdict: Fail, lost: Fail},
 		{name: "missing and the promise ran out in a stall", history: func() []Event {
 			return stood(true, BasisPromise, time.Minute, 199*time.Millisecond)
-		}, verdict: u, lost: u, why: "ten times the promised drain was not spent since the harness last stood still"},
+		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed since the harness last stalled"},
 		{name: "missing and the relay was still starting", history: func() []Event { return absent(49 * time.Second).end() },
-			verdict: u, lost: u, why: "since a process that publishes had started and connected"},
+			verdict: u, lost: u, why: "since the publishing process started and connected"},
 		{name: "lost by a relay that stays away", history: func() []Event { return absent(51 * time.Second).end() },
 			verdict: Fail, lost: Fail},
 		{name: "missing and the relay waits for the rest of a handshake", history: func() []Event { return parted(49*time.Second, false).end() },
-			verdict: u, lost: u, why: "since a process that publishes was answered by a server again"},
+			verdict: u, lost: u, why: "since the publishing process reconnected"},
 		{name: "lost by a relay that never comes back to the broker", history: func() []Event { return parted(51*time.Second, false).end() },
 			verdict: Fail, lost: Fail},
 		{name: "lost by a relay that came back to the broker", history: func() []Event { return parted(21*time.Second, true).end() },
@@ -372,15 +372,15 @@ func cases() []judgedCase {
 			b := begin("o1", "o2")
 			b.at += 6 * time.Second
 			return b.away(51 * time.Second).end()
-		}, verdict: u, lost: u, why: "since a process that publishes had started and connected"},
+		}, verdict: u, lost: u, why: "since the publishing process started and connected"},
 		{name: "missing without a promise", history: func() []Event {
 			return bend(lostOne(BasisPromise), func(b *builder) { b.trial.Promise = Promise{} }).end()
-		}, verdict: u, lost: u, why: "promises no time"},
+		}, verdict: u, lost: u, why: "deadline has no time limit"},
 		{name: "missing without evidence", history: func() []Event {
 			return lostOne(BasisNone, func(d *Drain) { d.Why = "the relay was still busy" }).end()
 		}, verdict: u, lost: u, why: "ended without evidence: the relay was still busy"},
 		{name: "missing though complete", history: func() []Event { return lostOne(BasisComplete).end() },
-			verdict: u, lost: u, why: "ended as complete"},
+			verdict: u, lost: u, why: "nothing was missing when the wait"},
 		{name: "missing and unhealthy", history: func() []Event {
 			return lostOne(BasisPendingZero, func(d *Drain) { d.Healthy, d.Why = false, "relay.0 lost its broker" }).end()
 		}, verdict: u, lost: u, why: "relay.0 lost its broker"},
@@ -391,14 +391,14 @@ func cases() []judgedCase {
 		}, verdict: u, lost: u, why: "after the wait"},
 		{name: "missing and the relay is down", history: func() []Event {
 			return lostBefore().process("relay.0", "exited").drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "relay.0 did not run"},
+		}, verdict: u, lost: u, why: "relay.0 was not running"},
 		{name: "missing and never healed", history: func() []Event {
 			b := struck("hang relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			return b.fault("fired", "hang", "relay.0/broker").drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, why: "never healed"},
 		{name: "missing and pending is left", history: func() []Event {
 			return bend(lostBefore(), func(b *builder) { b.pending = 1 }).drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "not 0"},
+		}, verdict: u, lost: u, why: "does not return 0"},
 		{name: "missing and no pending query", history: func() []Event {
 			return bend(lostOne(BasisPendingZero), func(b *builder) { b.trial.Pending = false }).end()
 		}, verdict: u, lost: u, why: "no pending query"},
@@ -406,7 +406,7 @@ func cases() []judgedCase {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}, Wire{What: WireReply, Position: 2})
 			return b.drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "the broker acknowledged it and does not hold it: the broker's loss",
+		}, verdict: u, lost: u, why: "the broker acknowledged it and does not hold it: the broker lost",
 			blame: "the broker: it acknowledged the event of o2 and does not hold it"},
 		{name: "lost with a broker transaction that was aborted", history: func() []Event {
 			return within("relay", "txn abort", reply).drain(BasisPendingZero).end()
@@ -419,7 +419,7 @@ func cases() []judgedCase {
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and the broker transaction may have committed", history: func() []Event {
 			return within("relay", "txn commit").drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "the broker's loss", blame: "the broker: it acknowledged the event of o2"},
+		}, verdict: u, lost: u, why: "the broker lost", blame: "the broker: it acknowledged the event of o2"},
 		{name: "missing behind an open broker transaction", history: func() []Event {
 			return bend(lostOne(BasisPendingZero), func(b *builder) { b.open = true }).end()
 		}, verdict: u, lost: u, why: "a transaction was still open"},
@@ -428,7 +428,7 @@ func cases() []judgedCase {
 		}, verdict: Fail, lost: Fail, summary: "o2 was committed"},
 		{name: "lost for want of a queue, and kept by the broker the second time", history: func() []Event {
 			return bend(unroutable("o2", 2), func(b *builder) { b.unroutable = b.unroutable[:1] }).drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: "the broker's loss", blame: "the broker: it acknowledged the event of o2 and does not hold it"},
+		}, verdict: u, lost: u, why: "the broker lost", blame: "the broker: it acknowledged the event of o2 and does not hold it"},
 		{name: "without a queue and without an order", history: func() []Event {
 			return bend(unroutable("o2", 1), func(b *builder) { b.unroutable[0] = Message{Position: 2, Unread: "no order"} }).drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, ghost: u, why: "no order"},
@@ -436,7 +436,7 @@ func cases() []judgedCase {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}, Wire{What: WireReply, Position: 2})
 			return b.next(broker, "api stream.msg.delete", request, reply).drain(BasisPendingZero).end()
-		}, verdict: u, lost: u, why: `relay.0/broker "api stream.msg.delete" #1 may have asked for that`},
+		}, verdict: u, lost: u, why: `relay.0/broker "api stream.msg.delete" #1 may have deleted`},
 		{name: "lost though the broker lost another one", history: func() []Event {
 			b := begin("o1", "o2", "o3").place("o1", "o2", "o3").relay("o1").apply("o1")
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}, Wire{What: WireReply, Position: 2})
@@ -449,19 +449,19 @@ func cases() []judgedCase {
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and the log lost positions", history: func() []Event {
 			return bend(lostOne(BasisPendingZero), func(b *builder) { b.missing = 1 }).end()
-		}, verdict: u, lost: u, why: "no longer holds all", blame: "the broker: its log lacks messages that it had taken"},
+		}, verdict: u, lost: u, why: "messages have disappeared", blame: "the broker: its log lacks messages that it had accepted"},
 		{name: "event gone from a later reading", history: func() []Event {
 			b := complete("o1", "o2").reading(Ledger{Name: LedgerLog, Log: []Message{
 				{Position: 1, Order: "o1", EventID: "e-o1"}, {Position: 2, Order: "o2", EventID: "e-o2"}}})
 			b.log = b.log[:1]
 			return b.end()
-		}, verdict: u, why: "no longer holds all", blame: "the broker: it held the event of o2 and no longer does"},
+		}, verdict: u, why: "messages have disappeared", blame: "the broker: it held the event of o2 and no longer does"},
 		{name: "event gone from a later reading because the app purged the stream", history: func() []Event {
 			b := complete("o1", "o2").reading(Ledger{Name: LedgerLog, Log: []Message{
 				{Position: 1, Order: "o1", EventID: "e-o1"}, {Position: 2, Order: "o2", EventID: "e-o2"}}})
 			b.log = nil
 			return b.next("app.0/broker", "api stream.purge", request, reply).end()
-		}, verdict: u, why: `app.0/broker "api stream.purge" #1 may have asked for that`},
+		}, verdict: u, why: `app.0/broker "api stream.purge" #1 may have deleted`},
 		{name: "missing and a message is unread", history: func() []Event {
 			return bend(lostOne(BasisPendingZero), func(b *builder) {
 				b.log = append(b.log, Message{Position: 9, EventID: "e-?", Unread: "no $.ref in the body"})
@@ -473,7 +473,7 @@ func cases() []judgedCase {
 				b.log = append(b.log, Message{Position: 9, EventID: "e-x", Order: "x"})
 				b.effect("kitchen", "x", 1).effect("billing", "x", 1)
 			}).end()
-		}, verdict: u, lost: u, ghost: u, why: "neither one that the trial placed nor the id of a committed row"},
+		}, verdict: u, lost: u, ghost: u, why: "neither an order of the trial nor the id of a committed row"},
 		{name: "missing on an opaque broker link", history: func() []Event {
 			return lostBefore().wire(broker, Wire{What: WireOpaque}).drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, why: "may have acknowledged"},
@@ -481,7 +481,7 @@ func cases() []judgedCase {
 			b := begin("o1", "o2").place("o1").relay("o1").apply("o1")
 			b.call("o2").sql(app, "begin", work).next(app, "commit", request).answer("o2", Unknown)
 			return b.drain(BasisPendingZero).row("o2").end()
-		}, verdict: u, lost: u, why: "too late"},
+		}, verdict: u, lost: u, why: "committed so late"},
 		{name: "missing and committed just before the wait ended", history: func() []Event {
 			b := begin("o1", "o2").place("o1").relay("o1").apply("o1")
 			b.call("o2").sql(app, "begin", work).next(app, "commit", request).answer("o2", Unknown)
@@ -489,13 +489,13 @@ func cases() []judgedCase {
 			b.row("o2").reading(Ledger{Name: LedgerCommitted, Committed: []Row{{Order: "o2"}}})
 			b.at -= 195 * time.Millisecond
 			return b.drain(BasisPromise).end()
-		}, verdict: u, lost: u, why: "too late"},
+		}, verdict: u, lost: u, why: "committed so late"},
 		{name: "lost and its commit known by the wire only", history: func() []Event {
 			return commitUnheard(func(*builder) {}).drain(BasisPromise).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and its commit may be another's", history: func() []Event {
 			return commitUnheard(func(b *builder) { b.place("o3").relay("o3").apply("o3") }).drain(BasisPromise).end()
-		}, verdict: u, lost: u, why: "too late"},
+		}, verdict: u, lost: u, why: "committed so late"},
 		{name: "lost and its commit known by the answer only", history: func() []Event {
 			b := begin("o1", "o2").place("o1").relay("o1").apply("o1")
 			return b.call("o2").answer("o2", OK).row("o2").drain(BasisPromise).end()
@@ -517,12 +517,12 @@ func cases() []judgedCase {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1").drain(BasisPendingZero)
 			b.log = nil
 			return b.end()
-		}, verdict: u, lost: u, why: "no longer holds all", blame: "the broker: it held the event of o1 and no longer does"},
+		}, verdict: u, lost: u, why: "messages have disappeared", blame: "the broker: it held the event of o1 and no longer does"},
 		{name: "event by an id that two rows share", history: func() []Event {
 			return bend(complete("o1", "o2"), func(b *builder) {
 				b.log[1].Order, b.committed[0].ID, b.committed[1].ID = "7", "7", "7"
 			}).end()
-		}, verdict: u, lost: u, ghost: u, why: "neither one that the trial placed nor the id of a committed row"},
+		}, verdict: u, lost: u, ghost: u, why: "neither an order of the trial nor the id of a committed row"},
 		{name: "event by the row's own id", history: func() []Event {
 			return bend(complete("o1", "o2"), func(b *builder) { b.log[1].Order = "row-o2" }).end()
 		}, verdict: Pass},
@@ -539,7 +539,7 @@ func cases() []judgedCase {
 			b.place("o1").publish("app.0/broker", "o1")
 			b.call("o2").sql(app, "begin", work).publish("app.0/broker", "o2").sql(app, "rollback").answer("o2", OK)
 			return ghostEnd(b)
-		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
 		{name: "ghost by an id that never committed", history: func() []Event {
 			return ghostEnd(unnamed(ghostKilled()))
 		}, verdict: Fail, ghost: Fail, summary: "the broker's log holds an event of o2, which never committed"},
@@ -549,17 +549,17 @@ func cases() []judgedCase {
 			b.place("o1").publish("app.0/broker", "o1")
 			b.call("o2").sql(app, "begin", work).publish("app.0/broker", "o2").sql(app, "rollback").answer("o2", OK)
 			return ghostEnd(unnamed(b))
-		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
 		{name: "event of something that the fault-free run had not either", history: func() []Event {
 			b := unnamed(ghostKilled())
 			b.trial.Baseline = nil
 			return ghostEnd(b)
-		}, verdict: u, ghost: u, why: "neither one that the trial placed nor the id of a committed row"},
+		}, verdict: u, ghost: u, why: "neither an order of the trial nor the id of a committed row"},
 		{name: "event by the id of a commit that nobody read", history: func() []Event {
 			b := ghostBegun(killCommit)
 			b.next(app, "commit", request, Wire{What: WireAnswered, Ended: "commit", Write: true})
 			return ghostEnd(unnamed(b.killApp()))
-		}, verdict: u, ghost: u, why: "the row was removed before it was read"},
+		}, verdict: u, ghost: u, why: "the row was removed before the harness read it"},
 		{name: "ghost whose commit failed", history: func() []Event {
 			b := ghostBegun("").next(app, "commit", request, Wire{What: WireReply, Ended: "commit", Error: "23503: violates a constraint"})
 			return ghostEnd(b.answer("o2", Failed))
@@ -571,12 +571,12 @@ func cases() []judgedCase {
 		}, verdict: Pass},
 		{name: "commit delivered and its end unseen", history: func() []Event {
 			return ghostEnd(ghostBegun(killCommit).next(app, "commit", request).killApp())
-		}, verdict: u, ghost: u, why: "its end was never seen"},
+		}, verdict: u, ghost: u, why: "no reply was seen"},
 		{name: "autocommit delivered and its end unseen", history: func() []Event {
 			b := struck(killCommit, "o1", "o2").place("o1").publish("app.0/broker", "o1")
 			b.call("o2").publish("app.0/broker", "o2").next(app, work, request)
 			return ghostEnd(b.killApp())
-		}, verdict: u, ghost: u, why: "its end was never seen"},
+		}, verdict: u, ghost: u, why: "no reply was seen"},
 		{name: "ghost with a statement of its block unanswered", history: func() []Event {
 			return ghostEnd(ghostBegun(killCommit).next(app, "insert outbox", request).killApp())
 		}, verdict: Fail, ghost: Fail},
@@ -608,7 +608,7 @@ func cases() []judgedCase {
 			b.place("o2").relay("o1", "o2").apply("o1", "o2").drain(BasisComplete)
 			b.committed = nil
 			return b.end()
-		}, verdict: u, why: "o2 was answered ok and is in no committed reading"},
+		}, verdict: u, why: "o2 was answered ok, but the committed query never found it"},
 		{name: "row deleted after publishing under a fault", history: func() []Event {
 			b := struck(killMark, "o1", "o2").place("o1").reading(Ledger{Name: LedgerCommitted, Committed: []Row{{Order: "o1"}}})
 			b.place("o2").relay("o1", "o2").killRelay().apply("o1", "o2").drain(BasisComplete)
@@ -622,7 +622,7 @@ func cases() []judgedCase {
 		}, verdict: u, why: "the app answers before it commits"},
 		{name: "commit seen and no row", history: func() []Event {
 			return ghostEnd(ghostBegun("").sql(app, "commit").answer("o2", OK))
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "commit seen, perhaps of the relay in the app", history: func() []Event {
 			b := begin("o1", "o2")
 			b.trial.Roles = []string{"app"}
@@ -631,7 +631,7 @@ func cases() []judgedCase {
 			b.publish("app.0/broker", "o1", "o2").apply("o1", "o2").drain(BasisComplete)
 			b.committed = nil
 			return b.end()
-		}, verdict: u, ghost: u, why: "perhaps not its own"},
+		}, verdict: u, ghost: u, why: "may or may not have been that order's"},
 		{name: "commit seen during an abort", history: func() []Event {
 			b := begin("o1")
 			b.trial.Aborts = []string{"o2"}
@@ -640,41 +640,41 @@ func cases() []judgedCase {
 			b.relay("o1", "o2").apply("o1", "o2").drain(BasisComplete)
 			b.committed = nil
 			return b.end()
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "event of an abort in a transaction of its own", history: func() []Event {
 			return eventApart("o1", "begin", "insert outbox", "commit")
-		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
 		{name: "event of an abort beside a call of who knows what", history: func() []Event {
 			return eventApart("o1", "begin", "select record()", "commit")
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "event of an abort beside a write of the orders", history: func() []Event {
 			return eventApart("o1", "begin", "insert outbox", "update orders", "commit")
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "event of an abort in a statement of its own", history: func() []Event {
 			return eventApart("o1", "insert outbox; select")
 		}, verdict: Fail, ghost: Fail},
 		{name: "event of an abort where orders come in by a trigger", history: func() []Event {
 			return eventApart("", "begin", "insert outbox", "commit")
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "killed between the transactions of the event and of the order", history: func() []Event {
 			return killedBetween(true)
 		}, verdict: Fail, ghost: Fail, summary: "o2, which never committed"},
 		{name: "killed between two transactions, of which nothing is known", history: func() []Event {
 			return killedBetween(false)
-		}, verdict: u, ghost: u, why: "or the commit was of something else"},
+		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "commit of another at the same time", history: func() []Event {
 			b := begin("o1", "o2").call("o2").publish("app.0/broker", "o2").place("o1").answer("o2", Failed)
 			return ghostEnd(b.relay("o1"))
-		}, verdict: u, ghost: u, why: "perhaps not its own"},
+		}, verdict: u, ghost: u, why: "may or may not have been that order's"},
 		{name: "event of an order never asked for", history: func() []Event {
 			return bend(complete("o1"), func(b *builder) { b.trial.Orders = []string{"o1", "o2"}; b.publish(broker, "o2"); b.apply("o2") }).end()
-		}, verdict: u, ghost: u, why: "planned and never asked for"},
+		}, verdict: u, ghost: u, why: "the app was never asked for that order"},
 		{name: "ghost behind an opaque link", history: func() []Event {
 			return ghostEnd(ghostKilled().wire(app, Wire{What: WireOpaque}))
 		}, verdict: u, ghost: u, why: "app.0/postgres could not be read"},
 		{name: "ghost past the proxies", history: func() []Event {
 			return ghostEnd(bend(ghostKilled(), func(b *builder) { b.bypassed = []string{"backend 7"} }))
-		}, verdict: u, ghost: u, why: "came past the proxies"},
+		}, verdict: u, ghost: u, why: "went past the proxies"},
 		{name: "app never seen", history: func() []Event {
 			b := struck(killMark, "o1").call("o1").answer("o1", Failed).relay("o1").killRelay().apply("o1")
 			return b.drain(BasisComplete).end()
@@ -694,14 +694,14 @@ func cases() []judgedCase {
 			verdict: Fail, applied: Fail, summary: "billing never applied the event of o2"},
 		{name: "applied twice after a repeat that was not due", history: func() []Event {
 			return bend(zero(hastened).effect("billing", "o2", 1), func(b *builder) { b.applied[2].Count = 2 }).end()
-		}, verdict: UnknownResult, applied: UnknownResult, why: "sooner than after the 30s"},
+		}, verdict: UnknownResult, applied: UnknownResult, why: "before the consumer's acknowledgement timeout of 30s"},
 		{name: "never applied after a repeat that was not due", history: func() []Event { return zero(hastened).end() },
-			verdict: UnknownResult, applied: UnknownResult, why: "sooner than after the 30s"},
+			verdict: UnknownResult, applied: UnknownResult, why: "before the consumer's acknowledgement timeout of 30s"},
 		{name: "applied after a repeat that was not due", history: func() []Event { return zero(hastened).effect("billing", "o2", 1).end() }, verdict: Pass},
 		{name: "never applied though given again and again", history: func() []Event { return goingRound(history.VainLeast) },
 			verdict: Fail, applied: Fail, summary: "kitchen never applied the event of o2"},
 		{name: "not applied yet and given a few times", history: func() []Event { return goingRound(history.VainLeast - 1) },
-			verdict: UnknownResult, applied: UnknownResult, why: "the consumer did not have its grace"},
+			verdict: UnknownResult, applied: UnknownResult, why: "the consumer has not had enough time"},
 		{name: "never applied by other backlog names", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = []Backlog{{Consumer: "durable-1"}} }).end()
 		}, verdict: Fail, applied: Fail},
@@ -713,31 +713,31 @@ func cases() []judgedCase {
 		}, verdict: Fail, applied: Fail},
 		{name: "not applied among effects of unknown events", history: func() []Event {
 			return zero().effect("billing", "zz", 1).end()
-		}, verdict: u, applied: u, why: "belong to no known event and consumer"},
+		}, verdict: u, applied: u, why: "effects of unknown events or consumers"},
 		{name: "not applied and waiting", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog[1].Pending = 1 }).end()
-		}, verdict: u, applied: u, why: "still holds something"},
+		}, verdict: u, applied: u, why: "still holds messages"},
 		{name: "not applied and unacknowledged", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = []Backlog{{Consumer: "durable-1", Unacked: 1}} }).end()
-		}, verdict: u, applied: u, why: "still holds something"},
+		}, verdict: u, applied: u, why: "still holds messages"},
 		{name: "not applied and not subscribed", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = b.backlog[:1] }).end()
-		}, verdict: u, applied: u, why: "it has not subscribed yet"},
+		}, verdict: u, applied: u, why: "this consumer has not subscribed yet"},
 		{name: "not applied and no backlog", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = nil }).end()
-		}, verdict: u, applied: u, why: "nothing tells what the broker still holds"},
+		}, verdict: u, applied: u, why: "could not read the consumer's backlog"},
 		{name: "not applied and no grace", history: func() []Event {
 			return zero(func(d *Drain) { d.Consumers, d.Grace = false, "1s was not spent" }).end()
 		}, verdict: u, applied: u, why: "1s was not spent"},
 		{name: "not applied and consumer down", history: func() []Event {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2").apply("o1").deliver("o2")
 			return b.process("consumer.0", "exited").drain(BasisPendingZero).end()
-		}, verdict: u, applied: u, why: "consumer.0 did not run"},
+		}, verdict: u, applied: u, why: "consumer.0 was not running"},
 		{name: "not applied and gone from the log", history: func() []Event {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2").apply("o1").drain(BasisPendingZero)
 			b.log = b.log[:1]
 			return b.end()
-		}, verdict: u, applied: u, why: "the final log does not hold the event",
+		}, verdict: u, applied: u, why: "the event has disappeared from the broker's log",
 			blame: "the broker: it held the event of o2 and no longer does"},
 		{name: "never applied by the last look before the end", history: func() []Event {
 			return lookedBefore(zero())
@@ -747,7 +747,7 @@ func cases() []judgedCase {
 			b.reading(Ledger{Name: LedgerBroker, Broker: b.backlog})
 			b.relay("o2").drain(BasisComplete)
 			return without(b.end(), finalOf(LedgerBroker))
-		}, verdict: u, applied: u, why: "after the last look"},
+		}, verdict: u, applied: u, why: "after the harness last read"},
 		{name: "nobody applied anything", history: func() []Event {
 			return begin("o1").place("o1").relay("o1").deliver("o1").drain(BasisPendingZero).end()
 		}, verdict: u, applied: u, why: "no consumer applied anything"},
@@ -762,14 +762,14 @@ func cases() []judgedCase {
 		{name: "another state of the order", history: func() []Event { return renamed(1, "placed", "priced").end() }, verdict: Pass},
 		{name: "two rows of one order that say something else", history: func() []Event {
 			return bend(renamed(1, "17", "18"), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
-		}, verdict: Fail, applied: Fail, summary: "o1 was asked for once and committed 2 times"},
+		}, verdict: Fail, applied: Fail, summary: "o1 was requested once and committed 2 times"},
 		{name: "two rows of one order, each with its event", history: func() []Event {
 			return bend(renamed(1), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
-		}, verdict: Fail, applied: Fail, summary: "o1 was asked for once and committed 2 times"},
+		}, verdict: Fail, applied: Fail, summary: "o1 was requested once and committed 2 times"},
 		{name: "lost with the when rule leaving the rest out", history: func() []Event { return othersOnly(&Baseline{Events: map[string]int{"o1": 1}}) },
 			verdict: Fail, lost: Fail, summary: "never reached the broker's log"},
 		{name: "missing with the when rule leaving everything out", history: func() []Event { return othersOnly(nil) },
-			verdict: u, lost: u, why: "the when rule of the manifest leaves all 1 messages of the log out"},
+			verdict: u, lost: u, why: "event.when in the manifest excludes all 1 messages of the broker's log"},
 		{name: "two ids as without faults", history: func() []Event { return renamed(2).end() }, verdict: Pass},
 		{name: "repeat under another id with nothing to compare with", history: func() []Event {
 			return bend(renamed(1), func(b *builder) { b.trial.Baseline = nil }).end()
@@ -782,10 +782,10 @@ func cases() []judgedCase {
 		}, verdict: u, applied: u, why: "do not agree"},
 		{name: "effects of events that the log lost", history: func() []Event {
 			return bend(complete("o1"), func(b *builder) { b.missing = 1 }).effect("kitchen", "zz", 1).end()
-		}, verdict: u, why: "no longer holds all", blame: "the broker: its log lacks"},
-		{name: "events without an id", history: func() []Event {
+		}, verdict: u, why: "messages have disappeared", blame: "the broker: its log lacks"},
+		{name: "id rule finds no id", history: func() []Event {
 			return bend(complete("o1", "o2"), func(b *builder) { b.log[1].EventID = ""; b.applied = b.applied[:2] }).end()
-		}, verdict: u, applied: u, why: "events without an id"},
+		}, verdict: u, applied: u, why: "id rule finds no id"},
 		{name: "one id for two orders", history: func() []Event {
 			return bend(complete("o1", "o2"), func(b *builder) {
 				b.log[1].EventID = "e-o1"
@@ -804,7 +804,7 @@ func cases() []judgedCase {
 		// writes-survive-broker-outage
 		{name: "refused during a hang", history: func() []Event {
 			return refusedEnd(refused("hang", Failed, "app.0/broker"), "hang", "app.0/broker")
-		}, verdict: Fail, outage: Fail, summary: "o2 was refused while the broker was away"},
+		}, verdict: Fail, outage: Fail, summary: "o2 was refused while the broker was unreachable"},
 		{name: "refused during a hang, unknown", history: func() []Event {
 			return refusedEnd(refused("hang", Unknown, "app.0/broker"), "hang", "app.0/broker")
 		}, verdict: Fail, outage: Fail},
@@ -876,7 +876,7 @@ func cases() []judgedCase {
 		}, verdict: u, outage: u, why: "may have committed it"},
 		{name: "refused behind an opaque link", history: func() []Event {
 			return refusedEnd(refused("hang", Failed, "app.0/broker").wire(app, Wire{What: WireOpaque}), "hang", "app.0/broker")
-		}, verdict: u, outage: u, why: "passed unseen"},
+		}, verdict: u, outage: u, why: "may have missed its commit"},
 		{name: "claim that no rule judges", history: func() []Event {
 			return bend(complete("o1"), func(b *builder) { b.trial.Claims = []string{"drains-quickly"} }).end()
 		}, verdict: u, why: "no rule judges this claim"},

@@ -27,29 +27,29 @@ func TestUnearned(t *testing.T) {
 		{"wrong committed query", bend(full(), func(b *builder) { b.committed = nil }).end(), "the committed ledger is empty"},
 		{"committed query finds other rows", bend(full(), func(b *builder) {
 			b.committed = []Row{{Order: "17"}, {Order: "18"}}
-		}).end(), "o1 was answered ok and is in no committed reading"},
+		}).end(), "o1 was answered ok, but the committed query never found it"},
 		{"nothing reached the log", begin("o1").place("o1").drain(BasisComplete).end(), "the broker's log is empty"},
 		{"unread events", bend(full(), func(b *builder) { b.log[0].Order, b.log[0].Unread = "", "no $.ref" }).end(), "could not be read: no $.ref"},
 		{"accepted and unread", bend(full(), func(b *builder) { b.log[0].Order = "" }).end(), "no event of it could be read"},
 		{"nothing applied", bend(full(), func(b *builder) { b.applied = nil }).end(), "kitchen applied nothing"},
 		{"no consumers", bend(full(), func(b *builder) { b.trial.Consumers = nil }).end(), "no consumer's effects were read"},
 		{"nothing answered ok", begin("o1").call("o1").answer("o1", Failed).relay().drain(BasisComplete).end(), "no order was answered ok"},
-		{"bypassed", bend(full(), func(b *builder) { b.bypassed = []string{"backend 3"} }).end(), "connections came past the proxies"},
+		{"bypassed", bend(full(), func(b *builder) { b.bypassed = []string{"backend 3"} }).end(), "connections went past the proxies"},
 		{"backends not read", without(full().end(), func(e Event) bool {
 			return e.Ledger != nil && e.Ledger.Name == LedgerBackends
-		}), "were not asked"},
+		}), "did not check the servers"},
 		{"opaque", full().wire("relay.0/broker", Wire{What: WireOpaque, Error: "it is TLS"}).end(), "relay.0/broker could not be read (it is TLS)"},
 		{"relay past the database's proxy", without(full().end(), onLink("relay", "postgres")), "between the relay and the postgres proxy"},
 		{"relay past the broker's proxy", without(full().end(), onLink("relay", "broker")), "between the relay and the broker proxy"},
 		{"app past the proxy", without(full().end(), onLink("app", "postgres")), "between the app and the postgres proxy"},
 		{"consumer past the proxy", without(full().end(), onLink("consumer", "broker")), "between the consumer and the broker proxy"},
-		{"effects that no consumer wrote", without(full().end(), onLink("consumer", "postgres")), "it reads what others wrote"},
+		{"effects that no consumer wrote", without(full().end(), onLink("consumer", "postgres")), "the query reads rows that another role wrote"},
 		{"effects that the app wrote for the consumer", without(full().sql(app, "begin", "insert effects", "commit").end(), onLink("consumer", "postgres")), ""},
 		{"publisher in the app past the proxy", bend(full(), func(b *builder) { b.trial.Roles = []string{"app"} }).end(), "between the app and the broker proxy"},
 		{"one event past the proxies", full().message("o2").end(), ""},
 		{"event seen nowhere", func() []Event {
 			return begin("o1", "o2").place("o1", "o2").relay("o1").message("o2").apply("o1", "o2").drain(BasisComplete).end()
-		}(), "an event of o2 is in the log and was seen on no link"},
+		}(), "an event of o2 is in the broker's log but was seen on no link"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -85,10 +85,10 @@ func TestFaultsThatWereNotDone(t *testing.T) {
 		why  string
 	}{
 		{"not fired", base().fault("not fired", "kill", "", "its label never occurred").end(), "did not fire: its label never occurred"},
-		{"not told", base().end(), "1 faults were planned, and the history tells of 0"},
-		{"one of two", bend(done(), func(b *builder) { b.trial.Faults = append(b.trial.Faults, "cut") }).end(), "2 faults were planned, and the history tells of 1"},
-		{"held to the end", held().fault("healed", "hold", app).relay("o1").apply("o1").drain(BasisComplete).end(), "was not released by its point"},
-		{"released by the budget", held().fault("released", "hold", app, "the drain budget is spent").relay("o1").apply("o1").drain(BasisComplete).end(), "was not released by its point: the drain budget is spent"},
+		{"not told", base().end(), "1 faults were planned, but the history records 0"},
+		{"one of two", bend(done(), func(b *builder) { b.trial.Faults = append(b.trial.Faults, "cut") }).end(), "2 faults were planned, but the history records 1"},
+		{"held to the end", held().fault("healed", "hold", app).relay("o1").apply("o1").drain(BasisComplete).end(), "was not released at its release point"},
+		{"released by the budget", held().fault("released", "hold", app, "the drain budget is spent").relay("o1").apply("o1").drain(BasisComplete).end(), "was not released at its release point: the drain budget is spent"},
 		{"released by its point", held().fault("released", "hold", app).relay("o1").apply("o1").drain(BasisComplete).end(), ""},
 	}
 	for _, test := range tests {
@@ -114,7 +114,7 @@ func TestFailBeatsUnearned(t *testing.T) {
 	if j.Verdict != Fail {
 		t.Errorf("%s, %q", j.Verdict, reasons(j))
 	}
-	if slices.Contains(j.Why, "o1 was answered ok and no event of it could be read from the log") {
+	if slices.Contains(j.Why, "o1 was answered ok, but no event of it could be read from the broker's log") {
 		t.Error("a proved loss is told as unread")
 	}
 }
@@ -134,7 +134,7 @@ func TestHintsBesideALoss(t *testing.T) {
 		{"something to apply", unapplied("app", "relay", "consumer"), "kitchen applied nothing", "harness's own"},
 		{"no consumer in the manifest", unapplied("app", "relay"), "the harness's own consumer", "applied query"},
 		{"a relay that ran", without(lost(), onLink("relay", "broker")), "the relay talked to Postgres and never to the broker", "between the relay"},
-		{"a relay that did not", without(without(lost(), onLink("relay", "broker")), onLink("relay", "postgres")), "between the relay and the broker proxy: it did not run", "talked to"},
+		{"a relay that did not", without(without(lost(), onLink("relay", "broker")), onLink("relay", "postgres")), "between the relay and the broker proxy: the process did not run", "talked to"},
 		{"a relay whose events came", without(complete("o1").end(), onLink("relay", "broker")), "between the relay and the broker proxy", "talked to"},
 	} {
 		if why := Earned(test.h); !has(why, test.says) || has(why, test.not) {
@@ -162,8 +162,8 @@ func TestUnearnedWithFaults(t *testing.T) {
 		{"no wait", without(faulted(full()), func(e Event) bool { return e.Kind == KindDrain }), "did not wait for the outbox"},
 		{"no call", without(faulted(full()), func(e Event) bool {
 			return e.Call != nil && e.Call.Order == "o2" || e.Answer != nil && e.Answer.Order == "o2"
-		}), "o2 was never asked for"},
-		{"bypassed", faulted(bend(full(), func(b *builder) { b.bypassed = []string{"backend 3"} })), "connections came past the proxies"},
+		}), "the app was never asked for o2"},
+		{"bypassed", faulted(bend(full(), func(b *builder) { b.bypassed = []string{"backend 3"} })), "connections went past the proxies"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if j := Judge(test.h); j.Verdict != UnknownResult || !has(j.Why, test.why) {

@@ -18,7 +18,7 @@ func resultOf(t *testing.T, h []Event, property string) Result {
 
 // Where no effect is found at all, the applied query is doubted only if the links leave room for that.
 func TestNoEffectAtAll(t *testing.T) {
-	const doubt = "the applied query may look at the wrong place"
+	const doubt = "the applied query may look in the wrong place"
 	const consumer = "consumer.0/postgres"
 	insert := Wire{What: WireReply, Write: true, Rows: 1}
 	for _, c := range []struct {
@@ -62,8 +62,8 @@ func TestAnUncommittedPublishIsTold(t *testing.T) {
 		does []func(*builder)
 		want string
 	}{
-		{"never committed", []func(*builder){publish, in("tx.commit", "1", Wire{What: WireHeld})}, "no tx.commit of it reached the broker"},
-		{"another one committed", []func(*builder){publish, in("tx.commit", "2", request)}, "no tx.commit of it reached the broker"},
+		{"never committed", []func(*builder){publish, in("tx.commit", "1", Wire{What: WireHeld})}, "no tx.commit for it reached the broker"},
+		{"another one committed", []func(*builder){publish, in("tx.commit", "2", request)}, "no tx.commit for it reached the broker"},
 		{"rolled back", []func(*builder){publish, in("tx.rollback", "1", request)}, "the client rolled it back"},
 		{"committed", []func(*builder){publish, in("tx.commit", "1", request)}, ""},
 	} {

@@ -96,7 +96,7 @@ func Judge(h []Event) Judgement {
 			j.add(claim, true, rules.Finding{Why: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"}})
 		}
 	}
-	crash := guard("asking who is to blame", func() { j.Blame = check.Blame(f) })
+	crash := guard("checking whether the broker lost events", func() { j.Blame = check.Blame(f) })
 	if j.Why = append(unearned(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)
 	}
@@ -162,7 +162,7 @@ func applyRule(rule rules.Rule, f *facts.Facts) (finding rules.Finding) {
 }
 
 func unearned(f *facts.Facts) (reasons []string) {
-	crash := guard("asking whether a pass was earned", func() { reasons = check.Unearned(f) })
+	crash := guard("checking whether a pass was earned", func() { reasons = check.Unearned(f) })
 	return append(reasons, crash...)
 }
 
@@ -181,8 +181,8 @@ func guard(step string, run func()) (reasons []string) {
 func caveat(view *history.View) string {
 	for _, reading := range view.Readings(LedgerCommits) {
 		if why := reading.Ledger.Unread; why != "" {
-			return why + ". Which request commits an order, which exchanges are idle, whether an order that is gone was committed, and the order of " +
-				"commits rest on the text of the SQL and on its replies: a write by a function or a trigger may be missed"
+			return why + ". So the harness has only the SQL text and its replies to tell which request commits an order, which exchanges are idle, " +
+				"whether a deleted order was committed, and in which order the commits happened. It may miss a write by a function or a trigger"
 		}
 	}
 	return ""

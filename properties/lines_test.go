@@ -47,7 +47,7 @@ func TestReadRefuses(t *testing.T) {
 		{"other payload", trial + `{"seq":2,"at_ns":1,"kind":"end","problem":"x"}`, `history line 2: an event of kind "end" with a "problem"`},
 		{"a stall without its own", trial + `{"seq":2,"at_ns":1,"kind":"stall","segment":1}`, `history line 2: an event of kind "stall" with a "segment"`},
 		{"unknown kind", trial + `{"seq":2,"at_ns":1,"kind":"gossip"}`, `history line 2: kind "gossip"`},
-		{"blank line", trial + "\n" + `{"seq":2,"at_ns":1,"kind":"end"}`, "history line 2: empty; remove it"},
+		{"blank line", trial + "\n" + `{"seq":2,"at_ns":1,"kind":"end"}`, "history line 2: the line is empty; remove it"},
 		{"two objects", trial + `{"seq":2,"at_ns":1,"kind":"end"}{}`, "history line 2: something follows"},
 		{"too long", trial + strings.Repeat(" ", MaxLine+1), "history line 2: longer than 8388608 bytes"},
 	}

@@ -1,7 +1,7 @@
 package properties
 
 func positions() []judgedCase {
-	const u, passed = UnknownResult, "a slot's confirmed position passed the commit of o1 before its event was with the broker"
+	const u, passed = UnknownResult, "a slot's confirmed position passed the commit of o1 before its event reached the broker"
 	return []judgedCase{
 		{name: "position confirmed behind the event", history: func() []Event {
 			b := captured()
@@ -198,7 +198,7 @@ func positions() []judgedCase {
 			b := captured().confirms(50)
 			b.sends(broker, Wire{What: WireRequest})(reply)
 			return b.whole()
-		}, verdict: u, position: u, why: "no position was confirmed after an event"},
+		}, verdict: u, position: u, why: "no position was confirmed within ten times the delivery deadline after an event"},
 		{name: "position of rows that name no order", history: func() []Event {
 			b := begin("o1")
 			b.trial.Claims = []string{PositionNeverPassesDelivery}
@@ -231,7 +231,7 @@ func positions() []judgedCase {
 			return bend(complete("o1"), func(b *builder) {
 				b.trial.Claims = []string{PositionNeverPassesDelivery}
 			}).sql(relay, "select pg_logical_slot_get_changes()").end()
-		}, verdict: u, position: u, why: "moves a slot's position where it cannot be read"},
+		}, verdict: u, position: u, why: "moves a slot's position in a way that the harness cannot read"},
 		{name: "position claimed and no slot", history: func() []Event {
 			return bend(complete("o1"), func(b *builder) { b.trial.Claims = []string{PositionNeverPassesDelivery} }).end()
 		}, verdict: u, position: u, why: "no stream of a replication slot was seen"},

@@ -105,7 +105,7 @@ func several() []judgedCase {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1")
 			b.log = nil
 			return b.together("o1", "o2").applyTogether(1, "o1", "o2").drain(BasisComplete).end()
-		}, verdict: u, why: "an event of o2 is in the log and was seen on no link"},
+		}, verdict: u, why: "an event of o2 is in the broker's log but was seen on no link"},
 
 		// An order that the app accepts to commit it later.
 		{name: "accepted and committed after a death", history: func() []Event {
@@ -115,7 +115,7 @@ func several() []judgedCase {
 			b.process("app.0", "started").fault("healed", "kill", "app.0")
 			// Its row is archived before anybody has read it.
 			return b.sql(app, "begin", work, "commit").relay("o2").apply("o2").drain(BasisComplete).end()
-		}, verdict: u, ghost: u, why: "a transaction committed on the app's link"},
+		}, verdict: u, ghost: u, why: "the app committed a transaction"},
 	}
 }
 

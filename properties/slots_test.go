@@ -29,7 +29,7 @@ func heldBy(apart time.Duration, restart uint64, checkpointed bool, holders ...H
 }
 
 func slots() []judgedCase {
-	const u, long, stayed = UnknownResult, 6 * time.Second, "a replication slot stayed behind what was written to another database, and keeps the server's log"
+	const u, long, stayed = UnknownResult, 6 * time.Second, "a replication slot did not confirm the WAL that was written for another database, so Postgres cannot remove that WAL"
 	slot := func(confirmed uint64) Slot {
 		return Slot{Name: "s", Active: true, Confirmed: confirmed, Restart: 800, Retained: 200}
 	}
@@ -38,12 +38,12 @@ func slots() []judgedCase {
 	own, foreign := Holder{ID: "740", Tables: "leader"}, Holder{ID: "741", Foreign: true}
 	return []judgedCase{
 		{name: "slot held by a transaction", history: heldBy(long, 800, true, own), verdict: Fail, wal: Fail,
-			summary: "a transaction stays open, and makes a replication slot keep the server's log whatever it confirms"},
+			summary: "a transaction stays open, so a replication slot keeps WAL whatever its client confirms"},
 		{name: "slot that moves past a transaction", history: heldBy(long, 1100, true, own), verdict: Pass},
 		{name: "slot held by a stranger", history: heldBy(long, 800, true, foreign), verdict: Pass},
 		{name: "slot held by a transaction or a stranger", history: heldBy(long, 800, true, own, foreign), verdict: u, wal: u, why: "is not the target's"},
 		{name: "slot held without a checkpoint", history: heldBy(long, 800, false, own), verdict: u, wal: u, why: "confirmed no checkpoint"},
-		{name: "slot held for a moment", history: heldBy(time.Second, 800, true, own), verdict: u, wal: u, why: "was not spent"},
+		{name: "slot held for a moment", history: heldBy(time.Second, 800, true, own), verdict: u, wal: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "slot that follows", history: func() []Event { return watched(0, nothing, slot(1000)) }, verdict: Pass},
 		{name: "slot that stays behind", history: func() []Event { return watched(long, nothing, slot(999)) },
 			verdict: Fail, wal: Fail, summary: stayed},
@@ -57,17 +57,17 @@ func slots() []judgedCase {
 		}, verdict: Pass, wal: Fail},
 		{name: "slot that keeps nothing any more", history: func() []Event { return watched(long, nothing, gone) }, verdict: Pass},
 		{name: "slot without the time to follow", history: func() []Event { return watched(time.Second, nothing, slot(999)) },
-			verdict: u, wal: u, why: "ten times the promised drain was not spent"},
+			verdict: u, wal: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "slot that stays behind a stall", history: func() []Event {
 			return watched(time.Second, func(b *builder) {
 				from := b.at
 				b.at += long
 				b.add(Event{Kind: KindStall, Stall: &Stall{From: from, For: long}})
 			}, slot(999))
-		}, verdict: u, wal: u, why: "ten times the promised drain was not spent"},
+		}, verdict: u, wal: u, why: "less than ten times the delivery deadline had passed"},
 		{name: "slot whose relay was started again", history: func() []Event {
 			return watched(long, func(b *builder) { b.process("relay.0", "exited").process("relay.0", "started") }, slot(999))
-		}, verdict: u, wal: u, why: "was still struck, healed or started"},
+		}, verdict: u, wal: u, why: "a fault fired or was healed, or a process started"},
 		{name: "slots that are none", history: func() []Event { return watched(long, nothing) }, verdict: u, wal: u, why: "has no replication slot"},
 		{name: "slots that could not be read", history: func() []Event {
 			b := complete("o1")

@@ -87,7 +87,7 @@ func TestNothingIsLostByAStall(t *testing.T) {
 			if j.Verdict != test.noted {
 				t.Errorf("with the stall: %s, want %s; reasons %q", j.Verdict, test.noted, reasons(j))
 			}
-			if why := "since the harness last stood still"; has(reasons(j), why) != (test.noted == UnknownResult) {
+			if why := "since the harness last stalled"; has(reasons(j), why) != (test.noted == UnknownResult) {
 				t.Errorf("%q among the reasons: %q", why, reasons(j))
 			}
 		})
@@ -124,7 +124,7 @@ func TestAStallIsChecked(t *testing.T) {
 		stall Stall
 		want  string
 	}{
-		"from before the trial": {Stall{From: -1, For: time.Second}, "before the trial began"},
+		"from before the trial": {Stall{From: -1, For: time.Second}, "starts before the trial"},
 		"of no length":          {Stall{From: 1}, "of no length"},
 		"into the future":       {Stall{From: 1, For: time.Hour}, "had not ended"},
 		"without end":           {Stall{From: 1, For: math.MaxInt64}, "had not ended"},

@@ -32,9 +32,9 @@ func TestAcknowledgedAsAnotherMessage(t *testing.T) {
 	}{
 		"as an event whose answer was lost": {before: []Wire{sending("o1", "e-o1")}, stored: "t-0@0", want: Fail, says: "as t-0@0, which is an event of o1"},
 		"as a message that is no event":     {before: []Wire{request, storedAs("t-0@1")}, stored: "t-0@1", want: Fail, says: "which is the message of"},
-		"as a new one":                      {before: []Wire{request, storedAs("t-0@1")}, stored: "t-1@1", want: UnknownResult, says: "the broker's loss"},
-		"as itself, sent before":            {before: []Wire{sending("o2", "e-o2"), storedAs("t-0@1")}, stored: "t-0@1", want: UnknownResult, says: "the broker's loss"},
-		"by a broker that crashed":          {before: []Wire{sending("o1", "e-o1")}, stored: "t-0@0", crash: true, want: UnknownResult, says: "the broker's loss"},
+		"as a new one":                      {before: []Wire{request, storedAs("t-0@1")}, stored: "t-1@1", want: UnknownResult, says: "the broker lost"},
+		"as itself, sent before":            {before: []Wire{sending("o2", "e-o2"), storedAs("t-0@1")}, stored: "t-0@1", want: UnknownResult, says: "the broker lost"},
+		"by a broker that crashed":          {before: []Wire{sending("o1", "e-o1")}, stored: "t-0@0", crash: true, want: UnknownResult, says: "the broker lost"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")

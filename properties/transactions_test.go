@@ -7,7 +7,7 @@ const txnCommit, txnInit = "txn commit", "api init producer id"
 
 // A producer starts between the publish of o2 and a commit of the same transactional id.
 func TestAStartingProducerAbortsWhatWasOpen(t *testing.T) {
-	const aborted, blamed = `in the transaction "relay", which did not commit`, "the broker's loss"
+	const aborted, blamed = `in the transaction "relay", which did not commit`, "the broker lost"
 	for name, c := range map[string]struct {
 		before *builder
 		want   Verdict

@@ -47,7 +47,7 @@ func TestBrokenAssumptions(t *testing.T) {
 			return b.end()
 		}(), "version 2"},
 		{"two trials", violated().add(Event{Kind: KindTrial, Trial: &Trial{Version: Version}}).end(), "a second trial"},
-		{"no end", without(violated().end(), isKind(KindEnd)), "does not run to its end"},
+		{"no end", without(violated().end(), isKind(KindEnd)), "has no end event"},
 		{"end in the middle", violated().add(Event{Kind: KindEnd}).end(), "follows the end"},
 		{"numbers", func() []Event {
 			h := violated().end()
@@ -62,8 +62,8 @@ func TestBrokenAssumptions(t *testing.T) {
 			b := violated()
 			b.trial.Promise.Time = -1
 			return b.end()
-		}(), "promised drain is negative"},
-		{"not quiesced", without(violated().end(), isKind(KindQuiesced)), "never seen quiet"},
+		}(), "delivery deadline is negative"},
+		{"not quiesced", without(violated().end(), isKind(KindQuiesced)), "never seen idle"},
 		{"no final committed", without(violated().end(), finalOf(LedgerCommitted)), "final committed ledger was read 0 times"},
 		{"no final log", without(violated().end(), finalOf(LedgerLog)), "final log ledger was read 0 times"},
 		{"no final applied", without(violated().end(), finalOf(LedgerApplied)), "final applied ledger was read 0 times"},
@@ -73,7 +73,7 @@ func TestBrokenAssumptions(t *testing.T) {
 			early := h[i]
 			h = slices.Insert(slices.Delete(h, i, i+1), 1, early)
 			return renumbered(h)
-		}(), "before the servers were quiet"},
+		}(), "before the servers were idle"},
 		{"final twice", violated().reading(Ledger{Name: LedgerApplied, Final: true}).end(), "final applied ledger was read 2 times"},
 		{"read after final", func() []Event {
 			h := violated().end()
@@ -85,7 +85,7 @@ func TestBrokenAssumptions(t *testing.T) {
 			h := violated().end()
 			h = slices.Insert(h, len(h)-1, Event{Kind: KindProcess, Process: &Process{Instance: "app.0", What: "started"}})
 			return renumbered(h)
-		}(), "after the servers were quiet"},
+		}(), "after the servers were idle"},
 		{"answer without call", violated().answer("o9", OK).end(), "o9 was answered before it was called"},
 		{"answered twice", violated().answer("o1", OK).end(), "o1 was answered twice"},
 		{"called twice", violated().call("o1").end(), "o1 was called twice"},
@@ -95,21 +95,21 @@ func TestBrokenAssumptions(t *testing.T) {
 			b.trial.Aborts = []string{"o7"}
 			b.call("o7")
 			return b.add(Event{Kind: KindAnswer, Answer: &Answer{Op: "place", Order: "o7", Outcome: OK}}).end()
-		}(), "called to abort and answered to place"},
+		}(), "has the op abort, but its answer has the op place"},
 		{"no outcome", func() []Event {
 			b := violated()
 			b.trial.Aborts = []string{"o7"}
 			return b.call("o7").answer("o7", "maybe").end()
-		}(), `"maybe", which is no outcome`},
+		}(), `"maybe", which is not an outcome`},
 		{"reply to nothing", violated().next(relay, "commit", reply).end(), "a request that was never delivered"},
 		{"two replies", violated().next(relay, "commit", request, reply, reply).end(), "a second reply"},
 		{"connection on two links", violated().add(Event{Kind: KindWire, Wire: &Wire{Link: "x.0/broker", Conn: 1, What: WireOpen}}).end(), "connection 1 is on"},
-		{"unknown wire event", violated().wire(relay, Wire{What: "sang"}).end(), `"sang" is nothing that happens on a wire`},
-		{"unknown ledger", violated().reading(Ledger{Name: "cash"}).end(), "none that this checker knows"},
+		{"unknown wire event", violated().wire(relay, Wire{What: "sang"}).end(), `"sang" is not a kind of wire event`},
+		{"unknown ledger", violated().reading(Ledger{Name: "cash"}).end(), "unknown to this checker"},
 		{"pending without a number", violated().reading(Ledger{Name: LedgerPending}).end(), "has no number"},
-		{"pending below zero", violated().readPending(-1).end(), "counts below zero"},
+		{"pending below zero", violated().readPending(-1).end(), "has a negative count"},
 		{"log out of order", violated().reading(Ledger{Name: LedgerLog, Log: []Message{{Position: 2}, {Position: 1}}}).end(), "positions in order"},
-		{"negative effects", violated().effect("kitchen", "o1", -1).end(), "counts below zero"},
+		{"negative effects", violated().effect("kitchen", "o1", -1).end(), "has a negative count"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -31,7 +31,7 @@ func Read(r io.Reader) ([]Event, error) {
 		h = append(h, e)
 	}
 	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return nil, fmt.Errorf("history line %d: longer than %d bytes; no trial writes that, use the file as the trial wrote it", len(h)+1, MaxLine)
+		return nil, fmt.Errorf("history line %d: longer than %d bytes; no trial writes such a line, so use the file as the trial wrote it", len(h)+1, MaxLine)
 	} else if err != nil {
 		return nil, fmt.Errorf("history line %d: reading: %w", len(h)+1, err)
 	}
@@ -43,7 +43,7 @@ func Read(r io.Reader) ([]Event, error) {
 
 func parseLine(line []byte, n int) (Event, error) {
 	if len(bytes.TrimSpace(line)) == 0 {
-		return Event{}, errors.New("empty; remove it, a history has one JSON object a line")
+		return Event{}, errors.New("the line is empty; remove it, because a history has one JSON object on each line")
 	}
 	if n == 1 {
 		// A later version may have keys that this one does not know. Check the version first, because that error
@@ -54,7 +54,7 @@ func parseLine(line []byte, n int) (Event, error) {
 			} `json:"trial"`
 		}
 		if json.Unmarshal(line, &first) == nil && first.Trial != nil && first.Trial.Version != Version {
-			return Event{}, fmt.Errorf("version %d; this outboxtest reads version %d, use the one that wrote the file", first.Trial.Version, Version)
+			return Event{}, fmt.Errorf("version %d; this outboxtest reads version %d, so use the one that wrote the file", first.Trial.Version, Version)
 		}
 	}
 	var e Event
@@ -64,7 +64,7 @@ func parseLine(line []byte, n int) (Event, error) {
 		return Event{}, fmt.Errorf("not an event of a history: %w; use the file as the trial wrote it", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return Event{}, errors.New("something follows the JSON object; a history has one object a line")
+		return Event{}, errors.New("something follows the JSON object; a history has one object on each line")
 	}
 	if e.Seq != n {
 		return Event{}, fmt.Errorf("seq is %d and should be %d: lines are missing or moved; use the whole file as the trial wrote it", e.Seq, n)
@@ -108,7 +108,7 @@ func Shape(e Event) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("kind %q is none of a history of version %d; use the outboxtest that wrote the file", e.Kind, Version)
+		return fmt.Errorf("kind %q does not exist in a history of version %d; use the outboxtest that wrote the file", e.Kind, Version)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func Blame(f *facts.Facts) string {
 	case len(f.Log.Vanished) > 0:
 		return "the broker: it held messages and no longer does"
 	case f.Log.LostMessages:
-		return "the broker: its log lacks messages that it had taken"
+		return "the broker: its log lacks messages that it had accepted"
 	}
 	return ""
 }

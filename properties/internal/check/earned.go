@@ -33,12 +33,12 @@ func faultsNotInjected(f *facts.Facts) (list reasons) {
 		case fault.Fired == nil:
 			continue
 		case fault.Kind.Traits().Ends == faults.AtRelease && (fault.Released == nil || fault.Why != ""):
-			list.add(facts.Because(fault.Text+" was not released by its point", fault.Why))
+			list.add(facts.Because(fault.Text+" was not released at its release point", fault.Why))
 		}
 		recorded++
 	}
 	if recorded < len(f.Trial.Faults) {
-		list.addf("%d faults were planned, and the history tells of %d", len(f.Trial.Faults), recorded)
+		list.addf("%d faults were planned, but the history records %d", len(f.Trial.Faults), recorded)
 	}
 	return list
 }
@@ -53,12 +53,12 @@ func workNotDone(f *facts.Facts) (list reasons) {
 	}
 	for _, order := range slices.Concat(f.Trial.Orders, f.Trial.Aborts) {
 		if f.History.Call(order) == nil {
-			list.add(order + " was never asked for")
+			list.add("the app was never asked for " + order)
 		}
 	}
 	for _, order := range f.Trial.Orders {
 		if f.Orders.AnsweredOK(order) && !f.Orders.IsCommitted(order) && len(f.Log.ByOrder[order]) == 0 {
-			list.add(order + " was answered ok, and there is neither a row nor an event of it: the app answers before it commits")
+			list.add(order + " was answered ok, but it has neither a row nor an event: the app answers before it commits")
 		}
 	}
 	list.add(f.Traffic.WhyBypassed())
@@ -73,9 +73,9 @@ func emptyLedgers(f *facts.Facts) (list reasons) {
 	switch {
 	case hasEvents:
 	case f.Log.Ignored > 0:
-		list.addf("the when rule of the manifest leaves all %d messages of the log out: no event was read", f.Log.Ignored)
+		list.addf("event.when in the manifest excludes all %d messages of the broker's log: no event was read", f.Log.Ignored)
 	default:
-		list.add("the broker's log is empty: no event reached the place where the manifest looks for them")
+		list.add("the broker's log is empty: no event reached the destination that the manifest names")
 	}
 	list.add(f.Log.WhyUnreadable())
 	for _, consumer := range f.Trial.Consumers {
@@ -85,7 +85,7 @@ func emptyLedgers(f *facts.Facts) (list reasons) {
 		switch {
 		case hasEffects || !hasEvents: // an empty log is reported above, and leaves nothing to apply
 		case !f.History.HasRole(faults.Consumer):
-			list.add(consumer + " applied nothing: it is the harness's own consumer, since the manifest has none")
+			list.add(consumer + " applied nothing: it is the harness's own consumer, because the manifest has none")
 		case f.Deliveries.MayHaveHiddenEffects() || !f.Traffic.Seen(faults.Consumer, faults.Postgres):
 			list.add(consumer + " applied nothing: it did not run, or the applied query does not find its effects")
 		default:
@@ -106,9 +106,9 @@ func ordersNotFound(f *facts.Facts) (list reasons) {
 		switch {
 		case !f.Orders.AnsweredOK(order):
 		case !f.Orders.IsCommitted(order):
-			list.add(order + " was answered ok and is in no committed reading: the committed query does not find it, the app answers before it commits, or the row was deleted before it could be read")
+			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
 		case len(f.Log.ByOrder[order]) == 0 && !slices.ContainsFunc(losses, func(v rules.Violation) bool { return v.Order == order }):
-			list.add(order + " was answered ok and no event of it could be read from the log")
+			list.add(order + " was answered ok, but no event of it could be read from the broker's log")
 		}
 	}
 	if !slices.ContainsFunc(f.Trial.Orders, f.Orders.AnsweredOK) {
@@ -132,7 +132,7 @@ func firstRefusal(f *facts.Facts) string {
 // their role needs them. No fault can be injected into such traffic, and the history does not have it.
 func silentLinks(f *facts.Facts) (list reasons) {
 	if len(f.History.Readings(history.LedgerBackends)) == 0 {
-		list.add("the servers were not asked for connections that came past the proxies")
+		list.add("the harness did not check the servers for connections that went past the proxies")
 	}
 	list.add(f.Traffic.WhyBypassed(), f.Traffic.WhyUnreadable("", ""))
 	publisher := f.History.Publisher()
@@ -143,7 +143,7 @@ func silentLinks(f *facts.Facts) (list reasons) {
 			// A client may connect only at its first publish. The log is empty, so nothing bypassed the proxy.
 			list.addf("the %s talked to Postgres and never to the broker: it found nothing to publish, or it publishes to another broker", role)
 		default:
-			list.addf("nothing passed between the %s and the %s proxy: it did not run, or it uses another address", role, server)
+			list.addf("nothing passed between the %s and the %s proxy: the process did not run, or it uses another address", role, server)
 		}
 	}
 	expect(faults.App, faults.Postgres)
@@ -166,14 +166,14 @@ func writesPastProxies(f *facts.Facts) (list reasons) {
 	// If the app has more commits than orders, it may have written the effects for the consumer.
 	hasEffects := len(f.History.Final(history.LedgerApplied).Applied) > 0
 	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.Seen(faults.Consumer, faults.Postgres) && appCommits <= orders {
-		list.add("the applied query finds effects, and nothing passed between the consumer and the postgres proxy: it reads what others wrote, or the consumer uses another address")
+		list.add("the applied query finds effects, but nothing passed between the consumer and the postgres proxy: the query reads rows that another role wrote, or the consumer uses another address")
 	}
 	if appCommits < orders && !f.Commits.AllAddedByApp() {
 		list.addf("%d orders are committed and only %d commits were seen on the app's links: the others were written past the proxies", orders, appCommits)
 	}
 	for _, order := range f.Orders.All {
 		if len(f.Log.ByOrder[order]) > 0 && len(f.Traffic.PublishesOf(order)) == 0 {
-			list.add("an event of " + order + " is in the log and was seen on no link: it was published past the proxies")
+			list.add("an event of " + order + " is in the broker's log but was seen on no link: it was published past the proxies")
 		}
 	}
 	return list

@@ -30,7 +30,7 @@ func Validate(h []history.Event) []string {
 	}
 	var list reasons
 	if h[len(h)-1].Kind != history.KindEnd {
-		list.addf("the history does not run to its end: the trial was interrupted")
+		list.addf("the history has no end event: the trial was interrupted")
 	}
 	for _, e := range h[1:] {
 		if e.Kind == history.KindTrial {
@@ -43,20 +43,20 @@ func Validate(h []history.Event) []string {
 		}
 	}
 	if p := h[0].Trial.Promise; p.Polls < 0 || p.Time < 0 {
-		list.addf("the promised drain is negative")
+		list.addf("the delivery deadline is negative")
 	}
 	for _, e := range h {
 		if e.Kind == history.KindProblem {
-			list.addf("the harness met a problem: %s", e.Problem)
+			list.addf("the harness had a problem: %s", e.Problem)
 		}
 		if e.Kind == history.KindStall {
 			switch s := *e.Stall; {
 			case s.From < 0:
-				list.addf("event %d: a stall from before the trial began", e.Seq)
+				list.addf("event %d is a stall that starts before the trial", e.Seq)
 			case s.For <= 0:
-				list.addf("event %d: a stall of no length", e.Seq)
+				list.addf("event %d is a stall of no length", e.Seq)
 			case s.End() > e.At:
-				list.addf("event %d: a stall that had not ended when it was noted", e.Seq)
+				list.addf("event %d is a stall that had not ended when it was recorded", e.Seq)
 			}
 		}
 	}
@@ -71,14 +71,14 @@ func validateCalls(h []history.Event) (list reasons) {
 		case history.KindCall:
 			c := e.Call
 			if _, twice := calls[c.Order]; twice {
-				list.addf("%s was called twice: a token belongs to one call", c.Order)
+				list.addf("%s was called twice: each order has only one call", c.Order)
 			}
 			calls[c.Order] = c.Op
 			planned := trial.Orders
 			if c.Op == history.OpAbort {
 				planned = trial.Aborts
 			} else if c.Op != history.OpPlace {
-				list.addf("%s was called to %q, which is neither place nor abort", c.Order, c.Op)
+				list.addf("the call for %s has the op %q, which is neither place nor abort", c.Order, c.Op)
 			}
 			if !slices.Contains(planned, c.Order) {
 				list.addf("%s was called and is not in the trial's plan", c.Order)
@@ -89,13 +89,13 @@ func validateCalls(h []history.Event) (list reasons) {
 			case !called:
 				list.addf("%s was answered before it was called", a.Order)
 			case op != a.Op:
-				list.addf("%s was called to %s and answered to %s", a.Order, op, a.Op)
+				list.addf("the call for %s has the op %s, but its answer has the op %s", a.Order, op, a.Op)
 			case answers[a.Order]:
 				list.addf("%s was answered twice", a.Order)
 			}
 			answers[a.Order] = true
 			if a.Outcome != history.OK && a.Outcome != history.Failed && a.Outcome != history.Unknown {
-				list.addf("%s was answered %q, which is no outcome", a.Order, a.Outcome)
+				list.addf("%s was answered %q, which is not an outcome", a.Order, a.Outcome)
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func validateWire(h []history.Event) (list reasons) {
 			replies[key] = replies[key] || w.What == history.WireReply
 		case history.WireOpen, history.WireClose, history.WireOneWay, history.WirePush, history.WireHeld, history.WireReleased, history.WireDropped, history.WireOpaque:
 		default:
-			list.addf("event %d: %q is nothing that happens on a wire", e.Seq, w.What)
+			list.addf("event %d: %q is not a kind of wire event", e.Seq, w.What)
 		}
 	}
 	return list
@@ -144,7 +144,7 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 		}
 	}
 	if quiesced == 0 {
-		list.addf("the servers were never seen quiet: a transaction may have been open when the ledgers were read")
+		list.addf("the servers were never seen idle: a transaction may have been open when the ledgers were read")
 	}
 	finals := map[string]int{}
 	for _, e := range h {
@@ -152,13 +152,13 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 		case e.Kind == history.KindLedger && e.Ledger.Final:
 			finals[e.Ledger.Name]++
 			if e.Seq < quiesced {
-				list.addf("the final %s ledger was read before the servers were quiet", e.Ledger.Name)
+				list.addf("the final %s ledger was read before the servers were idle", e.Ledger.Name)
 			}
 		case quiesced == 0 || e.Seq < quiesced:
 		case e.Kind == history.KindCall,
 			e.Kind == history.KindProcess && facts.IsStart(e.Process),
 			e.Kind == history.KindWire && (e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay):
-			list.addf("event %d: something was still done after the servers were quiet", e.Seq)
+			list.addf("event %d: the target was still active after the servers were idle", e.Seq)
 		}
 	}
 	for _, name := range []string{history.LedgerCommitted, history.LedgerLog, history.LedgerApplied} {
@@ -207,24 +207,24 @@ func validateReadings(h []history.Event) (list reasons) {
 		case history.LedgerApplied:
 			for _, a := range l.Applied {
 				if a.Count < 0 {
-					report("counts below zero")
+					report("has a negative count")
 				}
 			}
 		case history.LedgerPending:
 			if l.Pending == nil {
 				report("has no number")
 			} else if *l.Pending < 0 {
-				report("counts below zero")
+				report("has a negative count")
 			}
 		case history.LedgerSlots:
 			for _, slot := range l.Slots {
 				if slot.Retained < 0 {
-					report("has a slot that keeps less than nothing")
+					report("has a slot that keeps a negative number of bytes")
 				}
 			}
 		case history.LedgerCommitted, history.LedgerBroker, history.LedgerBackends, history.LedgerCommits:
 		default:
-			report("is none that this checker knows")
+			report("is unknown to this checker")
 		}
 	}
 	return list

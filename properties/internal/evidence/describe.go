@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,12 +32,12 @@ func Describe(x *facts.Exchange) string {
 		step := map[string]string{
 			history.WireRequest:  "delivered",
 			history.WireOneWay:   "delivered without a confirmation",
-			history.WirePush:     "the server's message delivered",
+			history.WirePush:     "delivered by the server",
 			history.WireHeld:     "held at the proxy",
 			history.WireReleased: "released",
 			history.WireDropped:  "dropped",
 			history.WireReply:    "answered",
-			history.WireAnswered: "processed, its reply withheld",
+			history.WireAnswered: "processed, but the reply was withheld",
 		}[e.Wire.What]
 		if e != x.First {
 			step += " at " + Time(e.At)
@@ -47,7 +48,7 @@ func Describe(x *facts.Exchange) string {
 		steps = append(steps, step)
 	}
 	if x.Request != nil && x.Answer == nil {
-		steps = append(steps, "and its end was never seen")
+		steps = append(steps, "and no reply was seen")
 	}
 	return name + ": " + strings.Join(steps, ", ")
 }
@@ -94,17 +95,22 @@ func describeFault(f *history.Fault) string {
 		text += " (on " + f.On + ")"
 	}
 	if f.Unaware > 0 {
-		text += "; new connections work, and only a timeout or TCP keepalives can tell the client that the open ones never will; one that takes longer than the wait below wants a larger drain.seconds"
+		text += "; new connections work, but the open ones are dead, and only a timeout or TCP keepalives can tell the client so; if its timeout is longer than the wait below, raise drain.seconds"
 	}
 	return facts.Because(text, f.Why)
 }
 
 func describeDrain(d *history.Drain) string {
+	basis := cmp.Or(map[history.Basis]string{
+		history.BasisComplete:    "because every event had arrived",
+		history.BasisPendingZero: "because nothing was pending",
+		history.BasisPromise:     "because ten times the delivery deadline had passed",
+	}[d.Basis], "without evidence")
 	health := "everything was healthy"
 	if !d.Healthy {
 		health = "not everything was healthy"
 	}
-	return facts.Because(fmt.Sprintf("the wait for the outbox ended on: %s, after %d polls and %v; %s", d.Basis, d.Polls, d.Time, health), d.Why)
+	return facts.Because(fmt.Sprintf("the wait for the outbox ended after %d polls and %v, %s; %s", d.Polls, d.Time, basis, health), d.Why)
 }
 
 // CommittedNote says when the order's row was first seen.
@@ -118,7 +124,7 @@ func FinalLogNote(f *facts.Facts) string {
 	const maxListed = 20
 	final, ignored := f.History.Final(history.LedgerLog), ""
 	if final.Other > 0 {
-		ignored = fmt.Sprintf("; the when rule of the manifest leaves out %d of the log's messages", final.Other)
+		ignored = fmt.Sprintf("; event.when in the manifest excludes %d of the log's messages", final.Other)
 	}
 	var events []string
 	for _, m := range final.Log[:min(len(final.Log), maxListed)] {

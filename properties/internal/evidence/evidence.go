@@ -48,7 +48,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 		case e.Process != nil && !facts.After(e, f.History.Drain): // the shutdown of the trial explains nothing
 			lines.add(e, describeProcess(e.Process))
 		case e.Stall != nil:
-			lines.add(e, fmt.Sprintf("the harness stood still for %v: nothing before this counts as waited", e.Stall.For))
+			lines.add(e, fmt.Sprintf("the harness stalled for %v: the time before this does not count as waiting", e.Stall.For))
 		case e == f.History.Drain:
 			lines.add(e, describeDrain(e.Drain))
 		}

@@ -83,9 +83,9 @@ func (p Publishes) batchNotes(order string) (notes []string) {
 		if entry == nil || !x.HasOrder(order) || entry.confirmation() != nil {
 			continue
 		}
-		why := "never confirmed the batch that far: an answer before that promises nothing"
+		why := "never confirmed the batch up to that message: an earlier reply guarantees nothing"
 		if entry.duplicateOf != nil {
-			why = "took it for a repeat of " + entry.duplicateOf.Name() + ", which has the same Nats-Msg-Id"
+			why = "dropped it as a duplicate of " + entry.duplicateOf.Name() + ", which has the same Nats-Msg-Id"
 		} else if entry.report != nil {
 			why = "refused it: " + entry.report.Wire.Error
 		}

@@ -52,7 +52,7 @@ func (p Publishes) uncommittedNotes(order string) (notes []string) {
 		if x.OneWay == nil || x.brokerTx == "" {
 			continue
 		}
-		why := "no tx.commit of it reached the broker"
+		why := "no tx.commit for it reached the broker"
 		for _, end := range x.conn.exchanges {
 			switch {
 			case end.brokerTx != x.brokerTx || end.Request == nil:
@@ -63,7 +63,7 @@ func (p Publishes) uncommittedNotes(order string) (notes []string) {
 			}
 		}
 		if why != "" {
-			notes = append(notes, fmt.Sprintf("%s was in a transaction of the broker's that did not commit: %s", x.Name(), why))
+			notes = append(notes, fmt.Sprintf("%s was in a broker transaction that did not commit: %s", x.Name(), why))
 		}
 	}
 	return notes

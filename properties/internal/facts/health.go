@@ -23,7 +23,7 @@ func (h Health) WhyUnsettled(role faults.Role) string {
 	case drain == nil:
 		return "the trial did not wait for the outbox to drain"
 	case drain.Seq < h.LastDisturbance():
-		return "something was still struck, healed or started after the wait for the outbox"
+		return "a fault fired or was healed, or a process started, after the wait for the outbox"
 	case !drain.Drain.Healthy:
 		return Because("not everything was healthy during the wait for the outbox", drain.Drain.Why)
 	}
@@ -35,7 +35,7 @@ func (h Health) WhyUnsettled(role faults.Role) string {
 	}
 	for _, instance := range slices.Sorted(maps.Keys(running)) {
 		if !running[instance] {
-			return instance + " did not run when the wait for the outbox ended"
+			return instance + " was not running when the wait for the outbox ended"
 		}
 	}
 	return ""
@@ -128,6 +128,6 @@ func (h Health) CrashLoopNotes(role faults.Role) []string {
 	if !proven {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s %s, %d times in a row and for %v, with its servers healthy",
+	return []string{fmt.Sprintf("%s %s, %d times in a row over %v, while its servers were healthy",
 		h.view.Drain.Drain.Looping, loop.Status, loop.Exits, loop.Time.Round(time.Second))}
 }

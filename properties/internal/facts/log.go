@@ -149,7 +149,7 @@ func (l *Log) WhyUnreadable() string {
 	if len(l.unreadable) == 0 {
 		return ""
 	}
-	return "the log holds messages whose order could not be read: " + l.unreadable[0].Unread
+	return "the broker's log holds messages whose order could not be read: " + l.unreadable[0].Unread
 }
 
 // WhyIncomplete says that the log has lost messages. A message that no reading saw may have been
@@ -159,24 +159,24 @@ func (l *Log) WhyIncomplete() string {
 	case !l.LostMessages:
 		return ""
 	case request != "":
-		return "the log no longer holds all that it once held, and " + request + " may have asked for that"
+		return "messages have disappeared from the broker's log, and the target's request " + request + " may have deleted them"
 	}
-	return "the log no longer holds all that it once held: the broker's loss"
+	return "messages have disappeared from the broker's log: the broker lost them"
 }
 
 // WhyMayBeHidden says why the order's event may be in the log although the harness did not find it.
 func (l *Log) WhyMayBeHidden(order string) string {
 	switch baseline := l.view.Trial.Baseline; {
 	case l.view.Call(order) == nil:
-		return "the trial never placed it"
+		return "the trial never placed that order"
 	case len(l.unreadable) > 0:
 		return l.WhyUnreadable()
 	case len(l.ByOrder) == 0 && l.Ignored > 0 && (baseline == nil || baseline.Events[order] == 0):
-		return fmt.Sprintf("the when rule of the manifest leaves all %d messages of the log out", l.Ignored)
+		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the broker's log", l.Ignored)
 	case l.view.Final(history.LedgerLog).Open:
-		return "a transaction was still open at the broker, which shows nothing of what follows it"
+		return "a transaction was still open at the broker, and it hides all later messages"
 	case len(l.UnknownOrders) > 0:
-		return "the log holds events whose orders are neither placed by the trial nor the ids of committed rows"
+		return "the broker's log holds events that name neither an order of the trial nor the id of a committed row"
 	}
 	return ""
 }

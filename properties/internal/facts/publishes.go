@@ -19,7 +19,7 @@ type Publishes struct {
 }
 
 // SameDeduplicationKey explains why SQS or Kafka takes one message for a duplicate of another.
-const SameDeduplicationKey = "both came with one deduplication id (SQS), or with one sequence number of an idempotent producer (Kafka)"
+const SameDeduplicationKey = "both messages had the same deduplication id (SQS), or the same sequence number of an idempotent producer (Kafka)"
 
 // LostByBroker reports whether the broker confirmed an event of the order that its log does not hold.
 //
@@ -53,10 +53,10 @@ func (p Publishes) duplicateNote(x *Exchange, order string) string {
 		return ""
 	}
 	if other := p.otherMessageStoredAs(x); other != "" {
-		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: it was taken for a repeat, because %s", x.Name(), x.StoredAs(), other, SameDeduplicationKey)
+		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: the broker dropped it as a duplicate, because %s", x.Name(), x.StoredAs(), other, SameDeduplicationKey)
 	}
 	if other := p.otherOrderAtPosition(x, order); other != "" {
-		return fmt.Sprintf("the broker acknowledged %s with the position of the event of %s: it was taken for a repeat", x.Name(), other)
+		return fmt.Sprintf("the broker acknowledged %s with the position of the event of %s: the broker dropped it as a duplicate", x.Name(), other)
 	}
 	return ""
 }

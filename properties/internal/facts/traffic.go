@@ -114,7 +114,7 @@ func (t *Traffic) WhyBypassed() string {
 	if len(t.Bypassed) == 0 {
 		return ""
 	}
-	return "connections came past the proxies, as " + t.Bypassed[0] + ": an address other than the one handed to the target is in use"
+	return "some connections went past the proxies, such as " + t.Bypassed[0] + ": the target uses an address that the harness did not give it"
 }
 
 // Deletion names the first request in which the target asked JetStream to delete messages, or to

@@ -28,7 +28,7 @@ func (a application) effectsOf(consumer string) int {
 func (a application) whyMayStillApply() string {
 	f, drain := a.f, a.f.History.Drain
 	if !slices.ContainsFunc(f.History.Final(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
-		return "the final log does not hold the event: the broker's loss"
+		return "the event has disappeared from the broker's log: the broker lost it"
 	}
 	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstRead.At <= drain.At-loop.Time/2 {
 		return ""
@@ -39,9 +39,9 @@ func (a application) whyMayStillApply() string {
 	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.VainLeast || f.Deliveries.Stuck(a.consumer):
 		return ""
 	case !drain.Drain.Consumers:
-		return facts.Because("the consumer did not have its grace", drain.Drain.Grace)
+		return facts.Because("the consumer has not had enough time", drain.Drain.Grace)
 	case f.Health.StalledNearEnd():
-		return "the consumer did not have its grace since the harness last stood still"
+		return "the consumer has not had enough time since the harness last stalled"
 	}
 	return a.whyMayBeInBacklog()
 }
@@ -53,13 +53,13 @@ func (a application) whyMayBeInBacklog() string {
 	hasOwn := slices.ContainsFunc(last.Broker, isOwn)
 	switch {
 	case len(last.Broker) == 0:
-		return "nothing tells what the broker still holds for the consumer"
+		return "the harness could not read the consumer's backlog at the broker"
 	case !last.Final && readings[len(readings)-1].Seq < a.atBrokerSeq():
-		return "the event came after the last look at what the broker still holds"
+		return "the event reached the broker after the harness last read the consumer's backlog"
 	case !hasOwn && slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return slices.Contains(a.f.Trial.Consumers, b.Consumer) }):
-		return "the broker knows others by their names, and not this consumer: it has not subscribed yet"
+		return "this consumer has not subscribed yet: the broker knows only the other consumers by name"
 	case slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return (!hasOwn || isOwn(b)) && b.Holds() }):
-		return "the broker still holds something for the consumer"
+		return "the broker still holds messages for the consumer"
 	}
 	return ""
 }
@@ -105,10 +105,10 @@ func (a application) laterAck() (later []*facts.Exchange) {
 
 func (a application) notes() []string {
 	f, n := a.f, a.effectsOf(a.consumer)
-	notes := []string{fmt.Sprintf("the final applied ledger holds %d effects of %s for this event", n, a.consumer)}
+	notes := []string{fmt.Sprintf("at the end, the applied query returns %d effects of %s for this event", n, a.consumer)}
 	for _, other := range f.Trial.Consumers {
 		if other != a.consumer {
-			notes = append(notes, fmt.Sprintf("and %d of %s", a.effectsOf(other), other))
+			notes = append(notes, fmt.Sprintf("it returns %d effects of %s", a.effectsOf(other), other))
 		}
 	}
 	for _, entry := range f.Log.WithID(a.event.EventID) {
@@ -118,13 +118,13 @@ func (a application) notes() []string {
 		return notes
 	}
 	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.VainLeast {
-		notes = append(notes, fmt.Sprintf("%s was given the event %d times since everything was healthy", a.consumer, times))
+		notes = append(notes, fmt.Sprintf("%s has received the event %d times since everything became healthy", a.consumer, times))
 	}
 	notes = slices.Concat(notes, a.stuckNotes(), f.Health.CrashLoopNotes(faults.Consumer))
 	for _, b := range f.History.Latest(history.LedgerBroker).Broker {
-		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged for %s", b.Pending, b.Unacked, b.Consumer))
+		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged messages for %s", b.Pending, b.Unacked, b.Consumer))
 		if b.PassedOver > 0 {
-			notes = append(notes, fmt.Sprintf("%s passed over %d that its dead process was to take: it had committed no offset, and without one its setting is to begin with what is new (auto.offset.reset=latest, or what its client calls that)", b.Consumer, b.PassedOver))
+			notes = append(notes, fmt.Sprintf("%s skipped %d messages that its dead process should have consumed: the process had committed no offset, and without one the consumer starts at the newest message (auto.offset.reset=latest, or the same setting of its client)", b.Consumer, b.PassedOver))
 		}
 	}
 	return notes
@@ -136,16 +136,16 @@ func (a application) stuckNotes() []string {
 	if !f.Deliveries.Stuck(a.consumer) {
 		return nil
 	}
-	notes := []string{fmt.Sprintf("%s has applied nothing for %v in good health, and no timer of the broker is still to run out",
+	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the broker have expired",
 		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second))}
 	deliveries := f.Traffic.Where(func(x *facts.Exchange) bool { return len(x.Carries) > 0 && f.Deliveries.MayGoTo(x, a.consumer) })
 	if len(deliveries) == 0 {
 		return notes
 	}
 	last := deliveries[len(deliveries)-1]
-	note := fmt.Sprintf("the last that %s was given is the event of %s, at %s", last.Instance(), last.Carries[0].Order, evidence.Time(last.Push.At))
+	note := fmt.Sprintf("the last delivery to %s was the event of %s, at %s", last.Instance(), last.Carries[0].Order, evidence.Time(last.Push.At))
 	if times := f.Deliveries.CountWhileHealthy(last.Carries[0].EventID, a.consumer); times > 1 {
-		note += fmt.Sprintf(", and %d times in all", times)
+		note += fmt.Sprintf("; that event was delivered %d times in all", times)
 	}
 	notes = append(notes, note)
 	for _, next := range evidence.Following(f, last)[1:] {

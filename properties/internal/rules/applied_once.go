@@ -15,13 +15,13 @@ func appliedOnce() Rule {
 	return Rule{
 		Name:   AppliedOnce,
 		Always: true,
-		About: "Every consumer applies every event of the log exactly once, however often the event was delivered; events are " +
-			"told apart by their ids. More than one effect is always a violation. No effect is one only when the broker " +
-			"holds nothing more for the consumer, neither waiting nor unacknowledged, and the consumer had its grace, or when it " +
-			"has applied nothing, alive or in a crash loop, for longer than ten times the promised drain and every timer of the broker. An order " +
-			"that has more event ids than in a run of the same workload without faults, for events that say the same, was published again under a new id: no " +
-			"consumer can know such a repeat. Where events of different orders have one id, though the ids of other events tell a customer's " +
-			"orders apart, a consumer takes one for a repeat of the other. An event that never reached the log belongs to no-lost-event.",
+		About: "Every consumer applies every event of the broker's log exactly once, however often the event was delivered. Events are identified by " +
+			"their ids. More than one effect is always a violation. A missing effect is a violation if the broker holds no waiting or unacknowledged " +
+			"message for the consumer, and the consumer has had enough time. It is also a violation if the consumer, running or in a crash loop, has " +
+			"applied nothing for longer than ten times the delivery deadline and every timer of the broker. If an order has more event ids than " +
+			"without faults, and these events have the same content, then an event was published again under a new id. No consumer can detect such a " +
+			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
+			"a duplicate of the other. An event that never reached the log belongs to no-lost-event.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -32,9 +32,9 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	}
 	for _, entry := range f.Log.WithID("") {
 		if entry.Unread != "" {
-			r.unknown("the log holds messages that the manifest's event rules cannot read")
+			r.unknown("the broker's log holds messages that the manifest's event rules cannot read")
 		} else {
-			r.unknown("the log holds events without an id: the manifest's id rule does not find it")
+			r.unknown("the broker's log holds events in which the manifest's id rule finds no id")
 		}
 	}
 	whyLedgerIsDoubtful := r.checkAppliedLedger(f)
@@ -54,25 +54,25 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 // checkAppliedLedger notes the effects that belong to no known consumer or event. It returns the
 // reason why a missing effect may be a mistake of the applied query, or "".
 func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
-	const unknownEffects = "the applied ledger holds effects that belong to no known event and consumer"
+	const unknownEffects = "the applied query returns effects of unknown events or consumers"
 	total := 0
 	for _, effect := range f.History.Final(history.LedgerApplied).Applied {
 		total += effect.Count
 		if !slices.Contains(f.Trial.Consumers, effect.Consumer) {
-			r.unknown(fmt.Sprintf("the applied ledger names the consumer %q, which the manifest does not", effect.Consumer))
+			r.unknown(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))
 			why = unknownEffects
 		}
 		if (effect.EventID == "" || len(f.Log.WithID(effect.EventID)) == 0) && !f.Log.LostMessages {
-			mismatch := "the applied ledger holds event ids that are not in the log: the manifest's id rule and its applied query do not agree"
+			mismatch := "the applied query returns event ids that are not in the broker's log: the manifest's id rule and its applied query do not agree"
 			if f.Log.Ignored > 0 {
-				mismatch += ", or the query has to leave out the effects of what event.when leaves out"
+				mismatch += ", or the query must exclude the effects of the messages that event.when excludes"
 			}
 			r.unknown(mismatch)
 			why = unknownEffects
 		}
 	}
 	if total == 0 && f.Trial.Baseline == nil && f.Deliveries.MayHaveHiddenEffects() {
-		return "no consumer applied anything: the applied query may look at the wrong place"
+		return "no consumer applied anything: the applied query may look in the wrong place"
 	}
 	return why
 }
@@ -107,7 +107,7 @@ func (r *Finding) judgeEffects(a application, whyLedgerIsDoubtful string) {
 // timeout, for example for a lease of its own.
 func whyRedeliveryWasEarly(f *facts.Facts) string {
 	if drain := f.History.Drain; drain != nil && drain.Drain.Hastened != 0 {
-		return fmt.Sprintf("the broker was told to deliver again sooner than after the %v that the consumer had asked for", drain.Drain.Hastened)
+		return fmt.Sprintf("the harness forced a redelivery before the consumer's acknowledgement timeout of %v", drain.Drain.Hastened)
 	}
 	return ""
 }
@@ -118,11 +118,11 @@ func whyRedeliveryWasEarly(f *facts.Facts) string {
 func (r *Finding) judgeSharedID(a application) {
 	n, orders := a.effectsOf(a.consumer), strings.Join(a.event.Orders, " and ")
 	if n >= len(a.event.Orders) || !idsTellOrdersApart(a.f) {
-		r.unknown("one event id stands for events of different orders: the manifest's id rule does not tell events apart")
+		r.unknown("events of different orders have the same id: the manifest's id rule does not tell events apart")
 	} else if why := a.whyMayStillApply(); why != "" {
-		r.unknown(fmt.Sprintf("%s has applied %d of the events of %s, which have one id, but %s", a.consumer, n, orders, why))
+		r.unknown(fmt.Sprintf("%s has applied %d of the events of %s, which have the same id, but %s", a.consumer, n, orders, why))
 	} else {
-		summary := fmt.Sprintf("the events of %s have one id, and %s took one for a repeat of the other", orders, a.consumer)
+		summary := fmt.Sprintf("the events of %s have the same id, and %s skipped one as a duplicate of the other", orders, a.consumer)
 		r.fail(a.violation(summary, a.event.Orders[len(a.event.Orders)-1]))
 	}
 }
@@ -162,10 +162,10 @@ func (r *Finding) judgeNewIDs(f *facts.Facts) {
 		for _, entry := range entries {
 			notes = append(notes, fmt.Sprintf("position %d has the id %s", entry.Position, entry.EventID))
 		}
-		summary := "the event of " + order + " was published again under another id, so that no consumer can know the repeat"
+		summary := "the event of " + order + " was published again under another id, so no consumer can detect the duplicate"
 		if rows > 1 {
-			summary = fmt.Sprintf("%s was asked for once and committed %d times, with an event for each, so that no consumer can know the repeat", order, rows)
-			notes = append(notes, fmt.Sprintf("the final committed ledger holds %d rows of %s", rows, order))
+			summary = fmt.Sprintf("%s was requested once and committed %d times, each time with an event, so no consumer can detect the duplicate", order, rows)
+			notes = append(notes, fmt.Sprintf("the committed query returns %d rows of %s at the end", rows, order))
 		}
 		r.fail(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes)})
 	}

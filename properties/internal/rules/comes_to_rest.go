@@ -12,9 +12,9 @@ func comesToRest() Rule {
 	return Rule{
 		Name:   ComesToRest,
 		Always: true,
-		About: "With everything healthy a relay stops publishing what is out already. It is a violation when an event that is in " +
-			"the broker's log is still published again and again after ten times the promised drain, as when its row cannot be " +
-			"marked. Heartbeats, new events, and one event that goes to several topics are no repeats.",
+		About: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
+			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. Heartbeats, " +
+			"new events, and one event that goes to several topics do not count as duplicates.",
 		Judge: judgeComesToRest,
 	}
 }
@@ -30,21 +30,21 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 	})
 	why := f.Health.WhyUnsettled(f.History.Publisher())
 	if why == "" && len(duplicates) < history.VainLeast {
-		why = "the links show few repeats of it since it was in the log and everything was healthy"
+		why = "it was published only a few times after it reached the broker's log and everything was healthy"
 	}
 	if why != "" {
-		return undecided("an event was still published again when the wait for the outbox ended, but " + why)
+		return undecided("an event was still being republished when the wait for the outbox ended, but " + why)
 	}
 	order, last := entries[0].Token, duplicates[len(duplicates)-1]
 	notes := []string{
 		evidence.PositionNote("the event of "+order, entries[0]),
-		fmt.Sprintf("it was published %d more times in good health, last at %s", len(duplicates), evidence.Time(last.First.At)),
+		fmt.Sprintf("the event was published %d more times while everything was healthy, last at %s", len(duplicates), evidence.Time(last.First.At)),
 	}
 	if final := f.History.Final(history.LedgerPending); final != nil {
-		notes = append(notes, fmt.Sprintf("pending is %d at the end", *final.Pending))
+		notes = append(notes, fmt.Sprintf("the pending query returns %d at the end", *final.Pending))
 	}
 	r.fail(Violation{
-		Summary: "the event of " + order + " is with the broker, and is published again and again",
+		Summary: "the event of " + order + " has reached the broker, and is still published again and again",
 		Order:   order, EventID: id,
 		Evidence: evidence.Lines(f, "", "", notes, append(evidence.Following(f, duplicates[0]), last)...),
 	})

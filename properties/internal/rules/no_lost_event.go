@@ -14,13 +14,12 @@ func noLostEvent() Rule {
 	return Rule{
 		Name:   NoLostEvent,
 		Always: true,
-		About: "Every committed order has at least one event in the broker's log. Where every order has the same number without " +
-			"faults, it has all that come of its one commit, or else one for each of its rows in the outbox. An order counts as committed when any " +
-			"reading of the trial shows its row, and as published when any reading of the log shows its event. A missing " +
-			"event is a loss only when every fault was healed and either nothing was pending or ten times the promised " +
-			"drain was spent in good health, or in a crash loop of the relay. An event that the broker acknowledged and no longer holds is the broker's " +
-			"loss, and the verdict is unknown; one that it took for a repeat of another event, because both came " +
-			"with one id or sequence number, is the target's.",
+		About: "Every committed order has at least one event in the broker's log. If every order has the same number of events without faults, an order " +
+			"needs all events that come from its one commit, or else one event for each of its outbox rows. An order counts as committed if any " +
+			"reading of the trial finds its row, and as published if any reading of the log finds its event. A missing event is a loss only after " +
+			"every fault was healed. In addition, nothing was pending, or ten times the delivery deadline passed while everything was healthy or " +
+			"while the relay was in a crash loop. If the broker acknowledged an event and no longer holds it, the broker lost it, and the verdict is " +
+			"unknown. If the broker dropped an event as a duplicate because two events had the same id or sequence number, the target lost it.",
 		Judge: JudgeLostEvents,
 	}
 }
@@ -44,7 +43,7 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 		notes := []string{evidence.CommittedNote(f, order), evidence.FinalLogNote(f)}
 		if missing > 0 {
 			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the broker's log", order, missing, expected)
-			notes = append(notes, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; where one may stand for another, event.when names those that are owed",
+			notes = append(notes, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; if one event may replace another, use event.when to select the required ones",
 				expected-missing, order, f.Trial.Baseline.Each))
 		}
 		notes = append(notes, publishNotes(f, order)...)
@@ -59,12 +58,12 @@ func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
 	if dropped == nil || f.Log.WhyMayBeHidden(order) != "" || f.Log.LostMessages {
 		return
 	}
-	cause := "the relay gives both the same id for the broker to find repeats by"
+	cause := "the relay gives both events the same deduplication id"
 	if dropped.StoredAs() != "" {
 		cause = facts.SameDeduplicationKey
 	}
 	r.fail(Violation{
-		Summary: order + " was committed, and the broker took one of its events for a repeat of another and dropped it",
+		Summary: order + " was committed, and the broker dropped one of its events as a duplicate of another",
 		Order:   order,
 		Evidence: evidence.Lines(f, order, "", []string{
 			evidence.CommittedNote(f, order), evidence.FinalLogNote(f),
@@ -80,9 +79,9 @@ func whyNotLost(f *facts.Facts, order string) string {
 	}
 	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.Deletion(); {
 	case lostByBroker && deletion != "":
-		return "the broker acknowledged it and does not hold it, and " + deletion + " may have asked for that"
+		return "the broker acknowledged it and does not hold it, and the target's request " + deletion + " may have deleted it"
 	case lostByBroker:
-		return "the broker acknowledged it and does not hold it: the broker's loss"
+		return "the broker acknowledged it and does not hold it: the broker lost it"
 	}
 	if why := f.Traffic.WhyUnreadable("", faults.Broker); why != "" {
 		return why + ", so the broker may have acknowledged it"
@@ -98,9 +97,9 @@ func whyNotLost(f *facts.Facts, order string) string {
 // whyWaitProvesNothing says why a missing event may still come after the final wait for the outbox.
 func whyWaitProvesNothing(f *facts.Facts) string {
 	const (
-		sinceStall     = "since the harness last stood still"
-		sinceStart     = "since a process that publishes had started and connected to a server"
-		sinceReconnect = "since a process that publishes was answered by a server again, from which a fault had parted it"
+		sinceStall     = "since the harness last stalled"
+		sinceStart     = "since the publishing process started and connected to a server"
+		sinceReconnect = "since the publishing process reconnected to its server after a fault"
 	)
 	h, deadline := f.History, f.Trial.Promise
 	if why := f.Health.WhyUnsettled(h.Publisher()); why != "" {
@@ -114,13 +113,13 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	case history.BasisPendingZero:
 		switch pending := h.Final(history.LedgerPending); {
 		case f.Health.StalledNearEnd():
-			return "the promised drain was not spent " + sinceStall
+			return "the delivery deadline had not passed " + sinceStall
 		case !f.Trial.Pending:
-			return "the wait for the outbox ended on pending, and the target has no pending query"
+			return "the wait for the outbox ended because nothing was pending, although the target has no pending query"
 		case pending != nil && *pending.Pending != 0:
-			return "the wait for the outbox ended on pending, and its final reading is not 0"
+			return "the wait for the outbox ended because nothing was pending, although the pending query does not return 0 at the end"
 		case outlook.Arrived() < deadline.Time:
-			return "the promised drain was not spent " + sinceStart
+			return "the delivery deadline had not passed " + sinceStart
 		}
 	case history.BasisPromise:
 		switch shortfall := outlook.Shortfall(); {
@@ -136,7 +135,7 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 			return waitTooShort + " " + sinceReconnect
 		}
 	case history.BasisComplete:
-		return "the wait for the outbox ended as complete, and an event is missing: the order committed later, or the log lost it"
+		return "nothing was missing when the wait for the outbox ended: the order committed later, or the broker lost the event"
 	default:
 		return facts.Because("the wait for the outbox ended without evidence", h.Drain.Drain.Why)
 	}
@@ -145,8 +144,8 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 
 // Two reasons why a wait proves nothing, which the rule [WALIsBounded] gives too.
 const (
-	noDeadline   = "the target promises no time for its drain"
-	waitTooShort = "ten times the promised drain was not spent"
+	noDeadline   = "the target's delivery deadline has no time limit"
+	waitTooShort = "less than ten times the delivery deadline had passed"
 )
 
 // whyCommittedTooLate says that the order may have committed too late for the final wait to see
@@ -166,19 +165,19 @@ func whyCommittedTooLate(f *facts.Facts, order string) string {
 			return ""
 		}
 	}
-	return "it may have committed too late for the wait for the outbox to see its event"
+	return "the order may have committed so late that the wait for the outbox ended before its event was due"
 }
 
 // publishNotes say what became of the order's publishes, or that there were none.
 func publishNotes(f *facts.Facts, order string) []string {
 	notes := append(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher())...)
 	if f.Log.Unroutable[order] > 0 {
-		notes = append(notes, "the broker took an event of "+order+" and had no queue for it: it confirms such a message and forgets it")
+		notes = append(notes, "the broker accepted an event of "+order+" and had no queue for it: the broker confirms such a message and discards it")
 	}
 	if len(f.Traffic.PublishesOf(order)) == 0 {
 		note := "no publish of " + order + " was seen on any link"
 		if f.Log.Ignored > 0 { // such a message may name the order too
-			note += ", not counting the messages that the when rule leaves out"
+			note += ", not counting the messages that event.when excludes"
 		}
 		notes = append(notes, note)
 	}

@@ -13,11 +13,11 @@ import (
 func perCustomerOrder() Rule {
 	return Rule{
 		Name: PerCustomerOrder,
-		About: "The events of a customer's orders come in the order in which these were committed. The server's log tells " +
-			"that order, also of transactions that overlap, if the app answered both with ok. Without that log two orders are compared " +
-			"only where the first was seen committed before the second was asked for. What " +
-			"counts is where the first event of each order stands in the broker's log; repeats may come later. Events in different " +
-			"partitions of Kafka have no order at all, so that is a violation too: a customer's events need one key.",
+		About: "The events of one customer's orders reach the broker in the order in which the orders committed. The log of Postgres gives that order. " +
+			"It also does so for overlapping transactions, if the app answered both with ok. Without that log, two orders are compared only if the " +
+			"first was seen committed before the app was asked for the second. Only the position of each order's first event counts, so duplicates " +
+			"may come later. Events in different Kafka partitions have no order at all, so that is a violation too: the events of one customer need " +
+			"one key.",
 		Optional: true,
 		Judge:    judgePerCustomerOrder,
 	}
@@ -35,7 +35,7 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 	}
 	pairs := r.orderedPairs(f)
 	if f.Log.LostMessages && len(pairs) > 0 {
-		r.unknown("the broker's log no longer holds all that it held, so that the first events are not known")
+		r.unknown("messages have disappeared from the broker's log, so the first event of each order is not known")
 		return r
 	}
 	byPosition := func(a, b facts.LogEntry) int { return cmp.Compare(a.Position, b.Position) }
@@ -48,11 +48,11 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 		a, b := slices.MinFunc(f.Log.ByOrder[p.first], byPosition), slices.MinFunc(f.Log.ByOrder[p.second], byPosition)
 		switch {
 		case a.Partition != b.Partition:
-			summary = fmt.Sprintf("the events of %s and %s, of the same customer, are in different partitions: nothing keeps them in order", p.first, p.second)
-			note = fmt.Sprintf("the first event of %s is in partition %s with the key %q, that of %s in %s with %q", p.first, a.Partition, a.Key, p.second, b.Partition, b.Key)
+			summary = fmt.Sprintf("%s and %s belong to one customer, but their events are in different partitions: nothing keeps them in order", p.first, p.second)
+			note = fmt.Sprintf("the first event of %s is in partition %s with the key %q, and the first event of %s is in partition %s with the key %q", p.first, a.Partition, a.Key, p.second, b.Partition, b.Key)
 		case a.Position > b.Position:
-			summary = fmt.Sprintf("the event of %s came before that of %s, which the same customer had placed before", p.second, p.first)
-			note = fmt.Sprintf("the first event of %s is at position %d, that of %s at %d", p.first, a.Position, p.second, b.Position)
+			summary = fmt.Sprintf("the event of %s came before that of %s, which the same customer had placed earlier", p.second, p.first)
+			note = fmt.Sprintf("the first event of %s is at position %d, and the first event of %s is at position %d", p.first, a.Position, p.second, b.Position)
 		default:
 			continue
 		}
@@ -82,9 +82,9 @@ func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 				}
 			} else if proof := firstProofOfCommit(f, earlier); proof.Seq < call.Seq {
 				pairs = append(pairs, orderedPair{earlier, order,
-					fmt.Sprintf("%s was committed by %s, and %s asked for at %s", earlier, evidence.Time(proof.At), order, evidence.Time(call.At))})
+					fmt.Sprintf("%s was committed by %s, and the app was asked for %s at %s", earlier, evidence.Time(proof.At), order, evidence.Time(call.At))})
 			} else if f.Orders.AnsweredOK(earlier) && f.History.Answer(earlier).Seq < call.Seq {
-				r.unknown("nothing shows when " + earlier + " was committed, so that its customer's next order cannot be compared with it")
+				r.unknown("nothing shows when " + earlier + " was committed, so it cannot be compared with the customer's next order")
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func pairByWAL(first, second string, ofFirst, ofSecond []history.Commit) []order
 	if last.Position >= next.Position {
 		return nil
 	}
-	return []orderedPair{{first, second, fmt.Sprintf("the server's log has the commit of %s at %s, and that of %s behind it at %s",
+	return []orderedPair{{first, second, fmt.Sprintf("the log of Postgres has the commit of %s at %s, followed by the commit of %s at %s",
 		first, evidence.Time(last.At), second, evidence.Time(next.At))}}
 }
 

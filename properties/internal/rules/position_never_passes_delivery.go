@@ -17,12 +17,12 @@ import (
 func positionNeverPassesDelivery() Rule {
 	return Rule{
 		Name: PositionNeverPassesDelivery,
-		About: "The position that a relay confirms on a replication slot never passes the commit of an event that is not yet with the " +
-			"broker: the server then never sends it again, and a relay that dies has lost it. An event that a relay publishes is of " +
-			"the last transaction that it had from its slot by then, or of an earlier one. It is a violation when the server had a " +
-			"position beyond the commit of that last one while the broker did not have the event yet, unless it had as many events " +
-			"of the order as a run of the same workload without faults shows. Positions are read from streams of the plugin pgoutput. " +
-			"An event that is never published belongs to no-lost-event.",
+		About: "A relay never confirms a position on a replication slot beyond the commit of an event that has not reached the broker. Postgres never " +
+			"sends such a transaction again, so the event is lost if the relay dies. An event comes from the newest transaction that the relay had " +
+			"received from its slot when it published the event, or from an earlier one. It is a violation if Postgres received a position beyond " +
+			"the commit of that newest transaction before the broker had the event. The exception is that the broker already had as many events of " +
+			"the order as in the fault-free run. The harness reads positions from streams of the plugin pgoutput. An event that is never published " +
+			"belongs to no-lost-event.",
 		Optional: true,
 		Judge:    judgeSlotPositions,
 	}
@@ -32,12 +32,12 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	replication, faultFree := f.Traffic.Replication(), len(f.Trial.Faults) == 0
 	if replication.Streams == 0 && replication.HiddenAdvance == nil {
 		if r.NotApplicable = true; faultFree {
-			r.unknown("no stream of a replication slot was seen: what reads a slot by the functions of SQL, or reads none, shows no positions")
+			r.unknown("no stream of a replication slot was seen: a relay shows no positions if it reads its slot with SQL functions, or uses no slot")
 		}
 		return r
 	}
 	if x := replication.HiddenAdvance; x != nil {
-		r.unknown(x.Name() + " moves a slot's position where it cannot be read: have the relay stream from its slot")
+		r.unknown(x.Name() + " moves a slot's position in a way that the harness cannot read: make the relay stream from its slot")
 	}
 	for _, instance := range slices.Sorted(maps.Keys(replication.Unreadable)) {
 		r.unknown(fmt.Sprintf("the positions of %s cannot be read: %s", instance, replication.Unreadable[instance]))
@@ -45,7 +45,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	// An event may have reached the broker unseen, or a position may have moved backwards.
 	why := cmp.Or(f.Traffic.WhyUnreadable("", ""), f.Traffic.WhyBypassed())
 	if why == "" && f.Health.ServerFailed() {
-		why = "a server was struck, and may have gone back to an earlier position"
+		why = "a server crashed or failed over, and may have gone back to an earlier position"
 	}
 	if why != "" {
 		r.unknown(why)
@@ -65,9 +65,9 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	switch {
 	case !faultFree || len(r.Violations) > 0:
 	case !replication.ConfirmedAfterAny(storedSince):
-		r.unknown("no position was confirmed after an event was with the broker, within ten times the promised drain: does the relay confirm any while nothing is published?")
+		r.unknown("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
 	case len(replication.Rows) > 0 && !slices.ContainsFunc(replication.Rows, func(row facts.SlotPosition) bool { return len(row.Orders) > 0 }):
-		r.unknown("no row of the stream names an order, so that no event is known to be from it: have a column with the order's token or its UUID")
+		r.unknown("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
 	}
 	return r
 }
@@ -88,18 +88,18 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 	if stored >= eventsDueFromSlot(f, publish, event.Order, orderRow.Seq) {
 		return
 	}
-	outcome := "the broker had the event only after that"
+	outcome := "the event reached the broker only after that confirmation"
 	if storedSince[event] == math.MaxInt {
-		outcome = "nothing shows that the broker ever had the event"
+		outcome = "nothing shows that the event ever reached the broker"
 	}
 	notes := []string{
-		fmt.Sprintf("when %s was sent, %s had no later transaction from its slot %s than the one that committed at %s, of which it had a row with %s",
+		fmt.Sprintf("when %s was sent, the newest transaction that %s had received from its slot %s was the one that committed at %s; a row of it arrived in %s",
 			publish.Name(), publish.Instance(), row.Slot, evidence.LSN(row.Position), row.Exchange.Name()),
-		fmt.Sprintf("%s confirms %s: a transaction below that is never sent again", confirmation.Exchange.Name(), evidence.LSN(confirmation.Position)),
+		fmt.Sprintf("%s confirms %s: Postgres never again sends a transaction that committed before that position", confirmation.Exchange.Name(), evidence.LSN(confirmation.Position)),
 		outcome,
 	}
 	r.fail(Violation{
-		Summary: "a slot's confirmed position passed the commit of " + event.Order + " before its event was with the broker",
+		Summary: "a slot's confirmed position passed the commit of " + event.Order + " before its event reached the broker",
 		Order:   event.Order, EventID: event.EventID,
 		Evidence: evidence.Lines(f, event.Order, event.EventID, notes, orderRow.Exchange, row.Exchange, confirmation.Exchange),
 	})

@@ -11,11 +11,12 @@ import (
 func walIsBounded() Rule {
 	return Rule{
 		Name: WALIsBounded,
-		About: "No replication slot keeps the server's log for ever. When the outbox has drained, the harness writes to a database of " +
-			"its own on the same server, as busy tables beside an idle outbox do, and every slot of the trial's database has to " +
-			"confirm a position beyond that. It is a violation when one has not within ten times the promised drain, with everything " +
-			"healthy: nobody reads it, or its client confirms what it publishes and not what the server tells it beside. It is one, too, " +
-			"when a transaction of the target stays open for as long and holds a slot's restart_lsn back, from which on the server keeps its log.",
+		About: "No replication slot makes Postgres keep its write-ahead log (WAL) for ever. When the outbox has drained, the harness writes to its own " +
+			"database on the same server, as busy tables beside an idle outbox do. Every slot of the trial's database must then confirm a position " +
+			"beyond those writes. It is a violation if a slot has not done so within ten times the delivery deadline, while everything was healthy. " +
+			"Either no client reads the slot, or the client confirms only the events that it publishes and ignores the other positions that the " +
+			"server reports. It is also a violation if a transaction of the target stays open that long and holds back a slot's restart_lsn, the " +
+			"position from which the server keeps WAL.",
 		Optional: true,
 		Judge:    judgeWALIsBounded,
 	}
@@ -24,7 +25,7 @@ func walIsBounded() Rule {
 func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 	readings := f.History.Readings(history.LedgerSlots)
 	if len(readings) == 0 {
-		why := "the replication slots were not read: the wait for the outbox did not end with everything there"
+		why := "the replication slots were not read, because the outbox did not drain completely"
 		if drain := f.History.Drain; drain != nil {
 			why = facts.Because(why, drain.Drain.Why)
 		}
@@ -40,10 +41,10 @@ func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 	case len(unconfirmed) == 0:
 		return judgeOpenTransactions(f, first, last)
 	case why != "":
-		return undecided("a slot stayed behind what was written to another database, but " + why)
+		return undecided("a slot did not confirm the WAL that was written for another database, but " + why)
 	}
 	r.fail(Violation{
-		Summary:  "a replication slot stayed behind what was written to another database, and keeps the server's log",
+		Summary:  "a replication slot did not confirm the WAL that was written for another database, so Postgres cannot remove that WAL",
 		Evidence: evidence.Lines(f, "", "", unconfirmed),
 	})
 	return r
@@ -59,18 +60,18 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 			transactions = append(transactions, holderNote(holder, first, last))
 		}
 	}
-	const but = "a transaction stayed open and a slot's restart_lsn stayed behind, but "
+	const but = "a transaction stayed open and a slot's restart_lsn did not advance, but "
 	switch why := whySlotsHadNoTime(f, first, last); {
 	case len(slots) == 0 || len(transactions) == 0:
 	case why != "":
 		r.unknown(but + why)
 	case !last.Ledger.Checkpointed:
-		r.unknown(but + "the slot confirmed no checkpoint, at which it could have moved")
+		r.unknown(but + "the slot confirmed no checkpoint, and restart_lsn advances only at a checkpoint")
 	case len(transactions) < len(last.Ledger.Holders):
-		r.unknown(but + "a transaction that is not the target's was open on the server for as long")
+		r.unknown(but + "a transaction that is not the target's was open on the server for just as long")
 	default:
 		r.fail(Violation{
-			Summary:  "a transaction stays open, and makes a replication slot keep the server's log whatever it confirms",
+			Summary:  "a transaction stays open, so a replication slot keeps WAL whatever its client confirms",
 			Evidence: evidence.Lines(f, "", "", append(slots, transactions...)),
 		})
 	}
@@ -97,11 +98,11 @@ func laggingSlotNotes(first, last *history.Event, position func(history.Slot) ui
 		if s.Restart == 0 || position(s) >= last.Ledger.Written {
 			continue
 		}
-		reader := "nobody streams from it"
+		reader := "no client streams from it"
 		if s.Active {
-			reader = "somebody streams from it"
+			reader = "a client streams from it"
 		}
-		notes = append(notes, fmt.Sprintf("the slot %s has confirmed %s, and the harness had written up to %s at %s: at %s it keeps %d bytes, from %s on; %s",
+		notes = append(notes, fmt.Sprintf("the slot %s has confirmed %s, and the harness had written up to %s at %s: at %s the slot keeps %d bytes, from %s on; %s",
 			s.Name, evidence.LSN(s.Confirmed), evidence.LSN(last.Ledger.Written), evidence.Time(first.At), evidence.Time(last.At), s.Retained, evidence.LSN(s.Restart), reader))
 	}
 	return notes
@@ -111,9 +112,9 @@ func holderNote(h history.Holder, first, last *history.Event) string {
 	note := fmt.Sprintf("the transaction %s was open at %s and still at %s, after checkpoints that the slots have confirmed", h.ID, evidence.Time(first.At), evidence.Time(last.At))
 	switch {
 	case h.Prepared:
-		return note + ": it is prepared, and nobody has ended it"
+		return note + ": it is prepared, and was neither committed nor rolled back"
 	case h.Tables != "":
-		return note + ": it has locks in " + h.Tables
+		return note + ": it holds locks on " + h.Tables
 	}
 	return note
 }

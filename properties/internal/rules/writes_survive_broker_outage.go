@@ -13,10 +13,10 @@ import (
 func writesSurviveBrokerOutage() Rule {
 	return Rule{
 		Name: WritesSurviveBrokerOutages,
-		About: "No order is refused because the broker is away: that is what the outbox is for. An order that failed, or whose " +
-			"outcome is unknown, and that never committed is a violation when the app's own link to the broker was cut or hung " +
-			"while it was being placed, and its process and its database link had nothing to suffer. An order that has no event " +
-			"in a run of the same workload without faults either is one that the business itself refuses.",
+		About: "The app refuses no order because the broker is unreachable: that is the purpose of an outbox. The rule looks at orders that never " +
+			"committed, and whose call failed or has an unknown outcome. Such an order is a violation if the app's own link to the broker was cut or " +
+			"hung while the order was placed, and no fault touched the app's process or its link to the database. An order that has no event without " +
+			"faults either does not count, because the business logic refuses it.",
 		Judge: judgeWritesDuringOutage,
 	}
 }
@@ -32,17 +32,17 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 			continue
 		}
 		if why := whyMayHaveCommitted(f, order); why != "" {
-			r.unknown(fmt.Sprintf("%s was not written while the broker was away, but %s", order, why))
+			r.unknown(fmt.Sprintf("%s was not written while the broker was unreachable, but %s", order, why))
 			continue
 		}
 		outage := f.History.Faults[i]
 		notes := []string{
-			fmt.Sprintf("%s held from %s, and %s was called at %s and answered %s at %s",
+			fmt.Sprintf("%s was in force from %s; the app was asked for %s at %s, and answered %s at %s",
 				outage.Text, evidence.Time(outage.Fired.At), order, evidence.Time(call.At), answer.Answer.Outcome, evidence.Time(answer.At)),
-			order + " is in no committed reading of the trial",
+			"the committed query never found " + order,
 			"no fault touched the app's process or its link to Postgres",
 		}
-		r.fail(Violation{Summary: order + " was refused while the broker was away", Order: order, Evidence: evidence.Lines(f, order, "", notes)})
+		r.fail(Violation{Summary: order + " was refused while the broker was unreachable", Order: order, Evidence: evidence.Lines(f, order, "", notes)})
 	}
 	return r
 }
@@ -78,10 +78,10 @@ func hadOtherReasonToRefuse(f *facts.Facts, call, answer *history.Event) bool {
 // whyMayHaveCommitted says why an order without a row may have been written all the same.
 func whyMayHaveCommitted(f *facts.Facts, order string) string {
 	if f.Traffic.WhyUnreadable(faults.App, faults.Postgres) != "" || len(f.Traffic.Bypassed) > 0 {
-		return "its commit may have passed unseen"
+		return "the harness may have missed its commit"
 	}
 	if commits := f.Orders.WireCommits(order); len(commits.Seen) > 0 || len(commits.Unanswered) > 0 {
-		return "a transaction may have committed it, and its row been removed"
+		return "a transaction may have committed it, and its row may have been removed later"
 	}
 	return ""
 }
