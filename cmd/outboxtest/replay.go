@@ -62,8 +62,19 @@ same orders as a recorded run of outboxtest run.`,
 	set.IntVar(&c.times, "times", 1, "run the scenario `N` times, at most 10000")
 	set.StringVar(&c.target, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
 	set.IntVar(&c.orders, "orders", 3, "place `N` orders, if SCENARIO is one line")
-	set.StringVar(&c.runName, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: stepwise, replicas, batch, overlap, crossed, rivals, firsts, together")
+	set.StringVar(&c.runName, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(recordedRunNames(), ", "))
 	return cmd
+}
+
+// recordedRunNames returns the names of the three basic runs, and of the catalogue's special runs.
+func recordedRunNames() []string {
+	names := []string{plan.RunStepwise, plan.RunReplicas, plan.RunBatch}
+	for _, row := range plan.Catalogue() {
+		if row.Workload != nil {
+			names = append(names, row.Name)
+		}
+	}
+	return names
 }
 
 func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/cli/output"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/properties"
@@ -40,9 +41,9 @@ func formatVerdictCounts(r harness.Replayed) string {
 func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
 	passed := r.Judgement.Verdict == properties.Pass
-	for _, event := range r.History {
-		if f := event.Fault; passed && f != nil && f.What == "fired" {
-			fmt.Fprintf(w, "survived: %s\n", f.Text)
+	if passed {
+		for _, event := range history.NewView(r.History).Fired {
+			fmt.Fprintf(w, "survived: %s\n", event.Fault.Text)
 		}
 	}
 	if passed && r.Runs == 1 {
