@@ -44,7 +44,7 @@ func TestPartialOK(t *testing.T) {
 	for budget := 10 * time.Second; budget < 5*time.Minute && strings.Contains(out, "spent before the first cell"); budget *= 2 {
 		status, out = run(budget)
 	}
-	if status != exit.StatusPass || !strings.Contains(out, "counts as a pass, by --partial-ok: all that is missing had no turn within the budget: ") {
+	if status != exit.StatusPass || !strings.Contains(out, "counts as a pass, by --partial-ok: the only gap is what the budget left untried: ") {
 		t.Errorf("the budget ended the sweep: exit status %d", status)
 	}
 	// The result is the same with and without the flag: a run is its own only shard.
