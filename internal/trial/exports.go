@@ -26,19 +26,12 @@ type (
 	Containers = target.Containers
 )
 
-// The stages, in the order in which a trial reaches them.
+// These are the stages that callers tell apart. Package target has all of them.
 const (
-	StageManifest  = target.StageManifest
-	StageBuild     = target.StageBuild
-	StageSchema    = target.StageSchema
-	StageStart     = target.StageStart
-	StageReady     = target.StageReady
-	StageExit      = target.StageExit
-	StageOrder     = target.StageOrder
-	StageCommitted = target.StageCommitted
-	StagePending   = target.StagePending
-	StageLog       = target.StageLog
-	StageApplied   = target.StageApplied
+	StageStart = target.StageStart
+	StageReady = target.StageReady
+	StageExit  = target.StageExit
+	StageLog   = target.StageLog
 )
 
 // NewPorts is [ports.NewPool].

@@ -56,7 +56,7 @@ type Job struct {
 func NewJob(ctx context.Context, c Config) (*Job, error) {
 	events, err := manifest.CompileEvent(c.Target.Event)
 	if err != nil {
-		return nil, &TargetError{Stage: StageManifest, What: "event: " + err.Error()}
+		return nil, &TargetError{Stage: target.StageManifest, What: "event: " + err.Error()}
 	}
 	files, err := filepath.Abs(c.Files) // the instances have other working directories
 	if err != nil {

@@ -44,7 +44,7 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 				d.Ledgers.Consumers = []string{"kitchen"}
 				begin := d.clock.Now
 				d.consumersConnected = func() bool { return d.clock.Now.Sub(begin) >= test.away }
-				// What the relay has done does not hold the wait up.
+				// The relay's work does not prolong the wait.
 				d.refresh = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 				if err := conclude(t.Context(), d); err != nil {
 					t.Fatal(err)

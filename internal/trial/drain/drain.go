@@ -43,7 +43,7 @@ type Config struct {
 	Publisher faults.Role
 	// ConnectsOnDemand is true if the broker's clients connect only when they have something to send.
 	ConnectsOnDemand bool
-	// ApplyDelay is how long after a delivery the consumers applied an event in the fault-free run. It is 0
+	// ApplyDelay is how long after its acknowledgement the consumers applied an event in the fault-free run. It is 0
 	// unless they apply events from an inbox table.
 	ApplyDelay time.Duration
 	// IsUnreadable may be nil. Otherwise it reports whether the history so far already shows that the trial

@@ -43,8 +43,8 @@ func TestARelayHasBegunWithoutTheBrokerWhenItFindsNothing(t *testing.T) {
 	}
 }
 
-// A relay that shows no polls and leaves its row pending may still be about to do
-// something: the promise of a fast one is no measure of that.
+// A relay that shows no polls and leaves its row pending may still be about to work. A short delivery deadline
+// must not end the wait.
 func TestSilenceTakesItsTimeToTell(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one := int64(1)
@@ -66,9 +66,8 @@ func TestSilenceTakesItsTimeToTell(t *testing.T) {
 	})
 }
 
-// What is missing while a relay starts, or waits for the rest of a handshake that was
-// broken off, is not lost, however long that takes its libraries. One that never comes is
-// not waited for without end.
+// A missing event is not lost while the relay is starting, or is waiting in an interrupted handshake. The wait for
+// a relay that never connects has a limit.
 func TestARelayThatComesIsWaitedFor(t *testing.T) {
 	const promise = 500 * time.Millisecond
 	relay := faults.Instance{Role: "relay"}
@@ -77,7 +76,7 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		parted      bool          // it started, and its connection to the broker was cut
-		after       time.Duration // that it comes; 0 when it never does
+		after       time.Duration // when the relay connects; 0 if it never does
 		least, most time.Duration
 	}{
 		{"it connects", false, 20 * time.Second, 25 * time.Second, 30 * time.Second},
@@ -117,7 +116,7 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 	}
 }
 
-// The rules measure a silence by the relay's own pauses, so the wait has to.
+// The checker measures a silence by the relay's own pauses, so the wait must do the same.
 func TestASilenceIsMeasuredByTheRelaysPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.SilentLeast, 500 * time.Millisecond: 15 * time.Second} {
@@ -149,7 +148,8 @@ func relaySends(rec *recorder.Recorder, replica int, labels ...string) {
 	}
 }
 
-// With everything there a wait ends on a standby that repeats itself, and without a verdict where its reason never ends.
+// If nothing is missing, a standby that repeats one statement does not prolong the wait. If the standby keeps
+// claiming rows, the wait ends without evidence.
 func TestAWaitWithEverythingThereEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for reborn, want := range map[bool]properties.Basis{false: properties.BasisComplete, true: properties.BasisNone} {
@@ -175,8 +175,7 @@ func TestAWaitWithEverythingThereEnds(t *testing.T) {
 	})
 }
 
-// Without a pending query the promise is what a lease is given: a trial is not
-// complete before.
+// Without a pending query, the trial waits one delivery deadline for the lease of an unmarked event to expire.
 func TestTheEndWaitsForAnUnmarkedEvent(t *testing.T) {
 	zero := int64(0)
 	for _, c := range []struct {
@@ -216,8 +215,8 @@ func TestTheEndWaitsForAnUnmarkedEvent(t *testing.T) {
 	}
 }
 
-// A relay that a fault has hit is to find the next order when it is back, or to miss that it
-// came: the workload does not wait for the one before.
+// After a fault on a relay the workload places the next order at once. The relay should find that order when it
+// resumes, or miss its notification.
 func TestTheNextOrderComesWhileARelayIsAway(t *testing.T) {
 	relay := faults.Instance{Role: targets.RoleRelay}
 	link := faults.Link{Instance: relay, Server: faults.Postgres}

@@ -29,11 +29,11 @@ type clock struct {
 	at    time.Time
 	step  time.Duration
 	reads int
-	// still is how long it stands still before reading number stop, from 1, and
-	// again after every so many, if any.
+	// The clock stalls for the time still before reading number stop, which counts from 1. If every is set, it
+	// stalls again after that many readings.
 	still       time.Duration
 	stop, every int
-	resumed     time.Time // when it last stood still no more
+	resumed     time.Time // when the last stall ended
 }
 
 func (c *clock) read() time.Time {
@@ -111,8 +111,7 @@ func recordedResult(t *testing.T, rec *recorder.Recorder) (drained *properties.D
 	return drained, min(drained.Time, history.Waited(stalls, at-drained.Time, at))
 }
 
-// A missing event is lost when what was promised has been spent ten times while
-// the harness had its turns, wherever in the wait it stood still.
+// A missing event is lost after ten delivery deadlines without a stall, wherever in the wait the harness stalls.
 func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 	zero := int64(0)
 	row := []properties.Row{{Order: "o1"}}
@@ -122,7 +121,7 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 		drain   targets.Drain
 		basis   properties.Basis
 		takes   time.Duration
-		again   bool // it is proven already
+		again   bool // the trial is a recheck
 	}{
 		{"by the promise", ledger.Reading{Committed: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
 		{"by the silence of the relay", ledger.Reading{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.SilentLeast, false},
@@ -151,14 +150,14 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 					t.Errorf("%s; the harness has been awake for %v", told, awake)
 				}
 				if stop > c.reads {
-					return // the wait was over before it
+					return // the wait ended before the stall
 				}
 			}
 		})
 	}
 }
 
-// On a machine that stands still again and again a wait ends all the same.
+// A wait ends even on a machine that keeps stalling.
 func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for every := 1; every < 4; every++ {
@@ -175,7 +174,7 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 	})
 }
 
-// A relay that polls too seldom to fail within the budget is told what would decide.
+// If a relay polls too seldom to prove a loss within the budget, the reason says which setting to change.
 func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for polls, want := range map[int]string{1000: "lower drain.polls", 1: ""} {
@@ -194,7 +193,7 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 	})
 }
 
-// The rules find the rounds on which the wait has ended, also when its last turn took long.
+// The checker finds all polls on which the wait has ended, even if its last round was slow.
 func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &clock{at: time.Unix(0, 0), step: time.Millisecond}

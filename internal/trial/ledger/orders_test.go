@@ -24,7 +24,7 @@ func TestOrderOfAnEvent(t *testing.T) {
 		"o2":        "o2",      // the first column of committed showed something else
 		"7":         "",        // an order's token, and another's own id
 		"o3":        "o3",      // unknown
-		"21":        "foreign", // a row of nobody's
+		"21":        "foreign", // a row that belongs to no order of the trial
 		"o1 and o2": "", "web-o1/17": "o1",
 	} {
 		got, err := o.resolve(named, ids)
@@ -35,8 +35,7 @@ func TestOrderOfAnEvent(t *testing.T) {
 	}
 }
 
-// TestEventsGetTheirTokens, wherever they stand in a history; one that names
-// several orders is unread.
+// Events get their orders' tokens anywhere in a history. An event that names several orders is marked as unread.
 func TestEventsGetTheirTokens(t *testing.T) {
 	l := &Reader{orders: newOrderIndex(manifest.FindOrders([]string{"o1", "o2"})), rowIDs: rowIDs{"17": "o1"}}
 	w := properties.Event{Wire: &properties.Wire{Order: "17", EventID: "e1", More: []properties.Carried{{Order: manifest.UUID("o2"), EventID: "e2"}}}}
@@ -56,7 +55,7 @@ func TestEventsGetTheirTokens(t *testing.T) {
 	if !reflect.DeepEqual(log.Ledger.Log, want) {
 		t.Errorf("in the log: %+v", log.Ledger.Log)
 	}
-	// That a row's own id is another order's token shows only at the end.
+	// Only the last reading shows that a row's id is another order's token.
 	l.rowIDs.add("o2", "o1")
 	late := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{{Position: 5, Order: "o2", EventID: "e3"}}}}
 	l.ResolveTokens(late)

@@ -23,8 +23,7 @@ func TestContent(t *testing.T) {
 	}
 }
 
-// A consumer that the broker does not know yet is still to be given everything, where
-// the broker calls the others as the manifest does.
+// If the broker uses the manifest's names, a consumer that it does not know yet has still to receive everything.
 func TestBacklogEmpty(t *testing.T) {
 	judged := []string{"kitchen", "billing"}
 	for name, c := range map[string]struct {

@@ -61,7 +61,7 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	case faults.Silence:
 		n.healAfter(ctx, f, silenceTime)
 	case faults.Hold:
-		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the release point may come after a pause
+		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the release point may come after a step that waits
 		n.after(ctx, timeout, func() {
 			n.Board.Heal(f.Index)
 			n.end(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))

@@ -20,7 +20,7 @@ import (
 // Config is what a [Nemesis] needs.
 type Config struct {
 	Policy wait.Policy
-	// ScenarioPause is the time for which the scenario's faults pause processes.
+	// ScenarioPause is the total time for which the scenario's steps wait on purpose.
 	ScenarioPause time.Duration
 	// ExitsOnError is true if the target relies on a supervisor to restart it after an error.
 	ExitsOnError bool

@@ -73,7 +73,7 @@ func wantTargetError(t *testing.T, err error, words ...string) {
 	}
 }
 
-// A target that is not up in time has no fault to blame.
+// In a fault-free trial, an instance that is not ready in time is an error of the target.
 func TestNotReadyInTimeWithoutAFault(t *testing.T) {
 	n, relay := supervised(t, "echo connecting with hunter2; exec sleep 1000", targets.Ready{Get: "/healthz"}, 100*time.Millisecond, targets.Limits{})
 	if err := relay.Start(); err != nil {
@@ -91,8 +91,8 @@ func TestAnExitBeforeItWasReady(t *testing.T) {
 	wantTargetError(t, n.Health.AwaitReady(t.Context(), faults.Relay), "exited with status 7", `a line of its log that matches "up"`, "no such host")
 }
 
-// With a fault it is the wait for the outbox that looks into it: until the time is
-// spent nothing is promised, and then the relay is not as it should be.
+// In a trial with faults, the drain decides. The target is unhealthy until the timeout, and then the relay counts
+// as not up.
 func TestNotReadyInTimeWithAFault(t *testing.T) {
 	n, relay := supervised(t, "exec sleep 1000", targets.Ready{Port: true}, 300*time.Millisecond, targets.Limits{})
 	withFault(n)
@@ -111,7 +111,7 @@ func TestNotReadyInTimeWithAFault(t *testing.T) {
 	if late := n.Instances.DescribeProblems(); !strings.Contains(late, "relay.0 was not ready within 300ms: waited for its port") {
 		t.Errorf("told: %q", late)
 	}
-	// It is still looked at.
+	// The probe keeps trying after the timeout.
 	l, err := net.Listen("tcp", "127.0.0.1:"+relay.Port.String())
 	if err != nil {
 		t.Fatal(err)
@@ -125,9 +125,9 @@ func TestNotReadyInTimeWithAFault(t *testing.T) {
 	}
 }
 
-// Every life has to be ready by itself, and nobody is served by one that is not.
+// Each run of a process must become ready itself, and gets no calls before that.
 func TestALifeIsReadyByItself(t *testing.T) {
-	flag := filepath.Join(t.TempDir(), "flag") // there before the line: the kill comes right after that
+	flag := filepath.Join(t.TempDir(), "flag") // created before the line is printed, because the kill follows the line at once
 	n, relay := supervised(t, fmt.Sprintf("[ -e %[1]s ] || { touch %[1]s; echo up; }; exec sleep 1000", flag), targets.Ready{Log: "^up$"}, time.Hour, targets.Limits{})
 	withFault(n)
 	if err := relay.Start(); err != nil {
@@ -161,8 +161,8 @@ func TestALifeIsReadyByItself(t *testing.T) {
 	}
 }
 
-// Who says that it exits when a server fails it is started again, fault or not, and
-// does not use up its restarts while a fault is in force.
+// A target that relies on a supervisor is restarted, with or without a fault. Exits during an active fault do not
+// use up its restarts.
 func TestExitsOnError(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the backoff of 20 restarts")
@@ -215,7 +215,7 @@ func TestExitsOnError(t *testing.T) {
 	})
 }
 
-// Somebody else on its port is why an instance exits, and not its own mistake.
+// If another program has taken its port, the instance's exit is not the target's error.
 func TestAnExitBecauseThePortIsTaken(t *testing.T) {
 	n, relay := supervised(t, "echo address already in use; exit 1", targets.Ready{Port: true}, time.Hour, targets.Limits{})
 	l, err := net.Listen("tcp", "127.0.0.1:"+relay.Port.String())
@@ -223,7 +223,7 @@ func TestAnExitBecauseThePortIsTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
-	n.Instances.Exited <- relay // as if it had been on its way while the stranger came
+	n.Instances.Exited <- relay // as if the other program took the port while the relay was starting
 	var failure error
 	eventually(t, "the trouble", func() bool { _, _, failure = n.Health.Status(); return failure != nil })
 	var taken *ports.TakenError

@@ -37,7 +37,7 @@ func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
 	}
 }
 
-// No two instances share a port, though it is long since held by nobody.
+// No two instances get the same port, even after our listener is closed.
 func TestNoPortIsGivenTwice(t *testing.T) {
 	const room = 40
 	p := newPool("")
@@ -68,8 +68,8 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 	}
 }
 
-// A port is held until its first life begins. A stranger that takes it later is
-// told of, and is not the instance.
+// Our listener holds a port until the instance first starts. If another program takes the port later, that is
+// reported.
 func TestAnotherProgramOnAPort(t *testing.T) {
 	port, err := NewPool().Take("app.0")
 	if err != nil {
@@ -79,7 +79,7 @@ func TestAnotherProgramOnAPort(t *testing.T) {
 		_ = l.Close()
 		t.Error("the port is not held")
 	}
-	for range 3 { // lives that do not listen
+	for range 3 { // runs that do not listen
 		if err := port.Vacate(); err != nil {
 			t.Fatal(err)
 		}

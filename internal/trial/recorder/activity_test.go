@@ -90,8 +90,8 @@ func TestOnlyWhatTakesRowsIsAClaim(t *testing.T) {
 	}
 }
 
-// What a relay has published and not marked when it is hit comes again, however
-// long that takes; what it does with other rows meanwhile says nothing about it.
+// If a fault hits a relay between publishing and marking an event, the event will be published again. Work on
+// other rows does not change that.
 func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 	relay, other := faults.Instance{Role: "relay"}, faults.Instance{Role: "relay", Index: 1}
 	seen := func(on faults.Instance, server faults.Server, what, label string, e frame.Event) step {

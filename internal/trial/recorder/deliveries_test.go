@@ -37,8 +37,8 @@ func recorderAfter(what ...step) *Recorder {
 	return r
 }
 
-// A process that dies leaves its consumer on the broker when that is not a durable
-// one; what it holds nobody will take. Whatever may yet be used stays.
+// A dead process leaves its non-durable consumer on the broker, and no process will take its messages. A consumer
+// that may still be used is not abandoned.
 func TestAConsumerOfADeadProcessIsAbandoned(t *testing.T) {
 	started := started("consumer.0")
 	deliver := func(consumer string) step {
@@ -69,8 +69,8 @@ func TestAConsumerOfADeadProcessIsAbandoned(t *testing.T) {
 	}
 }
 
-// A member of a consumer group is dead when its process has been started again, and
-// is told of once. Of one that was only disconnected the same life goes on.
+// A member of a consumer group is dead once its process was restarted, and is reported once. A member that was
+// only disconnected is still alive.
 func TestMembersOfDeadProcesses(t *testing.T) {
 	started := started("consumer.0")
 	join := func(id string) step {
@@ -90,9 +90,8 @@ func TestMembersOfDeadProcesses(t *testing.T) {
 	}
 }
 
-// A group without offsets that begins with what is new loses what a dead member was
-// working on, and only that: not what somebody may yet take, nor what was there before
-// anybody came.
+// A group without offsets that starts at the newest message skips the messages of a dead member. Messages that a
+// living member may still take do not count, and neither do those from before the first fetch.
 func TestWhatAGroupPassesOver(t *testing.T) {
 	fetch := func(number int, group string, offset int64) step {
 		return onConsumerLink(number, properties.WireOneWay, "pull", frame.Event{Fetch: &frame.Fetch{Consumer: group, From: []frame.Place{{Topic: "orders", Offset: offset}}}})

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// ear is a stream that notes what it is told.
+// watchedStream notes the results that are reported to it.
 type watchedStream struct {
 	broker.Stream
 	heard []string
@@ -20,7 +20,7 @@ func (e *watchedStream) Sent(m broker.Message, _ bool) func(bool) {
 	return func(taken bool) { e.heard = append(e.heard, fmt.Sprintf("%s: %v", m.Data, taken)) }
 }
 
-// passes is something that passes on a connection to the broker.
+// onBrokerLink returns an observation on a connection to the broker.
 func onBrokerLink(conn int, what, label string, exchange uint64, e frame.Event) wire.Observation {
 	e.Label = label
 	return wire.Observation{Conn: conn, What: what, Label: label, Exchange: exchange, Event: e}

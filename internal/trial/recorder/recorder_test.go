@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// TestWhatAStreamSays: of a row only the orders are kept that it names.
+// Of a replicated row, the history keeps only the orders that the row names.
 func TestWhatAStreamSays(t *testing.T) {
 	for _, c := range []struct {
 		name, text string

@@ -88,7 +88,7 @@ func TestAnInterruptedCommandEndsWithItsChildren(t *testing.T) {
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("it ended with %v", err)
 	}
-	// It ends when nobody holds the other end any more.
+	// The read ends when no process has the pipe open for writing.
 	if _, err := alive.Read(make([]byte, 1)); err == nil {
 		t.Error("something was written")
 	}
@@ -107,8 +107,7 @@ func waitOpen(t *testing.T, path string) (*os.File, error) {
 	}
 }
 
-// A command that asks for something gets no answer, and no time without end. What
-// it shows of a password is left out.
+// A command that waits for input times out. The error does not show its password.
 func TestACommandThatDoesNotEnd(t *testing.T) {
 	err := runCommand(t.Context(), StageBuild, proc.Spec{
 		Name: "schema.run", Argv: sh("echo to postgres://u:hunter2@host; sleep 1000 # hunter2"), Secrets: []string{"hunter2"}, Log: filepath.Join(t.TempDir(), "log"),

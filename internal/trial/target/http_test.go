@@ -157,7 +157,7 @@ func TestHTTPOutcomes(t *testing.T) {
 	}
 }
 
-// TestRefusalTellsTheRequest: a person sees what was sent and what came back.
+// The error shows the user what was sent and what came back.
 func TestRefusalTellsTheRequest(t *testing.T) {
 	a := driverFor(t, &shop{answer: status(422, "quantity is missing")}, targets.App{Place: []targets.Request{plain}}).must(t, history.OpPlace, "o1")
 	const want = "app.0 answered POST /orders/{{.Order}} with HTTP 422: quantity is missing; correct what POST /orders/{{.Order}} sends; if this status says that it worked, write it into accepted"
@@ -166,8 +166,7 @@ func TestRefusalTellsTheRequest(t *testing.T) {
 	}
 }
 
-// TestCustomersAreIntroducedOnce: and again after a failure, or when the app does
-// not know them any more.
+// A customer is introduced once, and again after a failure or when the app has forgotten the customer.
 func TestCustomersAreIntroducedOnce(t *testing.T) {
 	login := targets.Request{HTTP: "POST /login", Body: `{"name":"{{.Customer}}"}`, Once: "customer", Save: map[string]string{"token": "header:X-Token"}}
 	order := targets.Request{HTTP: "POST /orders/{{.Order}}", Headers: map[string]string{"Authorization": "Bearer {{.Saved.token}}"}}
@@ -215,15 +214,14 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 	if !slices.Equal(s.asked, want) {
 		t.Errorf("it was asked\n%q, want\n%q", s.asked, want)
 	}
-	// A login that is cut off is no order in doubt.
+	// If the connection breaks during a login, the order was never sent, so it has failed.
 	s.answer = raw("")
 	if a := c.must(t, OpIntroduce, "o4"); a.Outcome != properties.Failed {
 		t.Errorf("a login without an answer is %s", a.Outcome)
 	}
 }
 
-// TestTheDeadAnswerNoMore: an answer under way may still come, and nothing is
-// asked any more.
+// After the process has died, an answer in flight may still arrive, but no new request is sent.
 func TestTheDeadAnswerNoMore(t *testing.T) {
 	hold := make(chan struct{})
 	heard := make(chan struct{})
@@ -252,7 +250,7 @@ func TestTheDeadAnswerNoMore(t *testing.T) {
 	}
 }
 
-// TestNobodyListens: nothing was sent, so that it can be tried again.
+// If no program listens, Open fails before anything is sent, so a retry is safe.
 func TestNobodyListens(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -122,7 +122,7 @@ func TestReadyByAPort(t *testing.T) {
 	if up, _ := pollUntil(t, mustProbe(t, targets.Ready{Port: true}, port.String()), ""); !up {
 		t.Error("a port that takes connections is not up")
 	}
-	// Who takes a connection and says nothing is not up by HTTP.
+	// A process that accepts the connection and never responds is not ready by HTTP.
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	if mustProbe(t, targets.Ready{Get: "/"}, port.String()).poll(ctx) == nil {
@@ -130,7 +130,7 @@ func TestReadyByAPort(t *testing.T) {
 	}
 }
 
-// Each life is asked for its own line.
+// Each run of a process must print the line itself.
 func TestReadyByALineOfTheLog(t *testing.T) {
 	r := targets.Ready{Log: `^listening on \d+$`}
 	for _, stream := range []string{"", " >&2"} {
@@ -160,7 +160,7 @@ func TestReadyByALineOfTheLog(t *testing.T) {
 	}
 }
 
-// A process that ends is not waited for any more.
+// The probe stops waiting when the process exits.
 func TestNobodyWaitsForTheDead(t *testing.T) {
 	p := mustProbe(t, targets.Ready{Log: "up"}, "")
 	process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "exit 3"}, Watch: p.lineWatcher()})
@@ -203,7 +203,7 @@ type starving struct {
 func (starving) Done() <-chan struct{}    { return nil }
 func (s starving) Starved() time.Duration { return time.Since(s.begun) }
 
-// Who has to wait for a processor gets more time, and not without end.
+// A process that has to wait for a processor gets more time, up to a limit.
 func TestAStarvingProcessIsNotLate(t *testing.T) {
 	const within = 300 * time.Millisecond
 	p := mustProbe(t, targets.Ready{Log: "up"}, "")

@@ -14,8 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// TestProxiesInANetwork: names lead to a proxy where programs expect the server, and
-// nowhere when somebody else listens there.
+// Host names lead to a proxy on the server's usual port. If another program has that port, they lead nowhere.
 func TestProxiesInANetwork(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
