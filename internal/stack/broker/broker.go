@@ -17,7 +17,6 @@ type Broker interface {
 	// Codec returns a function that makes the decoder for each connection of one link.
 	// Call Codec once for each link: the connections of a link may share state.
 	Codec() func() frame.Conversation
-	legacy
 	// Version returns the server's version.
 	Version() string
 	// Addr returns the host:port at which clients reach the server without a proxy.
