@@ -12,7 +12,7 @@ func TestBaselineIsOfAnEarnedPass(t *testing.T) {
 	}
 	for name, h := range map[string][]Event{
 		"nothing":           nil,
-		"faults":            struck(killMark, "o1").place("o1").relay("o1").apply("o1").killRelay().drain(BasisComplete).end(),
+		"faults":            beginWithFault(killMark, "o1").place("o1").relay("o1").apply("o1").killRelay().drain(BasisComplete).end(),
 		"a lost event":      begin("o1").place("o1").drain(BasisPendingZero).end(),
 		"a history cut off": complete("o1").end()[:5],
 	} {
@@ -22,7 +22,7 @@ func TestBaselineIsOfAnEarnedPass(t *testing.T) {
 	}
 }
 
-// Who applies an event after its acknowledgement does so from a table of its own.
+// A consumer that applies an event after acknowledging it reads the event from its own table.
 func TestBaselineKnowsWhoAppliesLater(t *testing.T) {
 	write := Wire{What: WireReply, Write: true, Rows: 1}
 	for name, c := range map[string]struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/rules"
 )
 
-// The event of o2 is message 2 of a batch, and not in the log. Whose loss that is depends on what
-// the broker said of the batch.
+// The event of o2 is message 2 of a batch, and is not in the log. The broker's report on the batch decides who
+// lost it.
 func TestWhatABatchPromises(t *testing.T) {
 	word := func(id string, first, last uint64, refusal string) Wire {
 		return Wire{What: WirePush, Batch: &Batch{ID: id, First: first, Last: last}, Error: refusal}
@@ -41,7 +41,7 @@ func TestWhatABatchPromises(t *testing.T) {
 	}
 }
 
-// For a slot's position an event is with the broker from its batch's confirmation on.
+// For the position of a slot, an event in a batch reaches the broker when the batch is confirmed.
 func TestABatchIsDeliveredWhenItIsConfirmed(t *testing.T) {
 	b, own := begin("o1").place("o1"), &Batch{ID: "b", First: 1, Last: 1}
 	b.next(broker, "publish", Wire{What: WireRequest, Order: "o1", EventID: "e-o1", Batch: own}, reply)
@@ -51,7 +51,7 @@ func TestABatchIsDeliveredWhenItIsConfirmed(t *testing.T) {
 	}
 }
 
-// A second event of an order that has the key of the first is lost. The same event again is not.
+// An order's second event is lost if it has the key of the first. A duplicate of the first is no loss.
 func TestABatchSwallowsAnEventWithAnothersKey(t *testing.T) {
 	for second, want := range map[string]Verdict{"paid-o1": Fail, "e-o1": Pass} {
 		b := begin("o1").place("o1").relay("o1").apply("o1")

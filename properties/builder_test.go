@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// builder writes histories the way a trial does, in few words. Its ledgers
-// follow what was placed, published and applied, and a test bends them.
+// builder writes a history as a trial would. Its ledgers follow what was placed, published and applied, and a test
+// may change them.
 type builder struct {
 	h         []Event
 	trial     *Trial
@@ -24,7 +24,7 @@ type builder struct {
 	backlog   []Backlog
 	bypassed  []string
 	missing   int
-	open      bool // a transaction of the broker's
+	open      bool // a transaction is open at the broker
 	// unroutable are the messages that the broker had no queue for.
 	unroutable []Message
 }
@@ -47,8 +47,8 @@ func begin(orders ...string) *builder {
 	return b
 }
 
-// struck starts a trial with one planned fault.
-func struck(fault string, orders ...string) *builder {
+// beginWithFault starts a trial with one planned fault.
+func beginWithFault(fault string, orders ...string) *builder {
 	b := begin(orders...)
 	b.trial.Faults = []string{fault}
 	return b

@@ -7,12 +7,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// a is a case: a history and what today's checker must say of it.
+// judgedCase is a history and what the checker must say about it.
 type judgedCase struct {
 	name    string
 	history func() []Event
 	verdict Verdict
-	// results, where they are not pass.
+	// The verdicts of the properties. An empty one means pass.
 	lost, ghost, applied, outage, customer, position, wal Verdict
 
 	why     string // somewhere among the reasons
@@ -29,7 +29,7 @@ func lostOne(basis Basis, change ...func(*Drain)) *builder {
 }
 
 func lostBefore() *builder {
-	b := struck(killMark, "o1", "o2", "o3").place("o1", "o2", "o3").relay("o1").apply("o1")
+	b := beginWithFault(killMark, "o1", "o2", "o3").place("o1", "o2", "o3").relay("o1").apply("o1")
 	b.sql(relay, "begin", "select outbox", "update outbox")
 	b.next(relay, "commit", request, Wire{What: WireAnswered, Ended: "commit"}, Wire{What: WireDropped})
 	b.killRelay()
@@ -46,15 +46,15 @@ func unroutable(order string, times int) *builder {
 	return b
 }
 
-// within publishes the event of o2 in a transaction of the broker's, which does not hold
-// it in the end. The transaction named ends as the label and the answer say.
-func within(ended, label string, answers ...Wire) *builder {
+// publishInTransaction publishes the event of o2 in a broker transaction, and the log does not hold it in the end. The
+// transaction named by ended then ends with the label and the answers.
+func publishInTransaction(ended, label string, answers ...Wire) *builder {
 	b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 	b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2", Transaction: "relay"}, reply)
 	return b.next(broker, label, append([]Wire{{What: WireRequest, Transaction: ended}}, answers...)...)
 }
 
-// ghostBegun places o1 rightly, then publishes o2 before its transaction.
+// ghostBegun places o1 correctly, then publishes o2 before its transaction.
 func ghostBegun(fault string) *builder {
 	b := begin("o1", "o2")
 	if fault != "" {
@@ -65,8 +65,8 @@ func ghostBegun(fault string) *builder {
 	return b
 }
 
-// unnamed has the event of o2 name its row's own id, in the log and on the wire.
-func unnamed(b *builder) *builder {
+// nameOrderByRowID makes the event of o2 name its order by the id of the row, in the log and on the wire.
+func nameOrderByRowID(b *builder) *builder {
 	b.trial.Baseline = &Baseline{Events: map[string]int{"o1": 1, "o2": 1}}
 	for i := range b.log {
 		if b.log[i].Order == "o2" {
@@ -100,9 +100,8 @@ func ghostEnd(b *builder) []Event {
 	return b.relay().apply("o1", "o2").drain(BasisComplete).end()
 }
 
-// eventApart publishes the event of an order that is rolled back: the statements
-// are what the app does beside. The row of placed, if any, is written by the app's
-// own statement on the table of the orders.
+// eventApart publishes the event of an order that is rolled back, while the app runs the given statements. If
+// placed is not empty, the app writes that order's row with its own statement on the orders table.
 func eventApart(placed string, beside ...string) []Event {
 	b := begin("o1")
 	b.trial.Aborts, b.trial.OrderTable = []string{"o2"}, "orders"
@@ -120,10 +119,9 @@ func eventApart(placed string, beside ...string) []Event {
 	return b.answer("o2", OK).relay("o1", "o2").apply("o1", "o2").drain(BasisComplete).end()
 }
 
-// killedBetween commits the event of o2 on one connection and never the order, on
-// another.
+// killedBetween commits the event of o2 on one connection. The order itself, on another connection, never commits.
 func killedBetween(known bool) []Event {
-	b := struck(killCommit, "o1", "o2").place("o1")
+	b := beginWithFault(killCommit, "o1", "o2").place("o1")
 	b.trial.OrderTable, b.trial.Baseline = "orders", &Baseline{Events: map[string]int{"o1": 1, "o2": 1}, OrderWrites: known}
 	b.call("o2").sql(app, "begin", work)
 	first := b.conns[app]
@@ -135,9 +133,9 @@ func killedBetween(known bool) []Event {
 
 const hangBroker = `hang app.0/broker at clock 5ms`
 
-// refused has the broker away while o2 is placed.
+// refused makes the broker unreachable while o2 is placed.
 func refused(do string, o Outcome, on string) *builder {
-	b := struck(do+" "+on+" at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
+	b := beginWithFault(do+" "+on+" at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
 	b.trial.Claims = []string{WritesSurviveBrokerOutages}
 	b.fault("fired", do, on)
 	b.call("o2").sql(app, "begin", work, "rollback").answer("o2", o)
@@ -159,8 +157,8 @@ func silent(pause, silence time.Duration) *builder {
 	return b.drain(BasisPromise, func(d *Drain) { d.Polls, d.Time = 3, silence })
 }
 
-// absent has the relay killed, and its next process show nothing until the wait ends.
-func absent(wait time.Duration) *builder { return begin("o1", "o2").away(wait) }
+// relayNeverConnects kills the relay. Its next process does nothing until the wait ends.
+func relayNeverConnects(wait time.Duration) *builder { return begin("o1", "o2").away(wait) }
 
 func (b *builder) away(wait time.Duration) *builder {
 	b.trial.Faults, b.trial.Promise = []string{killMark}, Promise{Polls: 3, Time: 2 * time.Second}
@@ -169,10 +167,10 @@ func (b *builder) away(wait time.Duration) *builder {
 	return b.drain(BasisPromise, func(d *Drain) { d.Polls, d.Time = 0, wait })
 }
 
-// parted has the relay cut off from the broker and, unless it comes back at once, not
-// answered there until the wait ends.
-func parted(wait time.Duration, comesBack bool) *builder {
-	b := struck("cut relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
+// relayCutOff cuts the relay off from the broker. Unless it comes back at once, it gets no reply there until the wait
+// ends.
+func relayCutOff(wait time.Duration, comesBack bool) *builder {
+	b := beginWithFault("cut relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 	b.trial.Promise = Promise{Polls: 3, Time: 2 * time.Second}
 	b.fault("fired", "cut", broker).closed(broker).fault("healed", "cut", broker)
 	if comesBack {
@@ -182,20 +180,18 @@ func parted(wait time.Duration, comesBack bool) *builder {
 	return b.drain(BasisPromise, func(d *Drain) { d.Polls, d.Time = 0, wait })
 }
 
-// commitUnheard has the app killed when o2 has committed and nobody was told;
-// only the final reading shows its row.
-func commitUnheard(meanwhile func(*builder)) *builder {
-	b := struck(killCommit, "o1", "o2", "o3").place("o1").relay("o1").apply("o1")
+// commitWithLostReply kills the app after o2 has committed and before the app learns that. Only the final reading shows
+// the row.
+func commitWithLostReply(meanwhile func(*builder)) *builder {
+	b := beginWithFault(killCommit, "o1", "o2", "o3").place("o1").relay("o1").apply("o1")
 	b.call("o2").sql(app, "begin", work)
 	meanwhile(b)
 	b.next(app, "commit", request, Wire{What: WireAnswered, Ended: "commit"}, Wire{What: WireDropped})
 	return b.killApp().row("o2")
 }
 
-// lookedBefore moves the look at what the broker holds to before the end.
-// passedOver keeps the commit of o2 back until a relay that has just connected has gone on
-// behind it.
-func passedOver() []Event {
+// lateCommitSkipped holds the commit of o2 until a newly connected relay has moved past it.
+func lateCommitSkipped() []Event {
 	b := begin("o1", "o2").place("o1").call("o2").sql(app, "begin", work, "insert outbox").next(app, "commit", request)
 	kept := sealed
 	kept.Exchange, kept.Label, kept.N = b.exchanges[b.conns[app]], "commit", b.counts[app+"commit"]
@@ -203,7 +199,7 @@ func passedOver() []Event {
 	return b.wire(app, kept).answer("o2", OK).row("o2").apply("o1").drain(BasisPendingZero).end()
 }
 
-func lookedBefore(b *builder) []Event {
+func readBacklogEarly(b *builder) []Event {
 	b.reading(Ledger{Name: LedgerBroker, Broker: b.backlog})
 	return without(b.end(), finalOf(LedgerBroker))
 }
@@ -218,8 +214,8 @@ func zero(change ...func(*Drain)) *builder {
 		deliver("o2").effect("kitchen", "o2", 1).drain(BasisComplete, change...)
 }
 
-// goingRound is a trial in which kitchen is given the event of o2 so many times, and gives it back.
-func goingRound(times int) []Event {
+// redeliveredInVain is a trial in which kitchen receives the event of o2 many times, and gives it back each time.
+func redeliveredInVain(times int) []Event {
 	b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2").apply("o1").effect("billing", "o2", 1)
 	for range times {
 		b.next("consumer.0/broker", "deliver", Wire{What: WirePush, Order: "o2", EventID: "e-o2", Position: 2, Consumer: "kitchen"})
@@ -229,11 +225,11 @@ func goingRound(times int) []Event {
 	return b.drain(BasisComplete, func(d *Drain) { d.Consumers = false }).end()
 }
 
-func hastened(d *Drain) { d.Hastened = 30 * time.Second }
+func forceRedelivery(d *Drain) { d.Hastened = 30 * time.Second }
 
 // othersOnly has a message in its log that is no event, and no event of o1.
 func othersOnly(baseline *Baseline) []Event {
-	b := struck(killMark, "o1").place("o1")
+	b := beginWithFault(killMark, "o1").place("o1")
 	b.trial.Baseline = baseline
 	b.killRelay().drain(BasisPendingZero).end()
 	for _, e := range b.h {
@@ -244,10 +240,10 @@ func othersOnly(baseline *Baseline) []Event {
 	return b.h
 }
 
-// renamed has o1 in the log under two ids, both applied; without faults it has
-// the usual number. The events say what is given, if anything is.
-func renamed(usual int, contents ...string) *builder {
-	b := struck(killMark, "o1").place("o1").relay("o1").apply("o1").killRelay()
+// republishedUnderNewID has o1 in the log under two ids, both applied. Usual is its number of ids without faults. The events get
+// the contents, if any are given.
+func republishedUnderNewID(usual int, contents ...string) *builder {
+	b := beginWithFault(killMark, "o1").place("o1").relay("o1").apply("o1").killRelay()
 	b.trial.Baseline = &Baseline{Events: map[string]int{"o1": usual}}
 	again := b.log[0]
 	again.Position, again.EventID = again.Position+1, "e-another"
@@ -258,10 +254,10 @@ func renamed(usual int, contents ...string) *builder {
 	return b.effect("kitchen", "another", 1).effect("billing", "another", 1).drain(BasisComplete)
 }
 
-// ofEach is a trial in which a relay died and each order has one event in the log, where
-// it had so many without faults. The app writes so many rows for an order.
-func ofEach(events int, rows int64, basis Basis) *builder {
-	b := struck(killMark, "o1", "o2")
+// oneOfSeveralEvents is a trial in which a relay died and each order has one event in the log. Events is their number without
+// faults, and rows is how many rows the app writes for an order.
+func oneOfSeveralEvents(events int, rows int64, basis Basis) *builder {
+	b := beginWithFault(killMark, "o1", "o2")
 	for _, order := range b.trial.Orders {
 		b.call(order).next(app, work, request, Wire{What: WireReply, Ended: "commit", Write: true, Rows: rows}).answer(order, OK).row(order)
 	}
@@ -270,9 +266,9 @@ func ofEach(events int, rows int64, basis Basis) *builder {
 	return b.drain(basis)
 }
 
-// oneID is a complete history but for the last of some orders of one customer: its event
-// has the id of the one before, and was taken for its repeat.
-func oneID(orders ...string) []Event {
+// sharedEventID is a complete history of one customer's orders, except that the last event has the id of the one before.
+// The consumer skipped it as a duplicate.
+func sharedEventID(orders ...string) []Event {
 	last := len(orders) - 1
 	b := begin(orders...).place(orders...).relay(orders...).apply(orders[:last]...)
 	b.log[last].EventID = b.log[last-1].EventID
@@ -284,9 +280,9 @@ func cases() []judgedCase {
 	return append([]judgedCase{
 		{name: "complete", history: func() []Event { return complete("o1", "o2", "o3").end() }, verdict: Pass},
 
-		{name: "two orders with one event id", history: func() []Event { return oneID("o1", "o2", "o3") },
+		{name: "two orders with one event id", history: func() []Event { return sharedEventID("o1", "o2", "o3") },
 			verdict: Fail, applied: Fail, summary: "the events of o2 and o3 have the same id, and kitchen skipped one as a duplicate of the other"},
-		{name: "event ids that tell no orders apart", history: func() []Event { return oneID("o1", "o2") },
+		{name: "event ids that tell no orders apart", history: func() []Event { return sharedEventID("o1", "o2") },
 			verdict: u, applied: u, why: "the manifest's id rule does not tell events apart"},
 
 		// no-lost-event
@@ -294,17 +290,17 @@ func cases() []judgedCase {
 			verdict: Fail, lost: Fail, summary: "o2 was committed and its event never reached the broker's log"},
 		{name: "lost ten times the promise", history: func() []Event { return lostOne(BasisPromise).end() },
 			verdict: Fail, lost: Fail},
-		{name: "one of two events lost", history: func() []Event { return ofEach(2, 3, BasisPendingZero).end() },
+		{name: "one of two events lost", history: func() []Event { return oneOfSeveralEvents(2, 3, BasisPendingZero).end() },
 			verdict: Fail, lost: Fail, summary: "o1 was committed and 1 of its 2 events never reached the broker's log"},
-		{name: "one of two states of an order passed over", history: func() []Event { return ofEach(2, 1, BasisPendingZero).end() }, verdict: Pass},
+		{name: "one of two states of an order passed over", history: func() []Event { return oneOfSeveralEvents(2, 1, BasisPendingZero).end() }, verdict: Pass},
 		{name: "one of two events of one row lost", history: func() []Event {
-			return bend(ofEach(2, 1, BasisPendingZero), func(b *builder) { b.trial.Baseline.Whole = true }).end()
+			return bend(oneOfSeveralEvents(2, 1, BasisPendingZero), func(b *builder) { b.trial.Baseline.Whole = true }).end()
 		}, verdict: Fail, lost: Fail, summary: "o1 was committed and 1 of its 2 events never reached the broker's log"},
-		{name: "one of two events missing and the wait unproven", history: func() []Event { return ofEach(2, 3, BasisComplete).end() },
+		{name: "one of two events missing and the wait unproven", history: func() []Event { return oneOfSeveralEvents(2, 3, BasisComplete).end() },
 			verdict: u, lost: u, why: "nothing was missing when the wait for the outbox ended"},
-		{name: "one event and more are not usual", history: func() []Event { return ofEach(0, 3, BasisPendingZero).end() }, verdict: Pass},
+		{name: "one event and more are not usual", history: func() []Event { return oneOfSeveralEvents(0, 3, BasisPendingZero).end() }, verdict: Pass},
 		{name: "one of two events missing and the app died", history: func() []Event {
-			return bend(ofEach(2, 3, BasisPendingZero), func(b *builder) {
+			return bend(oneOfSeveralEvents(2, 3, BasisPendingZero), func(b *builder) {
 				b.h = slices.Insert(b.h, 4, Event{Kind: KindProcess, Process: &Process{Instance: "app.1", What: "started"}},
 					Event{Kind: KindProcess, Process: &Process{Instance: "app.1", What: "killed"}})
 				for i := range b.h {
@@ -329,7 +325,7 @@ func cases() []judgedCase {
 		}, verdict: Pass},
 		{name: "repeat under a new id before the first was answered", history: func() []Event { return secondEvent().end() }, verdict: Pass},
 		{name: "missing and positions may have moved", history: func() []Event {
-			b := struck("crash broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
+			b := beginWithFault("crash broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			b.fault("fired", "crash", "broker").fault("healed", "crash", "broker")
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}, Wire{What: WireReply, Position: 1})
 			return b.drain(BasisPendingZero).end()
@@ -353,20 +349,20 @@ func cases() []judgedCase {
 		{name: "missing and the relay was silent for a moment", history: func() []Event {
 			return silent(10*time.Millisecond, 4*time.Second).end()
 		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed"},
-		{name: "lost after a stall", history: func() []Event { return stood(true, BasisPromise, time.Minute, 200*time.Millisecond) },
+		{name: "lost after a stall", history: func() []Event { return waitWithStall(true, BasisPromise, time.Minute, 200*time.Millisecond) },
 			verdict: Fail, lost: Fail},
 		{name: "missing and the promise ran out in a stall", history: func() []Event {
-			return stood(true, BasisPromise, time.Minute, 199*time.Millisecond)
+			return waitWithStall(true, BasisPromise, time.Minute, 199*time.Millisecond)
 		}, verdict: u, lost: u, why: "less than ten times the delivery deadline had passed since the harness last stalled"},
-		{name: "missing and the relay was still starting", history: func() []Event { return absent(49 * time.Second).end() },
+		{name: "missing and the relay was still starting", history: func() []Event { return relayNeverConnects(49 * time.Second).end() },
 			verdict: u, lost: u, why: "since the publishing process started and connected"},
-		{name: "lost by a relay that stays away", history: func() []Event { return absent(51 * time.Second).end() },
+		{name: "lost by a relay that stays away", history: func() []Event { return relayNeverConnects(51 * time.Second).end() },
 			verdict: Fail, lost: Fail},
-		{name: "missing and the relay waits for the rest of a handshake", history: func() []Event { return parted(49*time.Second, false).end() },
+		{name: "missing and the relay waits for the rest of a handshake", history: func() []Event { return relayCutOff(49*time.Second, false).end() },
 			verdict: u, lost: u, why: "since the publishing process reconnected"},
-		{name: "lost by a relay that never comes back to the broker", history: func() []Event { return parted(51*time.Second, false).end() },
+		{name: "lost by a relay that never comes back to the broker", history: func() []Event { return relayCutOff(51*time.Second, false).end() },
 			verdict: Fail, lost: Fail},
-		{name: "lost by a relay that came back to the broker", history: func() []Event { return parted(21*time.Second, true).end() },
+		{name: "lost by a relay that came back to the broker", history: func() []Event { return relayCutOff(21*time.Second, true).end() },
 			verdict: Fail, lost: Fail},
 		{name: "missing and the relay had started slowly before", history: func() []Event {
 			b := begin("o1", "o2")
@@ -393,7 +389,7 @@ func cases() []judgedCase {
 			return lostBefore().process("relay.0", "exited").drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, why: "relay.0 was not running"},
 		{name: "missing and never healed", history: func() []Event {
-			b := struck("hang relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
+			b := beginWithFault("hang relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			return b.fault("fired", "hang", "relay.0/broker").drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, why: "never healed"},
 		{name: "missing and pending is left", history: func() []Event {
@@ -409,16 +405,16 @@ func cases() []judgedCase {
 		}, verdict: u, lost: u, why: "the broker acknowledged it and does not hold it: the broker lost",
 			blame: "the broker: it acknowledged the event of o2 and does not hold it"},
 		{name: "lost with a broker transaction that was aborted", history: func() []Event {
-			return within("relay", "txn abort", reply).drain(BasisPendingZero).end()
+			return publishInTransaction("relay", "txn abort", reply).drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail, summary: "o2 was committed"},
 		{name: "lost with a broker transaction that nobody ended", history: func() []Event {
-			return within("another", "txn commit", reply).drain(BasisPendingZero).end()
+			return publishInTransaction("another", "txn commit", reply).drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "lost with a broker transaction whose commit was refused", history: func() []Event {
-			return within("relay", "txn commit", Wire{What: WireReply, Error: "90: PRODUCER_FENCED"}).drain(BasisPendingZero).end()
+			return publishInTransaction("relay", "txn commit", Wire{What: WireReply, Error: "90: PRODUCER_FENCED"}).drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and the broker transaction may have committed", history: func() []Event {
-			return within("relay", "txn commit").drain(BasisPendingZero).end()
+			return publishInTransaction("relay", "txn commit").drain(BasisPendingZero).end()
 		}, verdict: u, lost: u, why: "the broker lost", blame: "the broker: it acknowledged the event of o2"},
 		{name: "missing behind an open broker transaction", history: func() []Event {
 			return bend(lostOne(BasisPendingZero), func(b *builder) { b.open = true }).end()
@@ -491,26 +487,26 @@ func cases() []judgedCase {
 			return b.drain(BasisPromise).end()
 		}, verdict: u, lost: u, why: "committed so late"},
 		{name: "lost and its commit known by the wire only", history: func() []Event {
-			return commitUnheard(func(*builder) {}).drain(BasisPromise).end()
+			return commitWithLostReply(func(*builder) {}).drain(BasisPromise).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and its commit may be another's", history: func() []Event {
-			return commitUnheard(func(b *builder) { b.place("o3").relay("o3").apply("o3") }).drain(BasisPromise).end()
+			return commitWithLostReply(func(b *builder) { b.place("o3").relay("o3").apply("o3") }).drain(BasisPromise).end()
 		}, verdict: u, lost: u, why: "committed so late"},
 		{name: "lost and its commit known by the answer only", history: func() []Event {
 			b := begin("o1", "o2").place("o1").relay("o1").apply("o1")
 			return b.call("o2").answer("o2", OK).row("o2").drain(BasisPromise).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "lost after a cut", history: func() []Event {
-			b := struck("cut relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
+			b := beginWithFault("cut relay.0/broker at clock 1ms", "o1", "o2").place("o1", "o2").relay("o1").apply("o1")
 			return b.fault("fired", "cut", broker).closed(broker).relay().drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "lost after a hold", history: func() []Event {
-			b := struck("hold app.0/postgres", "o1", "o2").place("o1").fault("fired", "hold", app).place("o2").fault("released", "hold", app)
+			b := beginWithFault("hold app.0/postgres", "o1", "o2").place("o1").fault("fired", "hold", app).place("o2").fault("released", "hold", app)
 			return b.relay("o2").apply("o2").drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
-		{name: "lost behind a relay that went on", history: passedOver, verdict: Fail, lost: Fail},
+		{name: "lost behind a relay that went on", history: lateCommitSkipped, verdict: Fail, lost: Fail},
 		{name: "lost after a restart that no heal tells", history: func() []Event {
-			b := struck(killMark, "o1", "o2").place("o1", "o2").relay("o1").apply("o1").fault("fired", "kill", "relay.0")
+			b := beginWithFault(killMark, "o1", "o2").place("o1", "o2").relay("o1").apply("o1").fault("fired", "kill", "relay.0")
 			return b.process("relay.0", "killed").process("relay.0", "started").relay().drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail},
 		{name: "missing and another event is gone", history: func() []Event {
@@ -541,24 +537,24 @@ func cases() []judgedCase {
 			return ghostEnd(b)
 		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
 		{name: "ghost by an id that never committed", history: func() []Event {
-			return ghostEnd(unnamed(ghostKilled()))
+			return ghostEnd(nameOrderByRowID(ghostKilled()))
 		}, verdict: Fail, ghost: Fail, summary: "the broker's log holds an event of o2, which never committed"},
 		{name: "ghost of an abort by an id that never committed", history: func() []Event {
 			b := begin("o1")
 			b.trial.Aborts = []string{"o2"}
 			b.place("o1").publish("app.0/broker", "o1")
 			b.call("o2").sql(app, "begin", work).publish("app.0/broker", "o2").sql(app, "rollback").answer("o2", OK)
-			return ghostEnd(unnamed(b))
+			return ghostEnd(nameOrderByRowID(b))
 		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
 		{name: "event of something that the fault-free run had not either", history: func() []Event {
-			b := unnamed(ghostKilled())
+			b := nameOrderByRowID(ghostKilled())
 			b.trial.Baseline = nil
 			return ghostEnd(b)
 		}, verdict: u, ghost: u, why: "neither an order of the trial nor the id of a committed row"},
 		{name: "event by the id of a commit that nobody read", history: func() []Event {
 			b := ghostBegun(killCommit)
 			b.next(app, "commit", request, Wire{What: WireAnswered, Ended: "commit", Write: true})
-			return ghostEnd(unnamed(b.killApp()))
+			return ghostEnd(nameOrderByRowID(b.killApp()))
 		}, verdict: u, ghost: u, why: "the row was removed before the harness read it"},
 		{name: "ghost whose commit failed", history: func() []Event {
 			b := ghostBegun("").next(app, "commit", request, Wire{What: WireReply, Ended: "commit", Error: "23503: violates a constraint"})
@@ -573,7 +569,7 @@ func cases() []judgedCase {
 			return ghostEnd(ghostBegun(killCommit).next(app, "commit", request).killApp())
 		}, verdict: u, ghost: u, why: "no reply was seen"},
 		{name: "autocommit delivered and its end unseen", history: func() []Event {
-			b := struck(killCommit, "o1", "o2").place("o1").publish("app.0/broker", "o1")
+			b := beginWithFault(killCommit, "o1", "o2").place("o1").publish("app.0/broker", "o1")
 			b.call("o2").publish("app.0/broker", "o2").next(app, work, request)
 			return ghostEnd(b.killApp())
 		}, verdict: u, ghost: u, why: "no reply was seen"},
@@ -586,7 +582,7 @@ func cases() []judgedCase {
 			return ghostEnd(b.place("o3").publish("app.0/broker", "o3").apply("o3"))
 		}, verdict: Fail, ghost: Fail},
 		{name: "event of an order that the successor committed", history: func() []Event {
-			b := struck(killCommit, "o1", "o2").place("o1").publish("app.0/broker", "o1")
+			b := beginWithFault(killCommit, "o1", "o2").place("o1").publish("app.0/broker", "o1")
 			b.reading(Ledger{Name: LedgerCommitted, Committed: []Row{{Order: "o1"}}})
 			b.fault("fired", "kill", "app.0").call("o2").process("app.0", "killed").closed(app).closed("app.0/broker")
 			b.process("app.0", "started").fault("healed", "kill", "app.0")
@@ -610,13 +606,13 @@ func cases() []judgedCase {
 			return b.end()
 		}, verdict: u, why: "o2 was answered ok, but the committed query never found it"},
 		{name: "row deleted after publishing under a fault", history: func() []Event {
-			b := struck(killMark, "o1", "o2").place("o1").reading(Ledger{Name: LedgerCommitted, Committed: []Row{{Order: "o1"}}})
+			b := beginWithFault(killMark, "o1", "o2").place("o1").reading(Ledger{Name: LedgerCommitted, Committed: []Row{{Order: "o1"}}})
 			b.place("o2").relay("o1", "o2").killRelay().apply("o1", "o2").drain(BasisComplete)
 			b.committed = nil
 			return b.end()
 		}, verdict: Pass},
 		{name: "answered before a commit that a fault kept away", history: func() []Event {
-			b := struck(killMark, "o1", "o2").place("o1").relay("o1").killRelay()
+			b := beginWithFault(killMark, "o1", "o2").place("o1").relay("o1").killRelay()
 			b.call("o2").answer("o2", OK).apply("o1").drain(BasisComplete)
 			return b.end()
 		}, verdict: u, why: "the app answers before it commits"},
@@ -676,7 +672,7 @@ func cases() []judgedCase {
 			return ghostEnd(bend(ghostKilled(), func(b *builder) { b.bypassed = []string{"backend 7"} }))
 		}, verdict: u, ghost: u, why: "went past the proxies"},
 		{name: "app never seen", history: func() []Event {
-			b := struck(killMark, "o1").call("o1").answer("o1", Failed).relay("o1").killRelay().apply("o1")
+			b := beginWithFault(killMark, "o1").call("o1").answer("o1", Failed).relay("o1").killRelay().apply("o1")
 			return b.drain(BasisComplete).end()
 		}, verdict: u, ghost: u, why: "never seen to talk to Postgres"},
 		{name: "order rolled back by the business", history: func() []Event {
@@ -693,14 +689,14 @@ func cases() []judgedCase {
 		{name: "never applied", history: func() []Event { return zero().end() },
 			verdict: Fail, applied: Fail, summary: "billing never applied the event of o2"},
 		{name: "applied twice after a repeat that was not due", history: func() []Event {
-			return bend(zero(hastened).effect("billing", "o2", 1), func(b *builder) { b.applied[2].Count = 2 }).end()
+			return bend(zero(forceRedelivery).effect("billing", "o2", 1), func(b *builder) { b.applied[2].Count = 2 }).end()
 		}, verdict: UnknownResult, applied: UnknownResult, why: "before the consumer's acknowledgement timeout of 30s"},
-		{name: "never applied after a repeat that was not due", history: func() []Event { return zero(hastened).end() },
+		{name: "never applied after a repeat that was not due", history: func() []Event { return zero(forceRedelivery).end() },
 			verdict: UnknownResult, applied: UnknownResult, why: "before the consumer's acknowledgement timeout of 30s"},
-		{name: "applied after a repeat that was not due", history: func() []Event { return zero(hastened).effect("billing", "o2", 1).end() }, verdict: Pass},
-		{name: "never applied though given again and again", history: func() []Event { return goingRound(history.VainLeast) },
+		{name: "applied after a repeat that was not due", history: func() []Event { return zero(forceRedelivery).effect("billing", "o2", 1).end() }, verdict: Pass},
+		{name: "never applied though given again and again", history: func() []Event { return redeliveredInVain(history.VainLeast) },
 			verdict: Fail, applied: Fail, summary: "kitchen never applied the event of o2"},
-		{name: "not applied yet and given a few times", history: func() []Event { return goingRound(history.VainLeast - 1) },
+		{name: "not applied yet and given a few times", history: func() []Event { return redeliveredInVain(history.VainLeast - 1) },
 			verdict: UnknownResult, applied: UnknownResult, why: "the consumer has not had enough time"},
 		{name: "never applied by other backlog names", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = []Backlog{{Consumer: "durable-1"}} }).end()
@@ -740,7 +736,7 @@ func cases() []judgedCase {
 		}, verdict: u, applied: u, why: "the event has disappeared from the broker's log",
 			blame: "the broker: it held the event of o2 and no longer does"},
 		{name: "never applied by the last look before the end", history: func() []Event {
-			return lookedBefore(zero())
+			return readBacklogEarly(zero())
 		}, verdict: Fail, applied: Fail},
 		{name: "not applied and the last look was before it", history: func() []Event {
 			b := begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1")
@@ -752,27 +748,27 @@ func cases() []judgedCase {
 			return begin("o1").place("o1").relay("o1").deliver("o1").drain(BasisPendingZero).end()
 		}, verdict: u, applied: u, why: "no consumer applied anything"},
 		{name: "nobody applied anything where others did without faults", history: func() []Event {
-			b := bend(struck(killMark, "o1").place("o1"), func(b *builder) { b.trial.Baseline = &Baseline{Events: map[string]int{"o1": 1}} })
+			b := bend(beginWithFault(killMark, "o1").place("o1"), func(b *builder) { b.trial.Baseline = &Baseline{Events: map[string]int{"o1": 1}} })
 			return b.killRelay().relay("o1").deliver("o1").drain(BasisPendingZero).end()
 		}, verdict: Fail, applied: Fail, summary: "never applied the event of o1"},
-		{name: "repeat under another id", history: func() []Event { return renamed(1).end() },
+		{name: "repeat under another id", history: func() []Event { return republishedUnderNewID(1).end() },
 			verdict: Fail, applied: Fail, summary: "published again under another id"},
-		{name: "the same content under another id", history: func() []Event { return renamed(1, "placed", "placed").end() },
+		{name: "the same content under another id", history: func() []Event { return republishedUnderNewID(1, "placed", "placed").end() },
 			verdict: Fail, applied: Fail, summary: "published again under another id"},
-		{name: "another state of the order", history: func() []Event { return renamed(1, "placed", "priced").end() }, verdict: Pass},
+		{name: "another state of the order", history: func() []Event { return republishedUnderNewID(1, "placed", "priced").end() }, verdict: Pass},
 		{name: "two rows of one order that say something else", history: func() []Event {
-			return bend(renamed(1, "17", "18"), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
+			return bend(republishedUnderNewID(1, "17", "18"), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
 		}, verdict: Fail, applied: Fail, summary: "o1 was requested once and committed 2 times"},
 		{name: "two rows of one order, each with its event", history: func() []Event {
-			return bend(renamed(1), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
+			return bend(republishedUnderNewID(1), func(b *builder) { b.committed = append(b.committed, Row{Order: "o1", ID: "another"}) }).end()
 		}, verdict: Fail, applied: Fail, summary: "o1 was requested once and committed 2 times"},
 		{name: "lost with the when rule leaving the rest out", history: func() []Event { return othersOnly(&Baseline{Events: map[string]int{"o1": 1}}) },
 			verdict: Fail, lost: Fail, summary: "never reached the broker's log"},
 		{name: "missing with the when rule leaving everything out", history: func() []Event { return othersOnly(nil) },
 			verdict: u, lost: u, why: "event.when in the manifest excludes all 1 messages of the broker's log"},
-		{name: "two ids as without faults", history: func() []Event { return renamed(2).end() }, verdict: Pass},
+		{name: "two ids as without faults", history: func() []Event { return republishedUnderNewID(2).end() }, verdict: Pass},
 		{name: "repeat under another id with nothing to compare with", history: func() []Event {
-			return bend(renamed(1), func(b *builder) { b.trial.Baseline = nil }).end()
+			return bend(republishedUnderNewID(1), func(b *builder) { b.trial.Baseline = nil }).end()
 		}, verdict: Pass},
 		{name: "a consumer the manifest does not name", history: func() []Event {
 			return complete("o1").effect("Kitchen", "o1", 1).end()
@@ -796,7 +792,7 @@ func cases() []judgedCase {
 			return bend(complete("o1"), func(b *builder) { b.trial.Consumers = nil; b.applied = nil }).end()
 		}, verdict: u, applied: u, why: "names no consumer"},
 		{name: "repeat within the batch in flight", history: func() []Event {
-			b := struck(killMark, "o1", "o2").place("o1", "o2").sql(relay, "begin", "select outbox").publish(broker, "o1", "o2")
+			b := beginWithFault(killMark, "o1", "o2").place("o1", "o2").sql(relay, "begin", "select outbox").publish(broker, "o1", "o2")
 			b.sql(relay, "update outbox").next(relay, "commit", request, Wire{What: WireDropped}).killRelay()
 			return b.relay("o1", "o2").apply("o1", "o2").drain(BasisComplete).end()
 		}, verdict: Pass},
@@ -827,19 +823,19 @@ func cases() []judgedCase {
 			return refusedEnd(b, "hang", "app.0/broker")
 		}, verdict: Pass, outage: Fail},
 		{name: "refused after the link was open again", history: func() []Event {
-			b := struck("cut relay.0/broker at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault("cut relay.0/broker at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "cut", "relay.0/broker").closed(broker).next(broker, "publish", request, reply)
 			return b.call("o2").answer("o2", Failed).drain(BasisComplete).end()
 		}, verdict: Pass},
 		{name: "refused after the hang was healed", history: func() []Event {
-			b := struck("hang relay.0/broker at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault("hang relay.0/broker at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "hang", "relay.0/broker").fault("healed", "hang", "relay.0/broker")
 			return b.call("o2").answer("o2", Failed).drain(BasisComplete).end()
 		}, verdict: Pass},
 		{name: "refused with its own database cut off", history: func() []Event {
-			b := struck("cut app.0/postgres at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault("cut app.0/postgres at clock 5ms", "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "cut", app).closed(app)
 			return b.call("o2").answer("o2", Failed).drain(BasisComplete).end()
@@ -857,19 +853,19 @@ func cases() []judgedCase {
 			return refusedEnd(refused("hang", Unknown, "relay.0/broker"), "hang", "relay.0/broker")
 		}, verdict: Pass},
 		{name: "refused and the app exited", history: func() []Event {
-			b := struck(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "hang", "app.0/broker").call("o2").process("app.0", "exited").answer("o2", Unknown)
 			return refusedEnd(b, "hang", "app.0/broker")
 		}, verdict: Pass},
 		{name: "refused and perhaps committed", history: func() []Event {
-			b := struck(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "hang", "app.0/broker").call("o2").sql(app, "begin", work, "commit").answer("o2", Failed)
 			return refusedEnd(b, "hang", "app.0/broker")
 		}, verdict: u, outage: u, why: "may have committed it"},
 		{name: "refused and its commit delivered", history: func() []Event {
-			b := struck(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
+			b := beginWithFault(hangBroker, "o1", "o2").place("o1").relay("o1").apply("o1")
 			b.trial.Claims = []string{WritesSurviveBrokerOutages}
 			b.fault("fired", "hang", "app.0/broker").call("o2").sql(app, "begin", work).next(app, "commit", request).answer("o2", Failed)
 			return refusedEnd(b, "hang", "app.0/broker")
@@ -883,8 +879,8 @@ func cases() []judgedCase {
 	}, slices.Concat(several(), customers(), positions(), slots())...)
 }
 
-// secondEvent has the relay publish another event of o1, which the broker answers with the
-// position of the first, after that had its own answer, or before.
+// secondEvent lets the relay publish another event of o1, which the broker answers with the position of the first.
+// The first event may or may not have its answer by then.
 func secondEvent(first ...Wire) *builder {
 	b := begin("o1").place("o1").message("o1").sql(relay, "begin", "select outbox")
 	for i := range first {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The app committed something while it was asked for o2, whose event is out and whose row was in no
-// reading: the server's log tells whether that was the order.
+// The app committed something while it placed o2. The event of o2 is published, and no reading found its row. The
+// log of Postgres tells whether that commit was the order.
 func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
 	wrote := func(table string, then ...Changed) *Ledger {
 		return &Ledger{Name: LedgerCommits, Final: true, Commits: []Commit{{Position: 7, Rows: []Changed{{Table: table, Kind: "insert", Orders: []string{"o2"}}}}, {Position: 8, Others: then}}}
@@ -27,7 +27,7 @@ func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
 		{name: "the log was not read", want: UnknownResult},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := struck("kill at app.0/broker \"publish\" #1 after", "o1", "o2")
+			b := beginWithFault("kill at app.0/broker \"publish\" #1 after", "o1", "o2")
 			b.trial.OrderTable = "orders"
 			b.trial.Baseline = &Baseline{Events: map[string]int{"o1": 1, "o2": 1}, Told: true}
 			b.place("o1").call("o2").next(app, "select place_order()", request, sealed)
@@ -49,9 +49,9 @@ func TestTheServersLogDecidesAboutAGhost(t *testing.T) {
 	}
 }
 
-// A trial in which no order could be placed tells why, also where its fault never came for that.
+// A trial in which no order could be placed says why, even if its fault never fired because of that.
 func TestTheAppsErrorIsTold(t *testing.T) {
-	for _, b := range []*builder{begin("o1"), struck(`kill at app.0/postgres "commit" #1 after`, "o1")} {
+	for _, b := range []*builder{begin("o1"), beginWithFault(`kill at app.0/postgres "commit" #1 after`, "o1")} {
 		h := b.call("o1").answer("o1", Failed).relay().drain(BasisComplete).end()
 		h[slices.IndexFunc(h, func(e Event) bool { return e.Answer != nil })].Answer.Error = "no such column"
 		if why := strings.Join(Judge(h).Why, "\n"); !strings.Contains(why, "the answer for o1 was: no such column") {

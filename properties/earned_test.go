@@ -4,12 +4,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-func onLink(role, server string) func(Event) bool {
+func onLink(role faults.Role, server faults.Server) func(Event) bool {
 	return func(e Event) bool {
-		return e.Wire != nil && history.RoleOf(e.Wire.Link) == role && history.ServerOf(e.Wire.Link) == server
+		return e.Wire != nil && history.Joins(e.Wire.Link, role, server)
 	}
 }
 
@@ -67,18 +68,18 @@ func TestUnearned(t *testing.T) {
 	}
 }
 
-// A planned fault that was not done is never a pass.
+// A trial whose planned fault was not injected never passes.
 func TestFaultsThatWereNotDone(t *testing.T) {
 	done := func() *builder {
-		return struck(killMark, "o1").place("o1").relay("o1").killRelay().apply("o1").drain(BasisComplete)
+		return beginWithFault(killMark, "o1").place("o1").relay("o1").killRelay().apply("o1").drain(BasisComplete)
 	}
 	if j := Judge(done().end()); j.Verdict != Pass {
 		t.Fatalf("%s, %q", j.Verdict, reasons(j))
 	}
 	base := func() *builder {
-		return struck(killMark, "o1").place("o1").relay("o1").apply("o1").drain(BasisComplete)
+		return beginWithFault(killMark, "o1").place("o1").relay("o1").apply("o1").drain(BasisComplete)
 	}
-	held := func() *builder { return struck("hold ...", "o1").place("o1").fault("fired", "hold", app) }
+	held := func() *builder { return beginWithFault("hold ...", "o1").place("o1").fault("fired", "hold", app) }
 	tests := []struct {
 		name string
 		h    []Event
@@ -143,8 +144,7 @@ func TestHintsBesideALoss(t *testing.T) {
 	}
 }
 
-// With faults what the ledgers hold depends on them. That the trial was carried out
-// does not.
+// With faults, the contents of the ledgers may vary. The trial must still have done all its steps.
 func TestUnearnedWithFaults(t *testing.T) {
 	full := func() *builder { return complete("o1", "o2").killRelay() }
 	faulted := func(b *builder) []Event {

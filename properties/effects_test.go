@@ -16,7 +16,7 @@ func resultOf(t *testing.T, h []Event, property string) Result {
 	return Result{}
 }
 
-// Where no effect is found at all, the applied query is doubted only if the links leave room for that.
+// If no effect is found at all, the rule doubts the applied query only if the links allow for hidden effects.
 func TestNoEffectAtAll(t *testing.T) {
 	const doubt = "the applied query may look in the wrong place"
 	const consumer = "consumer.0/postgres"

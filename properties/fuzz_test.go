@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// neverPanics judges the history and looks for what must hold of every
-// judgement. A recovered panic is told in the reasons.
+// neverPanics judges the history and checks what must be true of every judgement. A recovered panic shows in the
+// reasons.
 func neverPanics(t testing.TB, h []Event) Judgement {
 	t.Helper()
 	j := Judge(h)
@@ -37,8 +37,7 @@ func neverPanics(t testing.TB, h []Event) Judgement {
 	return j
 }
 
-// FuzzJudge bends the recorded cases: drops, repeats and swaps events and
-// changes words and numbers in them.
+// FuzzJudge mutates the cases: it drops, duplicates and swaps events, and changes words and numbers in them.
 func FuzzJudge(f *testing.F) {
 	all := cases()
 	for i := range all {
@@ -57,7 +56,7 @@ func FuzzJudge(f *testing.F) {
 			case 2:
 				h[i], h[k] = h[k], h[i]
 			case 3:
-				twist(&h[i], int(bends[2]))
+				mutateEvent(&h[i], int(bends[2]))
 			case 4:
 				h[i].Kind = h[k].Kind
 			}
@@ -68,7 +67,7 @@ func FuzzJudge(f *testing.F) {
 	})
 }
 
-func twist(e *Event, n int) {
+func mutateEvent(e *Event, n int) {
 	switch {
 	case e.Trial != nil:
 		e.Trial.Promise = Promise{Polls: n, Time: time.Duration(n) << 55}

@@ -12,9 +12,9 @@ import (
 
 var update = flag.Bool("update", false, "record the histories of the cases again, and rewrite what is said of every recorded history")
 
-// recorded cases have their histories kept in testdata, so that later checkers
-// judge them again: every conviction, and acquittals that were hard won.
-func recorded(c judgedCase) bool {
+// isRecorded reports whether testdata keeps the case's history, so that later checkers judge it again. It keeps
+// every failing case, and the passing and unknown cases that were hard to get right.
+func isRecorded(c judgedCase) bool {
 	return c.verdict == Fail || slices.Contains([]string{
 		"complete",
 		"missing and the broker acknowledged it",
@@ -62,12 +62,12 @@ func render(j Judgement) string {
 	return b.String()
 }
 
-// TestRecorded judges every history of testdata again, also those that no case
-// writes any more. Run with -update after a change that is meant.
+// TestRecorded judges every history of testdata, including those that no case writes any more. Run it with -update
+// after an intended change.
 func TestRecorded(t *testing.T) {
 	written := map[string]Verdict{}
 	for _, c := range cases() {
-		if !recorded(c) {
+		if !isRecorded(c) {
 			continue
 		}
 		file := filepath.Join("testdata", strings.ReplaceAll(strings.ReplaceAll(c.name, ",", ""), " ", "-")+".jsonl")

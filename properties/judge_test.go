@@ -70,8 +70,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// The same history told at another time, on other connections and with other
-// ids is summarised in the same words: shrinking depends on it.
+// A summary does not change with the times, the connections or the ids of a history. Shrinking depends on that.
 func TestSummariesAreDeterministic(t *testing.T) {
 	for _, c := range cases() {
 		h := c.history()

@@ -14,9 +14,9 @@ func (b *builder) stalled(length time.Duration) *builder {
 	return b.add(Event{Kind: KindStall, Stall: &Stall{From: from, For: length}})
 }
 
-// stood is a wait for o2, which is missing, of which the harness, or its machine,
-// stood still for a time: then it is noted, or only the clock went on.
-func stood(noted bool, basis Basis, still, rest time.Duration, change ...func(*Drain)) []Event {
+// waitWithStall is a wait for the missing event of o2, during which the harness stalled. The stall is either recorded, or
+// shows only in the clock.
+func waitWithStall(noted bool, basis Basis, still, rest time.Duration, change ...func(*Drain)) []Event {
 	b := lostBefore()
 	b.at += 5 * time.Millisecond
 	if noted {
@@ -33,7 +33,7 @@ func stood(noted bool, basis Basis, still, rest time.Duration, change ...func(*D
 	return b.add(Event{Kind: KindDrain, Drain: d}).end()
 }
 
-// What the promise gives the target is never spent while the harness stands still.
+// The delivery deadline does not run while the harness stalls.
 func TestNothingIsLostByAStall(t *testing.T) {
 	few := func(d *Drain) { d.Polls = 1 }
 	const minute = time.Minute
@@ -44,25 +44,25 @@ func TestNothingIsLostByAStall(t *testing.T) {
 		noted Verdict
 	}{
 		{"the promise ran out in it", func(noted bool) []Event {
-			return stood(noted, BasisPromise, minute, 199*time.Millisecond)
+			return waitWithStall(noted, BasisPromise, minute, 199*time.Millisecond)
 		}, UnknownResult},
 		{"the promise was spent after it", func(noted bool) []Event {
-			return stood(noted, BasisPromise, minute, 200*time.Millisecond)
+			return waitWithStall(noted, BasisPromise, minute, 200*time.Millisecond)
 		}, Fail},
 		{"the relay was silent in it", func(noted bool) []Event {
-			return stood(noted, BasisPromise, minute, 4999*time.Millisecond, few)
+			return waitWithStall(noted, BasisPromise, minute, 4999*time.Millisecond, few)
 		}, UnknownResult},
 		{"the relay was silent after it", func(noted bool) []Event {
-			return stood(noted, BasisPromise, minute, 5*time.Second, few)
+			return waitWithStall(noted, BasisPromise, minute, 5*time.Second, few)
 		}, Fail},
 		{"pending was zero in it", func(noted bool) []Event {
-			return stood(noted, BasisPendingZero, minute, 19*time.Millisecond)
+			return waitWithStall(noted, BasisPendingZero, minute, 19*time.Millisecond)
 		}, UnknownResult},
 		{"pending was zero after it", func(noted bool) []Event {
-			return stood(noted, BasisPendingZero, minute, 20*time.Millisecond)
+			return waitWithStall(noted, BasisPendingZero, minute, 20*time.Millisecond)
 		}, Fail},
 		{"it was found after the wait had ended", func(noted bool) []Event {
-			h := stood(false, BasisPromise, minute, minute)
+			h := waitWithStall(false, BasisPromise, minute, minute)
 			if !noted {
 				return h
 			}
@@ -104,7 +104,7 @@ func waitEnd(h []Event) int {
 	return -1
 }
 
-// A consumer that had its grace while the harness stood still had none.
+// Time in which the harness stalled does not count as time for the consumer.
 func TestNoEffectIsMissedByAStall(t *testing.T) {
 	given := func(rest time.Duration) []Event {
 		b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2").apply("o1").deliver("o2").effect("kitchen", "o2", 1)

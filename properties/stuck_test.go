@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What the broker holds excuses a missing effect only while something is still going to happen.
+// A backlog excuses a missing effect only while a redelivery may still come.
 func TestAStuckConsumer(t *testing.T) {
 	for _, c := range []struct {
 		name      string

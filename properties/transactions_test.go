@@ -13,11 +13,11 @@ func TestAStartingProducerAbortsWhatWasOpen(t *testing.T) {
 		want   Verdict
 		says   string
 	}{
-		"with that id":    {within("relay", txnInit, reply), Fail, aborted},
-		"with another id": {within("another", txnInit, reply), UnknownResult, blamed},
-		"and is refused":  {within("relay", txnInit, Wire{What: WireReply, Error: "16: NOT_COORDINATOR"}), UnknownResult, blamed},
+		"with that id":    {publishInTransaction("relay", txnInit, reply), Fail, aborted},
+		"with another id": {publishInTransaction("another", txnInit, reply), UnknownResult, blamed},
+		"and is refused":  {publishInTransaction("relay", txnInit, Wire{What: WireReply, Error: "16: NOT_COORDINATOR"}), UnknownResult, blamed},
 		"after a commit without an answer": {
-			within("relay", txnCommit).next(broker, txnInit, Wire{What: WireRequest, Transaction: "relay"}, reply), UnknownResult, blamed,
+			publishInTransaction("relay", txnCommit).next(broker, txnInit, Wire{What: WireRequest, Transaction: "relay"}, reply), UnknownResult, blamed,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 // manyPolls is more than the evidence shows on one side of a commit.
 const manyPolls = 12
 
-// What has emptied the outbox is told with the event that is missing, however much later it came.
+// The evidence for a missing event shows a truncate of the outbox, however late it came.
 func TestAnEmptiedTableIsTold(t *testing.T) {
 	b := begin("o1").place("o1")
 	for range manyPolls {
@@ -22,8 +22,8 @@ func TestAnEmptiedTableIsTold(t *testing.T) {
 	}
 }
 
-// What marked the row is told behind any number of reads, and what an overlapping order did is not
-// taken for its commit.
+// The evidence shows the write that marked the row, after any number of reads. It does not mistake the commit of
+// an overlapping order for the order's own.
 func TestTheWriteBesideACommitIsTold(t *testing.T) {
 	b := begin("o1", "o2").call("o1").sql(app, "begin", work, "insert outbox")
 	b.add(Event{Kind: KindCall, Call: &Call{Op: "place", Order: "o2", Customer: "c1", Instance: "app.1"}}).sql("app.1/postgres", "begin", work, "commit").answer("o2", OK).row("o2")

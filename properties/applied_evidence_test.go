@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// What a consumer applied twice is shown both times, with the redelivery between,
-// and not what it did of other events.
+// The evidence shows both applications of an event and the redelivery between them. It leaves out other events.
 func TestEvidenceShowsEachApplication(t *testing.T) {
 	const inbox, effects = "consumer.0/broker", "consumer.0/postgres"
 	b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2")
@@ -53,8 +52,8 @@ func TestEvidenceShowsEachApplication(t *testing.T) {
 	t.Fatalf("%s was not judged: %+v", AppliedOnce, j)
 }
 
-// An acknowledgement that was for one message and taken for all before it is shown where the
-// effect of one of those is missing.
+// The evidence for a missing effect shows a later acknowledgement that the broker took to cover all earlier
+// messages.
 func TestEvidenceShowsAnAcknowledgementBehind(t *testing.T) {
 	for own, want := range map[bool]bool{false: true, true: false} {
 		b := begin("o1", "o2").place("o1", "o2").relay("o1", "o2")

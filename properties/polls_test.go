@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// A relay whose polls never come back empty, because a row is stuck or because its
-// query always returns one, is judged by how often it went round.
+// A relay's polls may never come back empty, because a row is stuck or because its query always returns one. The
+// rule then counts all its polls.
 func TestARelayThatGoesRoundWithoutEmptyPolls(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -75,8 +75,7 @@ func TestARelayThatOnlyConnects(t *testing.T) {
 	}
 }
 
-// Each link counts for itself, so that many relays that each live a little are no
-// relay that lives.
+// Polls are counted for each link, so that many short-lived relays do not add up to one that works.
 func TestRoundsAreOfOneLink(t *testing.T) {
 	b := begin("o1").sql("relay.0/postgres", "select outbox", "select outbox").sql("relay.1/postgres", "select outbox").sql("app.0/postgres", "select outbox", "select outbox", "select outbox")
 	if n := history.Rounds(b.h, "relay", 0, time.Hour); n != 2 {
@@ -84,10 +83,11 @@ func TestRoundsAreOfOneLink(t *testing.T) {
 	}
 }
 
-// An older history may lack the broker's ledger, and the wire alone shows that an event was given in vain.
+// An older history may lack the broker's ledger. The wire alone then shows that an event was redelivered without
+// effect.
 func TestAnEventGivenInVainNeedsNoReadingOfTheBroker(t *testing.T) {
 	for times, want := range map[int]Verdict{history.VainLeast: Fail, history.VainLeast - 1: UnknownResult} {
-		h := slices.DeleteFunc(goingRound(times), func(e Event) bool { return e.Ledger != nil && e.Ledger.Name == LedgerBroker })
+		h := slices.DeleteFunc(redeliveredInVain(times), func(e Event) bool { return e.Ledger != nil && e.Ledger.Name == LedgerBroker })
 		for i := range h {
 			h[i].Seq = i + 1
 		}

@@ -1,8 +1,8 @@
 package properties
 
-// captured is a trial of one order whose relay streams from a slot, as far as the
-// row: it has the order's row, whose transaction committed at 70.
-func captured(change ...func(*builder)) *builder {
+// beginStreaming starts a trial of one order, whose relay streams from a slot. The relay has received the order's row,
+// which committed at position 70.
+func beginStreaming(change ...func(*builder)) *builder {
 	b := begin("o1")
 	b.trial.Claims = []string{PositionNeverPassesDelivery}
 	for _, c := range change {
@@ -25,7 +25,7 @@ func (b *builder) confirms(position uint64) *builder {
 	return b.next(relay, "status", Wire{What: WireOneWay, Position: position})
 }
 
-// sends begins a publish on the link, and returns what goes on with it.
+// sends begins a publish on the link, and returns a function that continues it.
 func (b *builder) sends(link string, w Wire) (then func(Wire)) {
 	if w.Order = "o1"; w.EventID == "" {
 		w.EventID = "e-o1"
@@ -39,19 +39,18 @@ func (b *builder) sends(link string, w Wire) (then func(Wire)) {
 	}
 }
 
-// beside has the link open another connection, and returns the way back to the one
-// before.
-func (b *builder) beside(link string) (back func()) {
+// openSecondConnection opens another connection on the link, and returns a function that switches back.
+func (b *builder) openSecondConnection(link string) (back func()) {
 	conn := b.conns[link]
 	delete(b.conns, link)
 	return func() { b.conns[link] = conn }
 }
 
-// twoSlots has the relay stream from two: it has the order's row from one, and later
-// another row from the other, which names no order.
+// twoSlots lets the relay stream from two slots. The first gives it the order's row. Later the second gives it a
+// row that names no order.
 func twoSlots() (b *builder, first, second func()) {
-	b = captured()
-	first = b.beside(relay)
+	b = beginStreaming()
+	first = b.openSecondConnection(relay)
 	b.streams("other").wal(90)
 	conn := b.conns[relay]
 	return b, first, func() { b.conns[relay] = conn }
@@ -67,14 +66,13 @@ func (b *builder) effectOf(consumer, id string) *builder {
 	return b.writes(Effect{EventID: id, Consumer: consumer, Count: 1})
 }
 
-// whole ends a trial in which the event arrived.
-func (b *builder) whole() []Event { return b.arrives("e-o1").drain(BasisComplete).end() }
+// endWithEvent ends a trial in which the event arrived.
+func (b *builder) endWithEvent() []Event { return b.arrives("e-o1").drain(BasisComplete).end() }
 
-// twoEvents knows that the order has two events, of one transaction: the first is out
-// when the position is confirmed, the second is not. Between the two something may be
-// done.
+// twoEvents is a trial in which one transaction has two events. Only the first has reached the broker when the
+// relay confirms the position.
 func twoEvents(baseline *Baseline, between func(*builder)) []Event {
-	b := captured(func(b *builder) {
+	b := beginStreaming(func(b *builder) {
 		b.trial.Faults, b.trial.Baseline = []string{killMark}, baseline
 	})
 	b.fault("fired", "cut", "app.0/postgres").fault("healed", "cut", "app.0/postgres")

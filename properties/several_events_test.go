@@ -58,8 +58,8 @@ func (b *builder) relayTogether(orders ...string) *builder {
 	return b.sql(relay, "update outbox", "commit")
 }
 
-// goneTogether has o1 and o2 published in a message that the log does not hold;
-// a repeat is acknowledged with the position of another.
+// goneTogether publishes o1 and o2 in a message that the log does not hold. A duplicate is acknowledged with the
+// position of another message.
 func goneTogether(repeat bool) []Event {
 	b := begin("o1", "o2", "o3").place("o1", "o2", "o3").relay("o3").apply("o3")
 	b.next(broker, "publish", carrying(WireRequest, "o1", "o2"), Wire{What: WireReply, Position: uint64(1 + len(b.log))})
@@ -82,7 +82,7 @@ func several() []judgedCase {
 				applyTogether(1, "o1", "o3").drain(BasisPendingZero).end()
 		}, verdict: Fail, lost: Fail, summary: "o2 was committed and its event never reached the broker's log"},
 		{name: "one of two in the message is a ghost", history: func() []Event {
-			b := struck(killCommit, "o1", "o2").place("o1")
+			b := beginWithFault(killCommit, "o1", "o2").place("o1")
 			b.call("o2").sql(app, "begin", work).publishTogether("app.0/broker", "o1", "o2")
 			b.next(app, "commit", Wire{What: WireHeld}, Wire{What: WireDropped}).killApp()
 			return b.relay().applyTogether(1, "o1", "o2").drain(BasisComplete).end()
@@ -109,7 +109,7 @@ func several() []judgedCase {
 
 		// An order that the app accepts to commit it later.
 		{name: "accepted and committed after a death", history: func() []Event {
-			b := struck(killCommit, "o1", "o2").place("o1").relay("o1").apply("o1").call("o2")
+			b := beginWithFault(killCommit, "o1", "o2").place("o1").relay("o1").apply("o1").call("o2")
 			b.fault("fired", "kill", "app.0").process("app.0", "killed").closed(app)
 			b.add(Event{Kind: KindAnswer, Answer: &Answer{Op: "place", Order: "o2", Outcome: Unknown, Accepted: true}})
 			b.process("app.0", "started").fault("healed", "kill", "app.0")
