@@ -79,7 +79,7 @@ test-containers: ## the tests that need a container engine: servers and roles in
 
 .PHONY: test-container-servers
 test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers
-	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/stack ./internal/stack/natsbroker ./internal/stack/rabbitbroker
+	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/stack ./internal/stack/postgres ./internal/stack/natsbroker ./internal/stack/rabbitbroker
 
 .PHONY: test-browser
 test-browser: ## the HTML report in headless Chrome or Chromium, which is on the PATH or named by CHROMIUM

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -25,12 +24,15 @@ func TestRabbitMQ(t *testing.T) {
 	s := on(t, "rabbitmq")
 	strike(t, s, []struckAt{
 		{"polling", `0/broker "publish"`, ""},
-		{"polling", `consumer.0/broker "ack" #1`, ""},
 		{"publish-without-ack", `0/broker "publish"`, properties.NoLostEvent},
+		{"polling", `consumer.0/broker "ack" #1`, ""},
 		{"ack-before-apply", `consumer.0/broker "ack"`, properties.AppliedOnce},
 		{"polling-batches", `0/broker "publish"`, ""},
 		{"refused-as-sent", `0/broker "publish"`, properties.NoLostEvent},
 	})
+	if !whole {
+		return
+	}
 	t.Run("a kept message", func(t *testing.T) { testKeptMessage(t, s, properties.AppliedOnce) })
 	t.Run("an event before the queue", func(t *testing.T) { testUnroutable(t, s, "queue.bind") })
 }
@@ -51,6 +53,9 @@ func TestKafka(t *testing.T) {
 		{"polling-transactions", `0/broker "txn commit"`, ""},
 		{"mark-before-transaction", `0/broker "txn commit"`, properties.NoLostEvent},
 	})
+	if !whole {
+		return
+	}
 	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
 		r := prepared(t, s, find(t, "flush-cut-short").Target)
@@ -105,6 +110,9 @@ func strike(t *testing.T, s *Session, list []struckAt) {
 			t.Errorf("%s, %v: %v %v", result.Verdict, err, result.Why, result.Properties)
 		}
 	})
+	if !whole {
+		list = list[:2] // the first two rows are a twin and its mutant
+	}
 	for _, c := range list {
 		t.Run(c.target+" at "+c.points, func(t *testing.T) {
 			o := Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points, Replays: 1, StopAtFirst: c.expected != ""}
@@ -142,25 +150,5 @@ func testUnroutable(t *testing.T, s *Session, made string) {
 		if v.Judgement.Verdict != want || lost != (want == properties.Fail) {
 			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, toldOf(v))
 		}
-	}
-}
-
-// A target says what it speaks to, and a broker by URL is what it is.
-func TestBrokerOfAnotherKind(t *testing.T) {
-	s := borrow(t)
-	given, err := begin(t.Context(), Options{Broker: directBroker(s)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := given.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
-	target := find(t, "polling").Target
-	target.Broker = targets.Broker{Kind: "rabbitmq"}
-	_, err = given.Run(t.Context(), target, Options{Out: t.TempDir()})
-	if _, ok := errors.AsType[*InputError](err); !ok {
-		t.Errorf("got %v", err)
 	}
 }

@@ -2,8 +2,6 @@ package harness
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,31 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
-
-// A budget that the fault-free runs spend is told plainly: no cell is begun, none
-// is passed, and what explores has its own time.
-func TestASpentBudgetIsUnknown(t *testing.T) {
-	s := borrow(t)
-	r, err := s.Run(t.Context(), reference(t), Options{
-		Out: t.TempDir(), Orders: 1, Points: "relay.0/broker", Budget: time.Nanosecond, ExploreTrials: 1, Seed: 1,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.Verdict != properties.UnknownResult || r.Points.Exercised != 0 || r.Points.Total == 0 {
-		t.Errorf("%s: %+v", r.Verdict, r.Points)
-	}
-	planned := r.Points.Total - r.Points.NotApplicable
-	if want := []report.LeftOut{{Reason: report.ReasonBudget, Cells: planned}}; !slices.Equal(r.NotTried, want) {
-		t.Errorf("not tried: %v, want %v", r.NotTried, want)
-	}
-	if why := strings.Join(report.Reasons(r), "\n"); !strings.Contains(why, "spent before the first cell") || !strings.Contains(why, report.ReasonBudget) {
-		t.Errorf("nothing says so: %s", why)
-	}
-	if r.Explored == nil || r.Explored.Trials != 1 {
-		t.Errorf("explored %+v", r.Explored)
-	}
-}
 
 // An outage that outlasts the budget is given up. A loss whose proof outlasts it is seen through.
 func TestTheEndOfTheBudget(t *testing.T) {

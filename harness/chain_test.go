@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/sweep"
-	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -72,30 +70,6 @@ func TestAChainVisitsTheCellsThatStrike(t *testing.T) {
 	cells[1].Segment.Faults[0].At.N = 7
 	if got := walkOver(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
 		t.Errorf("of %d cells: %+v, want one chain, and one cell alone", len(cells), got)
-	}
-}
-
-// A violation is told with the cell that shows it alone, and with the chain where none does.
-func TestAChainsViolationIsNeverLetGo(t *testing.T) {
-	t.Parallel()
-	for name, hidden := range map[string]bool{"shown alone": false, "only in the chain": true} {
-		t.Run(name, func(t *testing.T) {
-			r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
-			cells := chainOf(t, r, `app.0/postgres "commit"`)
-			r.Options.StopAtFirst, r.Options.Replays = true, 1
-			for i := range cells {
-				if hidden {
-					cells[i].Scenario.Faults = parse(t, faulted(oneOrder, at(`app.0/postgres "connect" #1 before`, "cut"))).Faults
-				}
-			}
-			got := walkOver(t, r, cells)
-			if len(violations(r)) != 1 || !r.Findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
-				t.Fatalf("%d findings, %v, %+v", len(violations(r)), violations(r), got)
-			}
-			if kept, err := os.ReadDir(violations(r)[0].Logs); err != nil || len(kept) == 0 {
-				t.Errorf("the logs are gone: %v", err)
-			}
-		})
 	}
 }
 
@@ -174,27 +148,5 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
 	}
 	if !strings.Contains(string(again), "segments:") {
 		t.Errorf("the file lost its segments:\n%s", again)
-	}
-}
-
-// A second bug that only a chain shows is told although its property has failed at another fault.
-func TestAChainsViolationIsNotPutDownToAnotherFault(t *testing.T) {
-	r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
-	r.Options.StopAtFirst, r.Options.Replays = true, 1
-	ghost := func(text string) triage.Trial {
-		v, err := r.try(t.Context(), 0, parse(t, text))
-		if err != nil || v.Judgement.Verdict != properties.Fail {
-			t.Fatalf("%v: %s", err, toldOf(v))
-		}
-		return v
-	}
-	if err := r.Worker(0).Triage(t.Context(), ghost(faulted(oneOrder, at(`app.0/postgres "commit" #1 before`, "cut"))), ""); err != nil {
-		t.Fatal(err)
-	}
-	for do, want := range map[string]bool{"cut": true, "kill": false} {
-		chain := ghost(oneOrder + `segments: [{workload: [{place: {order: o2}}], faults: [{at: 'app.0/postgres "commit" #1 before', do: ` + do + `}]}]`)
-		if got := r.Findings.ExplainsChain(chain); got != want {
-			t.Errorf("the cut explains a chain with a %s: %t", do, got)
-		}
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/doctor"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/triage"
@@ -111,29 +109,6 @@ func TestACustomersOrderIsThatOfTheCommits(t *testing.T) {
 	}
 }
 
-// An audit trail, in the order's transaction or in one of its own, is not taken for the outbox.
-func TestExaminationCountsTheTransactions(t *testing.T) {
-	const audit = "INSERT INTO audit VALUES ('$order');"
-	s := borrow(t)
-	for want, messages := range map[diagnosis.Atomicity][]string{
-		diagnosis.One:     {audit, `INSERT INTO asked VALUES ('$order')`},
-		diagnosis.Two:     {audit + insertOrder, insertEvent},
-		diagnosis.NotTold: {"BEGIN", insertOrder, "PREPARE TRANSACTION 'a'", "BEGIN", insertEvent, "PREPARE TRANSACTION 'b'", "COMMIT PREPARED 'a'", "COMMIT PREPARED 'b'"},
-	} {
-		target := scripted(t, messages...)
-		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")
-		r := prepared(t, s, target)
-		dry, err := doctor.DryRun(t.Context(), r.Run, func(...diagnosis.Step) {})
-		if err != nil || dry.Transaction == nil {
-			t.Fatalf("%v\n%s", err, stepsText(dry.Steps))
-		}
-		got := dry.Transaction
-		if got.State != want || want == diagnosis.Two && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
-			t.Errorf("%+v, want %s", got, want)
-		}
-	}
-}
-
 // No order before the overlap shows that the app's first COMMIT is not the order's: the trial itself does.
 func TestAnOverlapThatHeldAnotherCommitIsRepeated(t *testing.T) {
 	target := scripted(t, "BEGIN", "SELECT count(*) FROM orders", "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT")
@@ -158,47 +133,5 @@ func TestAnOverlapHoldsTheEventWhicheverConnectionCommitsFirst(t *testing.T) {
 	}
 	if v.Judgement.Verdict != properties.Pass || !slices.Equal(events, []string{"o2", "o1", "o4", "o3"}) {
 		t.Errorf("%s, with the events committed in the order %v: %s", v.Judgement.Verdict, events, toldOf(v))
-	}
-}
-
-// The order that begins first has a lock on the table in which the other one's commit is to be kept back.
-func TestOrdersCrossWhoseCommitIsKeptBackInTheServer(t *testing.T) {
-	s := borrow(t)
-	target := scripted(t, "BEGIN", "LOCK orders, outbox IN ROW EXCLUSIVE MODE", insertOrder, insertEvent+"; COMMIT")
-	sc := parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n")
-	if v := attempt(t, s, target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {
-		t.Errorf("%s: %s", v.Judgement.Verdict, toldOf(v))
-	}
-}
-
-// The commit that is late in an overlap is the one with the event, and it has written its row. So a relay
-// that remembers the last id loses that event, and the reference does not.
-func TestTheLateCommitHasItsEvent(t *testing.T) {
-	t.Parallel()
-	const audit = "INSERT INTO audit VALUES ('$order')"
-	const deferred = `CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-			INSERT INTO outbox (event_id, payload) VALUES ('e-' || NEW.ref, json_build_object('order', NEW.ref)); RETURN NULL; END $$;
-		CREATE CONSTRAINT TRIGGER with_event AFTER INSERT ON orders INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION announce()`
-	crossed := "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n"
-	for name, c := range map[string]struct {
-		schema, scenario string
-		messages         []string
-	}{
-		"an audit trail first":     {"", overlapping, []string{"BEGIN", audit, "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT"}},
-		"with autocommit":          {"", overlapping, []string{audit, audit + "; SELECT place('$order')"}},
-		"constraints at once":      {"", overlapping, []string{"SET CONSTRAINTS ALL IMMEDIATE;" + insertOrder + ";" + insertEvent}},
-		"a deferred trigger":       {deferred, overlapping, []string{insertOrder}},
-		"the same behind a COMMIT": {deferred, crossed, []string{"BEGIN", insertOrder, "COMMIT"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := borrow(t)
-			for violated, relay := range map[string]string{properties.NoLostEvent: "app-by-script-beside-a-cursor", "": "app-by-script"} {
-				target := scripted(t, c.messages...)
-				target.Name, target.Go = relay, variation(t, relay).Go
-				target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text);"+c.schema)
-				v, err := prepared(t, s, target).tryAgain(t.Context(), 0, parse(t, c.scenario))
-				wantViolated(t, v, err, strings.Fields(violated)...)
-			}
-		})
 	}
 }

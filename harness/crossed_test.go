@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // cursorBelowHorizon is a relay that remembers the last id, and takes no row of a transaction
@@ -52,29 +49,4 @@ func cursorBelowHorizon(ctx context.Context) error {
 		last = id
 		return true, nil
 	})
-}
-
-// Two transactions that get their numbers in one order and their rows' ids in the other need
-// no fault to lose an event. A run finds that by itself.
-func TestTransactionsThatCross(t *testing.T) {
-	s := borrow(t)
-	for _, c := range []struct {
-		target targets.Target
-		want   properties.Verdict
-	}{{variation(t, "relay-remembers-an-id-below-the-horizon"), properties.Fail}, {reference(t), properties.Pass}} {
-		t.Run(c.target.Name, func(t *testing.T) {
-			result, err := s.Run(t.Context(), c.target, Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if result.Verdict != c.want {
-				t.Fatalf("%s, want %s: %v, %+v", result.Verdict, c.want, result.Why, result.Properties)
-			}
-			for _, p := range result.Properties {
-				if len(p.Violations) > 0 && p.Name != properties.NoLostEvent {
-					t.Errorf("%s is violated: %s", p.Name, p.Violations[0].Summary)
-				}
-			}
-		})
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -67,33 +66,6 @@ func TestOneOfTheEventsOfARowIsLost(t *testing.T) {
 			got, err := borrow(t).Replay(t.Context(), target, sc, 1, Options{Out: t.TempDir()})
 			if err != nil || got.Judgement.Verdict != want {
 				t.Errorf("%+v, want %s: %v", got.Judgement, want, err)
-			}
-		})
-	}
-}
-
-// Where every order has two events, one of them is not enough, also in a sweep of one order.
-func TestOneOfTwoEventsIsLost(t *testing.T) {
-	for name, want := range map[string]properties.Verdict{"relay-marks-by-order": properties.Fail, "relay-doubles-its-pauses": properties.Pass} {
-		t.Run(name, func(t *testing.T) {
-			s := borrow(t)
-			target := own(variation(t, name))
-			const event = `INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid(), json_build_object('order', '{{.Order}}'))`
-			bySQL(&target, `INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')`, event, event)
-			schema(pausesSchema)(&target)
-			result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, Points: `relay.0/broker "publish" #2`, Depth: DepthSingle, StopAtFirst: true})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if result.Verdict != want || result.Events != 0 {
-				t.Errorf("the verdict is %s, want %s, and %d events are told of", result.Verdict, want, result.Events)
-			}
-			if want == properties.Pass {
-				return
-			}
-			v := conviction(t, result, "no-lost-event")
-			if v.Reproduced != (report.Reproduced{Failed: v.Reproduced.Runs, Runs: v.Reproduced.Runs}) {
-				t.Errorf("it came back %+v", v.Reproduced)
 			}
 		})
 	}

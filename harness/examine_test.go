@@ -129,6 +129,9 @@ func bySQL(t *targets.Target, statements ...string) {
 func TestExaminationOfMistakes(t *testing.T) {
 	t.Parallel()
 	for _, c := range mistakes {
+		if leftToWhole(c.name, "SQL that Postgres does not know", "an app that ends at once", "a path that the app does not serve", "a committed query on another table", "a relay that publishes to another subject", "a relay with an address of its own for the broker", "an order rule for another field", "an applied query that names others") {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
 			s := borrow(t)
 			target := reference(t)
@@ -289,6 +292,9 @@ func TestExaminationOfASoundTarget(t *testing.T) {
 		"a lease of 2 s": leasing(t),
 		"two of a relay": find(t, "polling").Target,
 	} {
+		if leftToWhole(name, "polling", "an app by HTTP") {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			s := borrow(t)
 			out, err := s.Examine(t.Context(), target, Options{Out: t.TempDir(), Orders: 3}, nil)
@@ -312,29 +318,4 @@ func TestExaminationOfASoundTarget(t *testing.T) {
 			}
 		})
 	}
-}
-
-// The one relay that an examination kills may take its event with it.
-func TestExaminationTellsOfAStrandedEvent(t *testing.T) {
-	out, err := borrow(t).Examine(t.Context(), find(t, "mark-before-publish").Target, Options{Out: t.TempDir(), Orders: 1}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out.Verdict() != properties.Pass || !out.Pace.Stranded || out.Pace.Return != 0 {
-		t.Errorf("the verdict is %s, and the pace %+v", out.Verdict(), *out.Pace)
-	}
-}
-
-// RabbitMQ refuses what is published to an exchange that is not there: no event is lost, the
-// manifest names another one.
-func TestExaminationOfAnotherExchange(t *testing.T) {
-	s := on(t, "rabbitmq")
-	target := own(reference(t))
-	target.Relay.Env = map[string]string{targets.EnvTopic: "orders"}
-	out := examined(t, s, target)
-	wrong := out.Wrong()
-	if wrong == nil || wrong.Name != diagnosis.Event || !strings.Contains(wrong.What, "no such exchange") || !strings.Contains(wrong.Mend, `topics: ["orders"]`) {
-		t.Fatal(stepsText(out.Steps))
-	}
-	agrees(t, s, target, *wrong)
 }

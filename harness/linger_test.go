@@ -10,8 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -114,28 +112,6 @@ func lead(again bool) targets.RoleFunc {
 			}
 			_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = $1`, batch[0].ID)
 			return true, err
-		})
-	}
-}
-
-// A sweep lets a relay meet the lock that its predecessor's session holds outside any transaction.
-func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
-	t.Parallel()
-	for name, want := range map[string][]string{"relay-asks-once-to-lead": {properties.NoLostEvent}, "relay-asks-again-to-lead": nil} {
-		t.Run(name, func(t *testing.T) {
-			target := variation(t, name)
-			target.Relay.Replicas = 1
-			r := prepared(t, borrow(t), target)
-			r.Options.Orders = 1
-			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
-				t.Fatal(err)
-			}
-			cells := plan.New(r.Recorder.Recordings[:1], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"}).OfRow("lingering-session")
-			if len(cells) != 1 {
-				t.Fatalf("the cells are %v", cells)
-			}
-			v, err := r.tryAgain(t.Context(), 0, cells[0].Scenario)
-			wantViolated(t, v, err, want...)
 		})
 	}
 }

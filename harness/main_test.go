@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,6 +24,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/testbinary"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -273,3 +275,14 @@ func violations(r *run) (all []report.Violation) {
 	}
 	return all
 }
+
+// wantViolated checks that a trial has a verdict, and violates these properties and no others.
+func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
+	t.Helper()
+	if err != nil || !v.AllFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
+		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, toldOf(v))
+	}
+}
+
+// leftToWhole reports whether "make test" leaves a row of a table to "make whole". The other arguments name the rows that always run.
+func leftToWhole(row string, always ...string) bool { return !whole && !slices.Contains(always, row) }

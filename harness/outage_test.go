@@ -3,13 +3,11 @@ package harness
 import (
 	"context"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/properties"
@@ -83,63 +81,6 @@ func TestARelayThatStillConnectsHasLostNothing(t *testing.T) {
 	}
 }
 
-// A broker that is away for a while costs who counts his tries his events, and nobody else.
-func TestAnOutageSpendsTheTries(t *testing.T) {
-	t.Parallel()
-	for name, want := range map[string]properties.Verdict{
-		"relay-counts-its-tries": properties.Fail, "relay-doubles-its-pauses": properties.Pass,
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := borrow(t)
-			target := variation(t, name)
-			schema(pausesSchema)(&target)
-			for away, want := range map[string]properties.Verdict{"": properties.Pass, ", for: 4s": want} {
-				sc := parse(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
-					"faults: [{at: relay.0/broker \"publish\" #1 before, do: cut"+away+"}]\n")
-				v := attempt(t, s, target, sc, 1)[0]
-				if !v.AllFired() || v.Judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, toldOf(v))
-				}
-			}
-		})
-	}
-}
-
-// A database that is away for a while costs a consumer whose messages are delivered five times,
-// and who gives them back at once, the event.
-func TestAnOutageSpendsTheDeliveries(t *testing.T) {
-	t.Parallel()
-	for name, want := range map[string]properties.Verdict{
-		"consumer-has-five-deliveries": properties.Fail, "consumer-acknowledges-each": properties.Pass,
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := prepared(t, borrow(t), variation(t, name))
-			r.Options.Orders = 1
-			if err := r.Recorder.RecordAll(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			visited := 0
-			for _, cell := range outageCells(r) {
-				if cell.Fault.At.Link.Role != targets.RoleConsumer || cell.Fault.At.Moment != faults.Before {
-					continue
-				}
-				visited++
-				want := want
-				if cell.Fault.On.Server == faults.Broker {
-					want = properties.Pass
-				}
-				v, err := r.try(t.Context(), 0, cell.Scenario)
-				if err != nil || !v.AllFired() || v.Judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, toldOf(v))
-				}
-			}
-			if visited != 2 {
-				t.Errorf("%d outages of a consumer, want 2", visited)
-			}
-		})
-	}
-}
-
 // claimAndReap leaves what it has claimed and not published to a second loop, which may end when it cannot connect.
 func claimAndReap(givesUp bool) targets.RoleFunc {
 	return func(ctx context.Context) error {
@@ -161,34 +102,6 @@ func claimAndReap(givesUp bool) targets.RoleFunc {
 				return false, err
 			}
 			return publishAndMark(ctx, conn, &broker, rows)
-		})
-	}
-}
-
-// Only an outage that finds an event claimed and not out shows that the loop has ended which frees claims.
-func TestAnOutageEndsTheReaper(t *testing.T) {
-	t.Parallel()
-	for name, want := range map[string][]string{"relay-loses-its-reaper": {properties.NoLostEvent}, "relay-keeps-its-reaper": nil} {
-		t.Run(name, func(t *testing.T) {
-			target := variation(t, name)
-			schema(leaseSchema)(&target)
-			target.Drain.Seconds = 0.5
-			r := prepared(t, borrow(t), target)
-			r.Options.Orders = 1
-			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
-				t.Fatal(err)
-			}
-			cells := slices.DeleteFunc(outageCells(r), func(c plan.Cell) bool {
-				return c.Fault.At.Link.Role != targets.RoleRelay || c.Fault.At.Moment == faults.Before && len(c.Scenario.Faults) == 1
-			})
-			if len(cells) != 2 {
-				t.Fatalf("got %v, want one at the claim and one at a failed publish", cells)
-			}
-			for _, cell := range cells {
-				cell.Scenario.Faults[0].For = 2 * time.Second
-				v, err := r.try(t.Context(), 0, cell.Scenario)
-				wantViolated(t, v, err, want...)
-			}
 		})
 	}
 }

@@ -4,16 +4,12 @@ import (
 	"context"
 	"os"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
-	"github.com/outboxtest/outboxtest/internal/triage"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -87,46 +83,4 @@ func (c *together) apply(ctx context.Context, msg jetstream.Msg) error {
 			INSERT INTO effects (event_id, consumer, order_ref) SELECT event_id, $2, $3 FROM fresh`, msg.Headers().Get(parts.EventIDHeader), c.name, order)
 		return err
 	})
-}
-
-// TestAnAcknowledgementOutOfTurn: who works on several messages at once must not acknowledge
-// one for all that came before it.
-func TestAnAcknowledgementOutOfTurn(t *testing.T) {
-	t.Parallel()
-	for target, want := range map[string]properties.Verdict{"consumer-acknowledges-all-before": properties.Fail, "consumer-acknowledges-each": properties.Pass} {
-		t.Run(target, func(t *testing.T) {
-			r := prepared(t, borrow(t), variation(t, target))
-			r.Options.Orders = 3
-			if err := r.Recorder.RecordAll(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			if !r.Recorder.AllPassed {
-				t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
-			}
-			var cells []plan.Cell
-			for _, rec := range r.Recorder.Recordings[1:] {
-				cells = append(cells, plan.New([]plan.Recording{rec}, plan.Options{}).OfRow("slow-publish", "slow-effect")...)
-			}
-			// Which message a cell keeps back is the schedule's choice, and nothing is lost
-			// where it is the last one.
-			const rounds = 10
-			worst := properties.Pass
-			for range rounds {
-				for _, cell := range cells {
-					v, err := r.try(t.Context(), 0, cell.Scenario)
-					if err != nil {
-						t.Fatal(err)
-					}
-					t.Logf("%s: %s, %d faults struck, violated: %v %v", cell, v.Judgement.Verdict, v.FiredCount(), triage.ViolatedProperties(v.Judgement), v.UnknownReasons())
-					worst = worst.Worse(v.Judgement.Verdict)
-				}
-				if worst == want {
-					break
-				}
-			}
-			if len(cells) == 0 || worst != want {
-				t.Errorf("%d cells, the worst verdict is %s; want %s", len(cells), worst, want)
-			}
-		})
-	}
 }

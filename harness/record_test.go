@@ -56,6 +56,9 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 		{"killed before a request arrived", faulted(twoOrders, at(`app.0/postgres "commit" #1 before`, "kill"))},
 		{"cut", faulted(twoOrders, at(`consumer.0/postgres "insert effects" #1 before`, "cut"))},
 	} {
+		if leftToWhole(c.name, "stepwise", "killed while a reply was on its way", "cut") {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
 			postgres := s.servers.Stacks[0].Postgres
 			from := mark(t, postgres, c.name+", begin")

@@ -24,6 +24,9 @@ func TestConvictionsReplay(t *testing.T) {
 		if b.Expected == "" || b.Family != "polling" || b.Brokers != nil {
 			continue
 		}
+		if leftToWhole(b.Name, "mark-before-publish", "send-then-save", "effect-outside-dedupe-transaction") {
+			continue
+		}
 		t.Run(b.Name, func(t *testing.T) {
 			s := borrow(t)
 			result, err := s.Run(t.Context(), b.Target, Options{Out: t.TempDir(), StopAtFirst: true, Orders: 2, Replays: 2, Points: points[b.Name]})

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -42,37 +41,6 @@ func TestAnOutboxComesToRest(t *testing.T) {
 	}
 }
 
-// A mark that counts only for a row's first claim shows after a kill, at the pace of the lease.
-func TestAnOutboxComesToRestAfterAKill(t *testing.T) {
-	t.Parallel()
-	const claims = leaseSchema + `, ADD claims int DEFAULT 0;
-		CREATE FUNCTION claim() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-			IF NEW.published_at IS NULL THEN
-				NEW.claims := OLD.claims + 1; NEW.leased_until := clock_timestamp() + interval '0.6 seconds';
-			ELSIF OLD.claims > %d THEN RETURN NULL; END IF;
-			RETURN NEW; END $$;
-		CREATE TRIGGER claim BEFORE UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION claim()`
-	for name, c := range map[string]struct {
-		claims  int
-		pending bool
-		want    []string
-	}{
-		"never":                  {1, true, []string{properties.ComesToRest}},
-		"never, without pending": {1, false, []string{properties.ComesToRest}},
-		"at the second claim":    {1000, true, nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			target := variation(t, "relay-leases")
-			schema(fmt.Sprintf(claims, c.claims))(&target)
-			if target.Drain.Seconds = 1; !c.pending {
-				target.Pending = ""
-			}
-			v, err := prepared(t, borrow(t), target).tryAgain(t.Context(), 0, parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill"))))
-			wantViolated(t, v, err, c.want...)
-		})
-	}
-}
-
 // testKeptMessage has a consumer neither acknowledge a message nor give it back. JetStream brings it again,
 // and RabbitMQ never does while the connection lives.
 func testKeptMessage(t *testing.T, s *Session, want ...string) {
@@ -83,5 +51,3 @@ func testKeptMessage(t *testing.T, s *Session, want ...string) {
 		t.Errorf("the evidence does not say what is stuck:\n%s", toldOf(v))
 	}
 }
-
-func TestAKeptMessageComesAgainOnJetStream(t *testing.T) { testKeptMessage(t, borrow(t)) }

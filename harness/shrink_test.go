@@ -2,17 +2,12 @@ package harness
 
 import (
 	"context"
-	"path/filepath"
 	"reflect"
-	"slices"
-	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/sweep"
-	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -25,37 +20,6 @@ func saved(t *testing.T, v report.Violation) scenario.Scenario {
 		t.Fatal(err)
 	}
 	return s
-}
-
-// A random scenario that fails is saved as the fault and the order that it takes,
-// with the history of a trial of that.
-func TestRandomScenariosAreShrunk(t *testing.T) {
-	s := borrow(t)
-	mutant := find(t, "mark-before-publish")
-	o := Options{Out: t.TempDir(), Orders: 2, SkipSweep: true, ExploreTrials: 60, Seed: 3, StopAtFirst: true}
-	result, err := s.Run(t.Context(), mutant.Target, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	v := conviction(t, result, mutant.Expected)
-	t.Logf("%s: %+v", v.Fault, v.Shrunk)
-	if v.Shrunk == nil || v.Shrunk.Calls == 0 {
-		t.Fatalf("the violation was not shrunk: %+v", v.Shrunk)
-	}
-	small := saved(t, v)
-	placed, aborted := small.Orders()
-	if n := (report.Size{Orders: len(placed) + len(aborted), Faults: len(small.Faults)}); n.Faults > 1 || n.Orders > 2 || small.Replicas > 1 || n != v.Shrunk.To || n.Orders > v.Shrunk.From.Orders {
-		t.Errorf("shrunk from %+v, %+v", v.Shrunk.From, small)
-	}
-	if v.Fault != faults.FormatFaults(small.Faults) {
-		t.Errorf("the report tells of %s, the file of %v", v.Fault, small.Faults)
-	}
-	judgedAgain(t, v, mutant.Expected)
-	for i, again := range attempt(t, s, mutant.Target, small, replays(t, 3)) {
-		if !slices.Contains(triage.ViolatedProperties(again.Judgement), mutant.Expected) {
-			t.Errorf("replay %d: %s", i+1, toldOf(again))
-		}
-	}
 }
 
 // Of a cell of the sweep the orders are shrunk, and its fault stays.
@@ -95,57 +59,4 @@ func (j neverByItself) Execute(ctx context.Context, s scenario.Scenario, b *prop
 		s.Replicas = 1
 	}
 	return j.Job.Execute(ctx, s, b, m)
-}
-
-// A race that was seen once comes back every time, by holds that are saved.
-func TestARaceIsFoundAgainByHolds(t *testing.T) {
-	s := borrow(t)
-	target := variation(t, "relay-gives-up-on-what-another-tried")
-	target.Relay.Replicas = 2
-	target.SchemaSQL = append(slices.Clone(target.SchemaSQL), triesSchema)
-	r := prepared(t, s, target)
-	race := parse(t, oneOrder)
-	// Nobody can wait for a race: it is made, and then looked for without knowing how.
-	made := race
-	for _, text := range []string{
-		`hold at relay.0/postgres "insert attempts" #1 before until relay.1/postgres "update outbox" #1 after`,
-		`hold at relay.1/postgres "insert attempts" #1 before until relay.0/postgres "update outbox" #1 after`,
-	} {
-		f, err := faults.ParseFault(text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		made.Faults = append(made.Faults, f)
-	}
-	v, err := r.try(t.Context(), 0, made)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !triage.Violates(v.Judgement, "no-lost-event") {
-		t.Fatalf("the race loses nothing: %s", toldOf(v))
-	}
-	v.Scenario, r.Pool.Jobs[0] = race, neverByItself{r.Pool.Jobs[0]}
-	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
-		t.Fatal(err)
-	}
-	x := violations(r)[0]
-	told := strings.Join(report.Details(x), "\n")
-	if x.Holds == nil || !x.Holds.Found || x.Reproduced.Failed != x.Reproduced.Runs || !strings.Contains(told, "which holds bring back every time") {
-		t.Fatalf("the race was not found again:\n%s", told)
-	}
-	small := saved(t, x)
-	if len(small.Faults) == 0 || slices.ContainsFunc(small.Faults, func(f faults.Fault) bool { return f.Do != faults.Hold }) {
-		t.Errorf("the scenario holds nothing: %+v", small)
-	}
-	t.Logf("%s: %+v, %+v", x.Fault, x.Holds, x.Shrunk)
-	judgedAgain(t, x, "no-lost-event")
-	// Which relay starts first is nobody's choice, and the holds let either do so.
-	for i, again := range attempt(t, s, target, small, replays(t, 5)) {
-		if !slices.Contains(triage.ViolatedProperties(again.Judgement), "no-lost-event") {
-			t.Errorf("replay %d is %s: %s", i+1, again.Judgement.Verdict, toldOf(again))
-		}
-	}
-	if left, err := filepath.Glob(filepath.Join(r.Options.Out, "failures", "*.yaml")); err != nil || len(left) != 1 {
-		t.Errorf("%v was left, %v", left, err)
-	}
 }

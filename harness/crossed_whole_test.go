@@ -1,0 +1,35 @@
+//go:build whole
+
+package harness
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Two transactions that get their numbers in one order and their rows' ids in the other need
+// no fault to lose an event. A run finds that by itself.
+func TestTransactionsThatCross(t *testing.T) {
+	s := borrow(t)
+	for _, c := range []struct {
+		target targets.Target
+		want   properties.Verdict
+	}{{variation(t, "relay-remembers-an-id-below-the-horizon"), properties.Fail}, {reference(t), properties.Pass}} {
+		t.Run(c.target.Name, func(t *testing.T) {
+			result, err := s.Run(t.Context(), c.target, Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result.Verdict != c.want {
+				t.Fatalf("%s, want %s: %v, %+v", result.Verdict, c.want, result.Why, result.Properties)
+			}
+			for _, p := range result.Properties {
+				if len(p.Violations) > 0 && p.Name != properties.NoLostEvent {
+					t.Errorf("%s is violated: %s", p.Name, p.Violations[0].Summary)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,78 @@
+//go:build whole
+
+package harness
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// A long run takes no more of anything at its end than at its beginning. It runs
+// alone: no test beside it may be counted.
+func TestALongRunIsFlat(t *testing.T) {
+	needsServers(t)
+	trials := number(t, flatVariable, flatTrials)
+	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the peak counts from here
+		t.Fatal(err)
+	}
+	var jobs int
+	if trials < flatLong {
+		jobs = 1
+	}
+	s, err := begin(t.Context(), Options{Jobs: jobs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	look := newLooker(t, s)
+	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.servers.Stacks), Seed: 2}
+	if _, err := s.Run(t.Context(), find(t, "polling").Target, o); err != nil {
+		t.Fatal(err)
+	}
+	before := look.atRest()
+	o.ExploreTrials, o.Seed = trials, 1
+	var samples [][]float64
+	every, last := max(1, trials/flatSamples), 0
+	o.Progress = func(p Progress) {
+		if p.Phase != "explore" || p.Done%every != 0 || p.Done == last {
+			return
+		}
+		last = p.Done
+		sample, err := look.sample()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		samples = append(samples, sample)
+	}
+	result, err := s.Run(t.Context(), find(t, "polling").Target, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Verdict != properties.Pass || result.Explored.Trials != trials {
+		t.Errorf("the verdict of %d random scenarios of seed %d is %s: %s", result.Explored.Trials, result.Seed, result.Verdict, strings.Join(result.Why, "; "))
+	}
+	peak, err := status("VmHWM")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%d trials in %.0f s, %d jobs: at most %.0f MB", trials, result.Seconds, result.Environment.Jobs, peak)
+	if peak > flatPeak {
+		t.Errorf("the harness took %.0f MB, want at most %d", peak, flatPeak)
+	}
+	flat(t, samples, jobs == 1)
+	for i, after := range look.atRest() {
+		g, jobs := gauges[i], float64(len(s.servers.Stacks))
+		t.Logf("%-35s %6.0f %6.0f", g.name+" at rest", before[i], after)
+		if after > before[i]+g.alone*jobs {
+			t.Errorf("%s at rest: %.0f before the run, %.0f after it; want at most %.0f more", g.name, before[i], after, g.alone*jobs)
+		}
+	}
+}
