@@ -17,7 +17,7 @@ var (
 
 // Every link of a page within the repository leads to a file that is there, and to a heading in it.
 func TestLinksOfThePages(t *testing.T) {
-	lookAtEverything(t)
+	dependOnAllFolders(t)
 	links := 0
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".md" || strings.Contains(path, "node_modules") || strings.Contains(path, ".venv") {

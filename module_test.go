@@ -22,7 +22,7 @@ func archive(dir string) error {
 }
 
 func TestTheModuleCanBeInstalled(t *testing.T) {
-	lookAtEverything(t)
+	dependOnAllFolders(t)
 	if err := archive("."); err != nil {
 		t.Error(err)
 	}

@@ -29,7 +29,7 @@ func offered(t *testing.T) (list []string) {
 // A package is offered by the page if and only if Go lets a program outside import it. What only
 // makes the repository, such as examples and tools, is a command or has tests alone.
 func TestThePageOffersWhatCanBeImported(t *testing.T) {
-	lookAtEverything(t)
+	dependOnAllFolders(t)
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedFiles}, "./...")
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestThePageOffersWhatCanBeImported(t *testing.T) {
 // What an offered package names in a signature or a field can be named by its users, too: it is
 // exported by an offered package.
 func TestWhatIsOfferedCanBeNamed(t *testing.T) {
-	lookAtEverything(t)
+	dependOnAllFolders(t)
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes | packages.NeedExportFile}, offered(t)...)
 	if err != nil {
 		t.Fatal(err)

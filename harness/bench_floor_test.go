@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -93,7 +94,7 @@ func (f floor) instances(s scenario.Scenario) (list []faults.Instance) {
 type floorPlay struct {
 	floor
 	stack   *stack.Stack
-	db      *stack.Database
+	db      *postgres.Database
 	stream  broker.Stream
 	conn    *pgx.Conn
 	proxies floorProxies

@@ -89,7 +89,7 @@ func TestAServerWithoutLogicalDecoding(t *testing.T) {
 		target := scripted(t, `SELECT place('$order')`)
 		target.Committed = committed // of a join nobody knows in which table to keep the commit back
 		v := attempt(t, s, target, parse(t, overlapping), 1)[0]
-		if j := v.Judgement; j.Verdict != want || !strings.Contains(j.Caveat, "rest on the text of the SQL") {
+		if j := v.Judgement; j.Verdict != want || !strings.Contains(j.Caveat, "has only the SQL text and its replies") {
 			t.Errorf("%s, want %s, with the note %q: %s", j.Verdict, want, j.Caveat, toldOf(v))
 		}
 	}
@@ -126,7 +126,7 @@ func TestAnOverlapHoldsTheEventWhicheverConnectionCommitsFirst(t *testing.T) {
 	target.App.Env = map[string]string{swapVariable: "1"}
 	v := attempt(t, borrow(t), target, parse(t, "workload: [{overlap: [{order: o1}, {order: o2}]}, {overlap: [{order: o3}, {order: o4}]}]\n"), 1)[0]
 	var events []string
-	for _, commit := range history.Commits(v.History) {
+	for _, commit := range history.NewView(v.History).Latest(history.LedgerCommits).Commits {
 		if at := slices.IndexFunc(commit.Rows, func(r properties.Changed) bool { return r.Table == "outbox" && r.Adds() }); at >= 0 {
 			events = append(events, commit.Rows[at].Orders...)
 		}

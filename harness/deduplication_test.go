@@ -48,7 +48,7 @@ func testDeduplication(t *testing.T, s *Session) {
 		target.Consumer = nil
 		delete(target.Go, targets.RoleConsumer)
 		v := attempt(t, s, target, parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c2}\n"), 1)[0]
-		if v.Judgement.Verdict != want || strings.Contains(toldOf(v), "an event of o1: it was taken for a repeat") != (want == properties.Fail) {
+		if v.Judgement.Verdict != want || strings.Contains(toldOf(v), "an event of o1: the broker dropped it as a duplicate") != (want == properties.Fail) {
 			t.Errorf("%s: %s, want %s: %s", scope, v.Judgement.Verdict, want, toldOf(v))
 		}
 	}

@@ -61,7 +61,7 @@ var mistakes = []struct {
 	}, diagnosis.Committed, []string{"returns 1 row, and none names o1", "committed returned: c1 | 1", manifest.UUID("o1")}},
 	{"a committed query that leaves the order out", "", func(t *targets.Target, _ *Session) {
 		t.Committed = `SELECT ref, id FROM orders WHERE false`
-	}, diagnosis.Committed, []string{"it returns no row", "what its WHERE leaves out"}},
+	}, diagnosis.Committed, []string{"it returns no row", "what its WHERE excludes"}},
 	{"a committed query that fails", "", func(t *targets.Target, _ *Session) {
 		t.Committed = `SELECT reference FROM orders`
 	}, diagnosis.Committed, []string{"the committed query fails", `column "reference" does not exist`, "order's token"}},
@@ -89,7 +89,7 @@ var mistakes = []struct {
 	{"a relay that does nothing", "relay-sleeps", nil, diagnosis.Event, []string{"seen on neither of its proxies", "{{.Postgres.URL}}", "{{.Broker.URL}}"}},
 	{"a relay that is at the servers themselves", "", func(t *targets.Target, s *Session) {
 		t.Relay.Env = map[string]string{targets.EnvPostgresURL: directPostgres(s)}
-	}, diagnosis.Links, []string{"relay", "past the proxies came a connection to Postgres", "{{.Postgres.URL}}"}},
+	}, diagnosis.Links, []string{"relay", "went past the proxies: a connection to Postgres", "{{.Postgres.URL}}"}},
 	{"an order rule for another field", "", func(t *targets.Target, _ *Session) {
 		t.Event.Order = "body:$.ref"
 	}, diagnosis.Understood, []string{"looked for body:$.ref", "the order is at body:$.order", "its body: {"}},
@@ -101,7 +101,7 @@ var mistakes = []struct {
 	}, diagnosis.Understood, []string{`names the order "c1"`, "committed has o1", "the order is at body:$.order"}},
 	{"a condition that no message meets", "", func(t *targets.Target, _ *Session) {
 		t.Event.When = "body:$.type == Order"
-	}, diagnosis.Understood, []string{"leaves out all 1 message", "event.when"}},
+	}, diagnosis.Understood, []string{"excludes all 1 message", "event.when"}},
 	{"an applied query that names others", "", func(t *targets.Target, _ *Session) {
 		t.Consumer.Applied = `SELECT event_id, 'the ' || consumer, count(*) FROM effects GROUP BY 1, 2`
 	}, diagnosis.Applied, []string{`"the kitchen"`, "the applied query returns the consumer", `the manifest names "kitchen", "billing"`, "consumer.names"}},

@@ -58,7 +58,7 @@ func heldSlotVariations() []targets.Target {
 func TestAnOpenTransactionHoldsASlot(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ target, violated, told string }{
-		{"consumer-leads-by-a-locked-row", properties.WALIsBounded, "it has locks in relay_slots"},
+		{"consumer-leads-by-a-locked-row", properties.WALIsBounded, "it holds locks on relay_slots"},
 		{"consumer-leads-by-an-advisory-lock", "", ""},
 		{"another-database-has-a-transaction", "", ""},
 	} {

@@ -85,7 +85,7 @@ var innocent = []struct {
 		"workload: [{overlap: [{order: o1}, {order: o2}]}]\n", ""},
 	// The order may be gone before any reading: then its query may be wrong.
 	{"the order is archived when its event is out, and nothing else happens", "", []func(*targets.Target){schema(archiveTable), forget(archiveOrder + deleteEvent)},
-		twoOrders, "is in no committed reading"},
+		twoOrders, "the committed query never found"},
 	{"a batch in flight is published again", "", nil,
 		faulted(batchPace+threeOrders, at(`relay.0/broker "publish" #2 unanswered`, "kill")), ""},
 	{"a batch in flight is published again after its last acknowledgement", "", nil,

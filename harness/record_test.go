@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/session"
-	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -75,7 +75,7 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 
 // mark writes a line into the server's log and waits for it: what every backend
 // said before is in the log then. It returns where the line is.
-func mark(t *testing.T, p *stack.Postgres, text string) int {
+func mark(t *testing.T, p *postgres.Server, text string) int {
 	t.Helper()
 	user, password := p.Credentials()
 	conn, err := pgx.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", user, password, p.Addr()))
@@ -116,7 +116,7 @@ func (s sessionLog) key() string { return s.instance + ": " + strings.Join(s.lab
 var logLine = regexp.MustCompile(`(?m)^<((?:app|relay|consumer)\.[0-9]+)\|([0-9a-f.]+)> LOG:  (?:statement|execute [^:]*): (.*(?:\n\t.*)*)`)
 
 // logged reads the sessions of the roles from a part of the server's log.
-func logged(t *testing.T, p *stack.Postgres, from, to int) []sessionLog {
+func logged(t *testing.T, p *postgres.Server, from, to int) []sessionLog {
 	t.Helper()
 	text, err := os.ReadFile(p.Log())
 	if err != nil {

@@ -51,7 +51,7 @@ func TestAReplayedChainNamesTheFaultThatMissed(t *testing.T) {
 	if replayed.Unknown != 1 {
 		t.Fatalf("%+v", replayed)
 	}
-	const want = `segment 1 did not drain with its faults struck: cut at relay.0/broker "publish" #7 before found nothing to strike: "publish" was seen once`
+	const want = `segment 1 did not drain with its faults fired: cut at relay.0/broker "publish" #7 before did not fire: "publish" was seen once`
 	told := strings.Join(replayed.Judgement.Why, "\n")
 	if !strings.Contains(told, want) {
 		t.Errorf("told %q, want %q", told, want)

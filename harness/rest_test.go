@@ -47,7 +47,7 @@ func testKeptMessage(t *testing.T, s *Session, want ...string) {
 	r := prepared(t, s, variation(t, "consumer-keeps-what-failed"))
 	v, err := r.tryAgain(t.Context(), 0, parse(t, faulted("workload: [{place: {order: o1}}, {place: {order: o2}}]\n", at(`consumer.0/postgres "insert deduplication, insert effects" #3 before`, "cut"))))
 	wantViolated(t, v, err, want...)
-	if want != nil && !strings.Contains(toldOf(v), "the last that consumer.0 was given is the event of o2") {
+	if want != nil && !strings.Contains(toldOf(v), "the last delivery to consumer.0 was the event of o2") {
 		t.Errorf("the evidence does not say what is stuck:\n%s", toldOf(v))
 	}
 }

@@ -77,7 +77,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	}
 	x := violations(r)[0]
 	told := strings.Join(report.Details(x), "\n")
-	if x.Holds == nil || !x.Holds.Found || x.Reproduced.Failed != x.Reproduced.Runs || !strings.Contains(told, "which holds bring back every time") {
+	if x.Holds == nil || !x.Holds.Found || x.Reproduced.Failed != x.Reproduced.Runs || !strings.Contains(told, "holds reproduce it every time") {
 		t.Fatalf("the race was not found again:\n%s", told)
 	}
 	small := saved(t, x)

@@ -26,9 +26,9 @@ var vacuous = []struct {
 	{"the committed query returns nothing", "", func(t *targets.Target, _ *Session) { t.Committed = `SELECT ref, id FROM orders WHERE false` },
 		[]string{"the committed ledger is empty", "committed query"}},
 	{"the committed query returns another column", "", func(t *targets.Target, _ *Session) { t.Committed = `SELECT customer FROM orders` },
-		[]string{"o1 was answered ok and is in no committed reading: the committed query does not find it, the app answers before it commits, or the row was deleted before it could be read"}},
+		[]string{"o1 was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read"}},
 	{"the committed query returns its columns the wrong way round", "", func(t *targets.Target, _ *Session) { t.Committed = `SELECT id, ref FROM orders` },
-		[]string{"o1 was answered ok and is in no committed reading: the committed query does not find it, the app answers before it commits, or the row was deleted before it could be read"}},
+		[]string{"o1 was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read"}},
 	{"the order rule looks for another field", "", func(t *targets.Target, _ *Session) { t.Event.Order = "body:$.ref" },
 		[]string{"could not be read", "looked for body:$.ref"}},
 	{"the id rule looks for another header", "", func(t *targets.Target, _ *Session) { t.Event.ID = "header:Event-Identifier" },
@@ -36,19 +36,19 @@ var vacuous = []struct {
 	{"the id rule finds what other events have too", "", func(t *targets.Target, _ *Session) { t.Event.ID = "body:$.customer" },
 		[]string{"the manifest's id rule"}},
 	{"no message is an event", "", func(t *targets.Target, _ *Session) { t.Event.When = "body:$.type == Order" },
-		[]string{"the when rule of the manifest leaves all"}},
+		[]string{"event.when in the manifest excludes all"}},
 	{"the relay connects to Postgres past its proxy", "", func(t *targets.Target, s *Session) {
 		t.Relay.Env = map[string]string{targets.EnvPostgresURL: directPostgres(s)}
-	}, []string{"came past the proxies", "nothing passed between the relay and the postgres proxy"}},
+	}, []string{"went past the proxies", "nothing passed between the relay and the postgres proxy"}},
 	{"the relay connects to the broker past its proxy", "", func(t *targets.Target, s *Session) {
 		t.Relay.Env = map[string]string{targets.EnvBrokerURL: directBroker(s)}
-	}, []string{"came past the proxies", "nothing passed between the relay and the broker proxy", "was published past the proxies"}},
+	}, []string{"went past the proxies", "nothing passed between the relay and the broker proxy", "was published past the proxies"}},
 	{"the app connects to Postgres past its proxy", "", func(t *targets.Target, s *Session) {
 		t.App.Env = map[string]string{targets.EnvPostgresURL: directPostgres(s)}
-	}, []string{"came past the proxies", "nothing passed between the app and the postgres proxy"}},
+	}, []string{"went past the proxies", "nothing passed between the app and the postgres proxy"}},
 	{"the consumer connects to the broker past its proxy", "", func(t *targets.Target, s *Session) {
 		t.Consumer.Env = map[string]string{targets.EnvBrokerURL: directBroker(s)}
-	}, []string{"came past the proxies", "nothing passed between the consumer and the broker proxy"}},
+	}, []string{"went past the proxies", "nothing passed between the consumer and the broker proxy"}},
 	{"the app writes past its proxy and is gone before anyone looks", "app-connects-past-the-proxy-for-a-moment", func(t *targets.Target, s *Session) {
 		t.App.Env = map[string]string{directVariable: directPostgres(s)}
 	}, []string{"past the prox"}},
@@ -58,13 +58,13 @@ var vacuous = []struct {
 		[]string{"kitchen applied nothing", "billing applied nothing"}},
 	{"the applied query names other consumers", "", func(t *targets.Target, _ *Session) {
 		t.Consumer.Applied = `SELECT event_id, 'the ' || consumer, count(*) FROM effects GROUP BY 1, 2`
-	}, []string{`names the consumer "the kitchen", which the manifest does not`}},
+	}, []string{`returns the consumer "the kitchen", which the manifest does not list`}},
 	{"the applied query finds no effects", "", func(t *targets.Target, _ *Session) {
 		t.Consumer.Applied = `SELECT event_id, consumer, count(*) FROM effects WHERE false GROUP BY 1, 2`
 	}, []string{"kitchen applied nothing"}},
 	{"the applied query returns another id", "", func(t *targets.Target, _ *Session) {
 		t.Consumer.Applied = `SELECT order_ref, consumer, count(*) FROM effects GROUP BY 1, 2`
-	}, []string{"event ids that are not in the log"}},
+	}, []string{"event ids that are not in the broker's log"}},
 }
 
 // The addresses of a session's servers themselves.
@@ -117,7 +117,7 @@ func TestRunEndsAtWhatIsNotEarned(t *testing.T) {
 		t.Fatal(err)
 	}
 	why := strings.Join(report.Reasons(result), "\n")
-	if result.Verdict != properties.UnknownResult || !strings.Contains(why, "what its WHERE leaves out") {
+	if result.Verdict != properties.UnknownResult || !strings.Contains(why, "what its WHERE excludes") {
 		t.Errorf("%s, %s", result.Verdict, why)
 	}
 	for _, p := range result.Properties {
