@@ -74,8 +74,8 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 	}
 }
 
-// What the random scenarios need not aim at: which cells of the sweep had no turn
-// for want of time, or were not reached, is another matter in every run.
+// Random scenarios avoid only the cells that every run visits. The cells that had no turn or were not reached
+// differ from run to run.
 func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 	c := newCoverage()
 	cut := faults.Fault{Do: faults.Cut}

@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Of three jobs two are at work, and only the third can be borrowed.
+// Two of three jobs are busy, so only the third can be borrowed.
 func TestOnlyIdleJobsAreBorrowed(t *testing.T) {
 	t.Parallel()
 	p := &Pool{Jobs: make([]Job, 3)}
@@ -60,7 +60,7 @@ func (j meeting) Execute(context.Context, scenario.Scenario, *properties.Baselin
 	return trial.Outcome{}, nil
 }
 
-// One after another, the replays would never end.
+// The replays wait for each other, so they end only if they run at the same time.
 func TestIdleJobsReplayAViolationAtOnce(t *testing.T) {
 	t.Parallel()
 	var all sync.WaitGroup

@@ -13,7 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan"
 )
 
-// chainable are cells of one run that their ranks tell apart.
+// chainable returns cells of one run. Each has a different rank.
 func chainable(n int) []plan.Cell {
 	cells := make([]plan.Cell, n)
 	for i := range cells {
@@ -22,7 +22,7 @@ func chainable(n int) []plan.Cell {
 	return cells
 }
 
-// However chains are split and broken off, a cell is visited by one work item.
+// Each cell is visited by exactly one work item, however the chains are split or end early.
 func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := chainable(rapid.IntRange(1, 40).Draw(t, "cells"))

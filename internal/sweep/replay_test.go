@@ -10,9 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A replay tells of every execution: how many came to which verdict, the worst
-// judgement, and why those that are unknown are, each cause once.
-func TestAReplayTellsWhyOthersAreUnknown(t *testing.T) {
+// A replay reports the number of executions with each verdict, the worst judgement, and each reason for unknown
+// once.
+func TestAReplayReportsWhyExecutionsAreUnknown(t *testing.T) {
 	history := func(n int) []properties.Event { return []properties.Event{{Seq: n}} }
 	unknown := func(why string, rest ...string) properties.Judgement {
 		return properties.Judgement{Verdict: properties.UnknownResult, Why: rest, Results: []properties.Result{
@@ -49,7 +49,7 @@ func TestAReplayTellsWhyOthersAreUnknown(t *testing.T) {
 	}
 }
 
-// A violation of what a target does not claim is no failure, and comes back all the same.
+// A violation of a property that the target does not claim is no failure, but it is counted.
 func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
 	broken := func(v properties.Verdict) properties.Judgement {
 		return properties.Judgement{Verdict: v, Results: []properties.Result{{Property: "another", Verdict: properties.Fail, Violations: make([]properties.Violation, 1)}}}
@@ -63,7 +63,7 @@ func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
 	}
 }
 
-// Who fails without any fault has nothing to be compared with, and is not let off for that.
+// A target that fails without any fault has no baseline. The replay must still report the failure.
 func TestAReplayThatFailsWithoutItsFaults(t *testing.T) {
 	baseline := func(v properties.Verdict) triage.Trial {
 		return triage.Trial{Judgement: properties.Judgement{Verdict: v}, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}}

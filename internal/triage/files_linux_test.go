@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// A better trial takes the place of a worse one with all of its files, or not at
-// all.
+// A better trial replaces either all files of a finding, or none.
 func TestAFailureIsReplacedWhole(t *testing.T) {
 	tr, v := newTestTriager(t), lost(t, `app.0/postgres "commit" #1 unanswered`)
 	if err := tr.Add(t.Context(), v, "stepwise"); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-func TestAPathIsToldInTheShorterWay(t *testing.T) {
+func TestAPathIsShownInItsShorterForm(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for path, want := range map[string]string{
 		filepath.Join(string(filepath.Separator), "x.yaml"): filepath.Join(string(filepath.Separator), "x.yaml"),

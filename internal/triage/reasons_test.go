@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestReasonsTellEachCauseOnceAndCountTheRest(t *testing.T) {
+func TestReasonsAreListedOnceAndCounted(t *testing.T) {
 	var r Reasons
 	if told := (*Reasons)(nil).Lines(); told != nil {
 		t.Errorf("nothing was given, and it tells %q", told)

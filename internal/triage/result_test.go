@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// What comes back most surely is told first, whatever the number of its file.
-func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
+// The most reliable violation is listed first, whatever the number of its file.
+func TestTheBestReproducedViolationIsListedFirst(t *testing.T) {
 	f := NewFindings()
 	f.propertyNames, f.claimed["p"], f.verdicts["p"] = []string{"p"}, true, properties.Fail
 	for _, x := range []struct {
@@ -28,7 +28,7 @@ func TestTheBestReproducedViolationIsToldFirst(t *testing.T) {
 	}
 }
 
-// ending is a job whose run ends after one replay.
+// ending is an executor whose run ends after one replay.
 type ending struct {
 	alwaysLoses
 	end func()
@@ -39,7 +39,7 @@ func (j ending) Parallel(ctx context.Context, _ int, do func(context.Context, Ex
 	return do(ctx, j)
 }
 
-// One lucky replay does not put a race before the violation that was looked into.
+// One lucky replay does not put a race ahead of a violation that had all its replays.
 func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
 	for ends, first := range map[bool]string{true: "looked into", false: "lost"} {
 		tr := newTestTriager(t)

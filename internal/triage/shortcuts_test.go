@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func TestLeapsKeepOneStep(t *testing.T) {
+func TestShortcutsKeepOneStep(t *testing.T) {
 	of := parse(t, faulted(threeOrders, at(`relay.0/broker "publish" #3 unanswered`, "kill")))
 	want := []string{"o3", "o1"}
 	var got []string
@@ -33,9 +33,9 @@ func TestLeapsKeepOneStep(t *testing.T) {
 	}
 }
 
-// Where one order and one of the faults are enough, leaving out an order alone can make the
-// faults that are left strike otherwise, and so can leaving out a fault.
-func TestLeapsTryEachFaultAlone(t *testing.T) {
+// One order and one of the faults may be enough. Removing only an order, or only a fault, can make the remaining
+// faults hit other exchanges.
+func TestShortcutsTryEachFaultAlone(t *testing.T) {
 	kill, cut := at(`app.0/postgres "begin" #2 unanswered`, "kill"), at(`app.0/postgres "insert orders" #1 after`, "cut")
 	hold := `{at: 'relay.0/postgres "commit" #2 before', do: hold, until: 'relay.1/postgres "commit" #2 after'}`
 	var got []string
@@ -69,9 +69,9 @@ func TestAChainIsShrunkToItsLastSegments(t *testing.T) {
 	}
 }
 
-// Two faults of a random scenario that found nothing to strike are left out together: without
-// one of them the other would still be there, and a smaller scenario has to strike with all it has.
-func TestFaultsThatStruckNothingAreLeftOutTogether(t *testing.T) {
+// Two faults that did not fire are removed together. A smaller scenario counts only if all its faults fire, so
+// removing one of them would not help.
+func TestUnfiredFaultsAreRemovedTogether(t *testing.T) {
 	kill, cut := at(`app.0/postgres "begin" #4 unanswered`, "kill"), at(`consumer.0/postgres "commit" #1 after`, "cut")
 	v := Trial{Scenario: parse(t, faulted(twoOrders, kill, cut, kill))}
 	fired := func(i int) properties.Event {

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// What a run shrinks, and how far. A cell keeps its holds.
+// The table shows which scenarios are shrunk, and with how many calls. A cell keeps its holds.
 func TestWhatIsWorthShrinking(t *testing.T) {
 	tr := newTestTriager(t)
 	kill := at(`relay.0/broker "publish" #1 unanswered`, "kill")
@@ -44,9 +44,8 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 	}
 }
 
-// What keeps a schedule is taken away on proof alone: the schedule comes now and
-// then without it, and luck would take that for smaller.
-func TestAHoldLessTakesProof(t *testing.T) {
+// A pin is removed only after a full proof, because the race sometimes happens without it.
+func TestRemovingAPinNeedsAProof(t *testing.T) {
 	tr := newTestTriager(t)
 	kill := at(`consumer.0/postgres "insert effects" #1 unanswered`, "kill")
 	dropping := `{at: 'consumer.0/postgres "insert effects" #1 unanswered', do: kill, drop: ['consumer.0/postgres "insert effects" #2 before']}`
@@ -105,9 +104,8 @@ func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
 	}
 }
 
-// Two random scenarios that shrink to the same are one violation, of which one
-// file is left.
-func TestTheSameAgainIsCounted(t *testing.T) {
+// Two random scenarios that shrink to the same scenario are one violation with one file.
+func TestDuplicateFindingsAreMerged(t *testing.T) {
 	dir := t.TempDir()
 	small := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill")))
 	tr := newTestTriager(t)

@@ -6,9 +6,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// One bug shows at dozens of points. The sixth violation that faults on the same role bring about is told
-// with its fault, once for each kind of point, and is not replayed.
-func TestWhatFiveViolationsShowIsNotLookedIntoAgain(t *testing.T) {
+// One bug shows at dozens of points. The sixth violation from faults on the same role is listed once for each kind
+// of point, and is not replayed.
+func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 	tr := newTestTriager(t)
 	f := tr.Findings
 	const property = "no-lost-event"
@@ -45,8 +45,7 @@ func TestWhatFiveViolationsShowIsNotLookedIntoAgain(t *testing.T) {
 	}
 }
 
-// What a target breaks without any fault, and does not claim, is shown once, and not
-// again for each fault of the sweep.
+// A violation that needs no fault is reported once, and not again for each fault of the sweep.
 func TestAViolationThatTakesNoFaultIsShownOnce(t *testing.T) {
 	tr, v := newTestTriager(t), lost(t, `app.0/postgres "commit" #1 after`)
 	shown := &report.Violation{Cells: 1, Reproduced: report.Reproduced{Failed: 1, Runs: 1}}
