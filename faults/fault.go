@@ -167,8 +167,8 @@ func (f Fault) Validate() error {
 	case f.For == 0 && traits.For == Required:
 		bad("%s needs for: a time that is longer than a lease, such as 5s (on one line: \", for 5s\")", f.Do)
 	case f.For == 0:
-	case traits.For == Refused:
-		bad("for belongs to %s, not to %s", kindNames("and", func(t Traits) bool { return t.For != Refused }), f.Do)
+	case traits.For == Forbidden:
+		bad("for belongs to %s, not to %s", kindNames("and", func(t Traits) bool { return t.For != Forbidden }), f.Do)
 	case f.For < 0 || f.For > ForMost:
 		bad("for: %v is not between 0s and %v", f.For, ForMost)
 	}

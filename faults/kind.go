@@ -76,7 +76,7 @@ type Parameter uint8
 
 // The uses of a parameter.
 const (
-	Refused Parameter = iota
+	Forbidden Parameter = iota
 	Optional
 	Required
 )

@@ -46,6 +46,5 @@ func parseFault(f *history.Fault) faults.Fault {
 
 // endsProcess reports whether the instance has to be restarted after the fault.
 func endsProcess(f *history.Fault) bool {
-	kind := faults.Kind(f.Do)
-	return kind.Traits().Ends == faults.AtRestart || kind == faults.Stop
+	return faults.Kind(f.Do).Traits().EndsProcess
 }
