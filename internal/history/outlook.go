@@ -15,7 +15,7 @@ type Outlook struct {
 	Stalls []Stall
 	At     time.Duration
 	// Publisher is the role that publishes the events, and Promise is its delivery deadline.
-	Publisher string
+	Publisher faults.Role
 	Promise   Promise
 	// Waited is how long everything has been healthy. Polls counts the idle polls in that time.
 	Waited time.Duration
@@ -43,7 +43,7 @@ func (o Outlook) Shortfall() Shortfall {
 		return ShortSinceHealthy
 	case o.Arrived()/10 < p.Time:
 		return ShortSinceStart
-	case timeSinceReconnect(o.Events, o.Stalls, faults.Role(o.Publisher), o.At)/10 < p.Time:
+	case timeSinceReconnect(o.Events, o.Stalls, o.Publisher, o.At)/10 < p.Time:
 		return ShortSinceReconnect
 	}
 	return NoShortfall
@@ -51,16 +51,16 @@ func (o Outlook) Shortfall() Shortfall {
 
 // Arrived returns how long all publishers have been at work since they were started.
 func (o Outlook) Arrived() time.Duration {
-	return TimeAtWork(o.Events, o.Stalls, faults.Role(o.Publisher), o.At)
+	return TimeAtWork(o.Events, o.Stalls, o.Publisher, o.At)
 }
 
 func (o Outlook) stoppedPolling() bool {
-	return o.Waited >= SilentLeast && stoppedPolling(o.Events, o.Stalls, faults.Role(o.Publisher), o.Promise, o.At)
+	return o.Waited >= SilentLeast && stoppedPolling(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
 }
 
 func (o Outlook) polledEnough() bool {
 	since := func(from time.Duration) bool {
-		return polledEnough(o.Events, faults.Role(o.Publisher), o.Promise, from, o.At)
+		return polledEnough(o.Events, o.Publisher, o.Promise, from, o.At)
 	}
 	return since(o.At-o.Waited) && (o.Margin == 0 || since(o.At-o.Waited+o.Margin))
 }

@@ -191,7 +191,7 @@ func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis
 // of this round, so the outlook has a margin for the longest time that a round can take.
 func (w *Wait) outlook(out properties.Drain) history.Outlook {
 	return history.Outlook{
-		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: string(w.Publisher),
+		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
 		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.StallLeast,
 	}
 }

@@ -107,7 +107,7 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	}
 	outlook := history.Outlook{
 		Events: h.Events[:h.Drain.Seq-1], Stalls: h.Stalls, At: h.Drain.At,
-		Publisher: string(h.Publisher()), Promise: deadline, Waited: f.Health.Waited(), Polls: h.Drain.Drain.Polls,
+		Publisher: h.Publisher(), Promise: deadline, Waited: f.Health.Waited(), Polls: h.Drain.Drain.Polls,
 	}
 	switch h.Drain.Drain.Basis {
 	case history.BasisPendingZero:
