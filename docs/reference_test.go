@@ -18,7 +18,7 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("# Rules, faults and causes\n\n`go test ./docs -update` writes this page from the code.\n\n## Rules\n\n")
 	item := func(name, text string) {
-		b.WriteString(strings.Join(report.Fold("", "- **"+name+"**: "+text), "\n") + "\n")
+		b.WriteString(strings.Join(report.Wrap("", "- **"+name+"**: "+text), "\n") + "\n")
 	}
 	for _, r := range properties.All() {
 		if !r.Always {

@@ -38,12 +38,12 @@ type floor struct {
 // returns.
 func (f floor) play(ctx context.Context, worker int, s scenario.Scenario) (err error) {
 	st := f.run.session.servers.Stacks[worker]
-	db, err := st.Postgres.Database(ctx)
+	db, err := st.Postgres.NewDatabase(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Drop(context.WithoutCancel(ctx))) }()
-	stream, err := st.Broker.Stream(ctx, broker.Layout{Topics: f.run.Target.Broker.Topics})
+	stream, err := st.Broker.NewStream(ctx, broker.Layout{Topics: f.run.Target.Broker.Topics})
 	if err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 		if err != nil {
 			return err
 		}
-		argv, env := p.run.session.servers.RoleCommand(roles.Target(p.run.Target.Name, in.Role))
+		argv, env := p.run.session.servers.RoleCommand(roles.TargetRole(p.run.Target.Name, in.Role))
 		ours := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 		process, err := proc.Start(ctx, proc.Spec{
 			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers.Guard,

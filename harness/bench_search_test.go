@@ -43,7 +43,7 @@ func BenchmarkSearch(b *testing.B) {
 		}
 		b.Run(m.Name, func(b *testing.B) {
 			h := newHunt(b, s, m)
-			row := searchRow{name: m.Name, code: m.Code, calm: h.calm}
+			row := searchRow{name: m.Name, code: m.NeutralName, calm: h.calm}
 			if h.calm == "" {
 				h.all(b, &row)
 			}
@@ -145,7 +145,7 @@ func (h *hunt) all(b *testing.B, row *searchRow) {
 			defer h.mu.Unlock()
 			row.spent = append(row.spent, s)
 			row.budget = h.budget
-			fmt.Fprintf(os.Stderr, "%s: %d of %d searches done; %s\n", h.mutant.Code, len(row.spent), len(sweeps)+len(others), s)
+			fmt.Fprintf(os.Stderr, "%s: %d of %d searches done; %s\n", h.mutant.NeutralName, len(row.spent), len(sweeps)+len(others), s)
 			return nil
 		})
 	}
@@ -164,11 +164,11 @@ func (h *hunt) search(ctx context.Context, worker int, s *spent) error {
 	case bySweep:
 		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell {
 			list = slices.Clone(list)
-			plan.Likeliest(list)
+			plan.SortByRank(list)
 			return list
 		})
 	case byShuffle:
-		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell { return plan.Shuffled(list, s.seed) })
+		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell { return plan.Shuffle(list, s.seed) })
 	case byMoment:
 		return h.draw(ctx, worker, s, h.space.RandomMoment)
 	default:

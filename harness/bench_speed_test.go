@@ -144,7 +144,7 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *sweep.SecondFaul
 // scenario is what an errand's trial executes.
 func (e errand) scenario() scenario.Scenario {
 	if len(e) > 1 {
-		return plan.Chain(e).Scenario
+		return plan.NewChain(e).Scenario
 	}
 	return e[0].Scenario
 }

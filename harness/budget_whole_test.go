@@ -29,7 +29,7 @@ func TestASpentBudgetIsUnknown(t *testing.T) {
 	if want := []report.LeftOut{{Reason: report.ReasonBudget, Cells: planned}}; !slices.Equal(r.NotTried, want) {
 		t.Errorf("not tried: %v, want %v", r.NotTried, want)
 	}
-	if why := strings.Join(report.Reasons(r), "\n"); !strings.Contains(why, "spent before the first cell") || !strings.Contains(why, report.ReasonBudget) {
+	if why := strings.Join(report.UnknownReasons(r), "\n"); !strings.Contains(why, "spent before the first cell") || !strings.Contains(why, report.ReasonBudget) {
 		t.Errorf("nothing says so: %s", why)
 	}
 	if r.Explored == nil || r.Explored.Trials != 1 {

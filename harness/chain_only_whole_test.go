@@ -59,10 +59,10 @@ func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
 			if err := r.Recorder.RecordFirst(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
-			cells, _ := plan.Cells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
+			cells, _ := plan.ExchangeCells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
 			alone := slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment != nil })
 			chained := slices.DeleteFunc(cells, func(c plan.Cell) bool { return c.Segment == nil })
-			if len(chained) == 0 || convicts(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.Chain(chained).Scenario}}) {
+			if len(chained) == 0 || convicts(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.NewChain(chained).Scenario}}) {
 				t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
 			}
 			if !convicts(t, r, alone) {

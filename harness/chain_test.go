@@ -22,7 +22,7 @@ func chainOf(t *testing.T, r *run, points string) []plan.Cell {
 	if !r.Recorder.AllPassed {
 		t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
 	}
-	cells, _ := plan.Cells(r.Recorder.Recordings[0], plan.Options{Points: points})
+	cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{Points: points})
 	var chain []plan.Cell
 	for _, c := range cells {
 		if c.Segment != nil {
@@ -79,7 +79,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	s := borrow(t)
 	r := prepared(t, s, find(t, "mark-before-publish").Target)
 	cells := chainOf(t, r, `relay.0/postgres "commit"`)
-	links := plan.Chain(cells)
+	links := plan.NewChain(cells)
 	r.Baselines.DeriveForChain(links, cells[0])
 	v, err := r.try(t.Context(), 0, links.Scenario)
 	if err != nil {

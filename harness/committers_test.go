@@ -56,7 +56,7 @@ func TestEveryWayToCommitIsHeldAndStruck(t *testing.T) {
 			if !slices.Equal(ids, []string{"o1", "o2", "o3"}) || !slices.Equal(commits, []string{"o1", "o3", "o2"}) {
 				t.Errorf("the ids are in the order %v, the commits in %v", ids, commits)
 			}
-			cells, _ := plan.Cells(plan.Recording{Run: plan.Run{Name: plan.RunOverlap, Scenario: v.Scenario}, History: v.History}, plan.Options{})
+			cells, _ := plan.ExchangeCells(plan.Recording{Run: plan.Run{Name: plan.RunOverlap, Scenario: v.Scenario}, History: v.History}, plan.Options{})
 			for _, kind := range []faults.Kind{faults.Kill, faults.Cut, faults.Hold} {
 				if !slices.ContainsFunc(cells, func(cell plan.Cell) bool {
 					return cell.Fault.Do == kind && strings.Contains(cell.Fault.String(), "app.0/postgres "+c.point)

@@ -16,9 +16,9 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 	const audit = "INSERT INTO audit VALUES ('$order');"
 	s := borrow(t)
 	for want, messages := range map[diagnosis.Atomicity][]string{
-		diagnosis.One:     {audit, `INSERT INTO asked VALUES ('$order')`},
-		diagnosis.Two:     {audit + insertOrder, insertEvent},
-		diagnosis.NotTold: {"BEGIN", insertOrder, "PREPARE TRANSACTION 'a'", "BEGIN", insertEvent, "PREPARE TRANSACTION 'b'", "COMMIT PREPARED 'a'", "COMMIT PREPARED 'b'"},
+		diagnosis.OneTransaction:   {audit, `INSERT INTO asked VALUES ('$order')`},
+		diagnosis.TwoTransactions:  {audit + insertOrder, insertEvent},
+		diagnosis.AtomicityUnknown: {"BEGIN", insertOrder, "PREPARE TRANSACTION 'a'", "BEGIN", insertEvent, "PREPARE TRANSACTION 'b'", "COMMIT PREPARED 'a'", "COMMIT PREPARED 'b'"},
 	} {
 		target := scripted(t, messages...)
 		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")
@@ -28,7 +28,7 @@ func TestExaminationCountsTheTransactions(t *testing.T) {
 			t.Fatalf("%v\n%s", err, stepsText(dry.Steps))
 		}
 		got := dry.Transaction
-		if got.State != want || want == diagnosis.Two && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
+		if got.State != want || want == diagnosis.TwoTransactions && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
 			t.Errorf("%+v, want %s", got, want)
 		}
 	}

@@ -21,7 +21,7 @@ func cursorBelowHorizon(ctx context.Context) error {
 	}
 	last := int64(-1)
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+		ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 		defer cancel()
 		if last < 0 {
 			if err := conn.QueryRow(ctx, `SELECT coalesce(max(id), 0) FROM outbox WHERE published_at IS NOT NULL`).Scan(&last); err != nil {

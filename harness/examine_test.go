@@ -186,7 +186,7 @@ func agrees(t *testing.T, s *Session, target targets.Target, wrong diagnosis.Ste
 		return
 	}
 	if err != nil || result.Verdict != properties.UnknownResult || result.Wrong == nil {
-		t.Fatalf("the run's verdict is %s, and %v:\n%s", result.Verdict, err, strings.Join(report.Reasons(result), "\n"))
+		t.Fatalf("the run's verdict is %s, and %v:\n%s", result.Verdict, err, strings.Join(report.UnknownReasons(result), "\n"))
 	}
 	said := []string{result.Wrong.Step, plain(result.Wrong.What), plain(result.Wrong.Mend)}
 	if want := []string{wrong.Name, plain(wrong.What), plain(wrong.Mend)}; !slices.Equal(said, want) {
@@ -246,7 +246,7 @@ func order(t *testing.T, steps []diagnosis.Step, target targets.Target) {
 		}
 		wrong = wrong || s.State == diagnosis.Wrong
 	}
-	if want := diagnosis.Names(target.Manifest); !slices.Equal(names, want) {
+	if want := diagnosis.StepNames(target.Manifest); !slices.Equal(names, want) {
 		t.Errorf("the steps are %v, want %v", names, want)
 	}
 }

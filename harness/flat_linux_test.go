@@ -138,7 +138,7 @@ func (l *looker) sample() ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		connections, err := l.session.servers.Stacks[i].Broker.Strangers(l.t.Context(), nil)
+		connections, err := l.session.servers.Stacks[i].Broker.UnproxiedConnections(l.t.Context(), nil)
 		if err != nil {
 			return nil, err
 		}

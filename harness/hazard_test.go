@@ -21,8 +21,8 @@ func confirmByTimer(ctx context.Context) error {
 		if err != nil {
 			return false, err
 		}
-		if !slot.There {
-			return true, slot.Make(ctx, conn)
+		if !slot.Exists {
+			return true, slot.Recreate(ctx, conn)
 		}
 		s, err := capture.Open(ctx, slot.Name)
 		if err != nil {

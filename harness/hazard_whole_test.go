@@ -24,7 +24,7 @@ func TestAHazardIsStruckNext(t *testing.T) {
 		t.Fatalf("%v\n%s", err, toldOf(v))
 	}
 	hazard, found := triage.ViolationOf(v.Judgement, properties.PositionNeverPassesDelivery, "")
-	cells := plan.Hazard(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, hazard.EventID)
+	cells := plan.HazardCells(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, hazard.EventID)
 	if !found || len(cells) != 2 {
 		t.Fatalf("the cells are %v\n%s", cells, toldOf(v))
 	}

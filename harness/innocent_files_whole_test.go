@@ -42,7 +42,7 @@ func TestTheInnocentExamplesPass(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got.Passed != got.Runs || got.Judgement.Verdict != properties.Pass {
-				t.Errorf("%d of %d passed:\n%s", got.Passed, got.Runs, strings.Join(report.Judgement(got.Judgement, got.History, false), "\n"))
+				t.Errorf("%d of %d passed:\n%s", got.Passed, got.Runs, strings.Join(report.JudgementLines(got.Judgement, got.History, false), "\n"))
 			}
 		})
 	}

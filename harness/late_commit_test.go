@@ -25,7 +25,7 @@ func markRange(ctx context.Context) error {
 		return err
 	}
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+		ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 		defer cancel()
 		read, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id LIMIT 100`)
 		if err != nil {
@@ -79,7 +79,7 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 			tried := 0
 			worst := properties.Pass
 			for _, rec := range r.Recorder.Recordings {
-				cells, _ := plan.Cells(rec, plan.Options{Faults: []faults.Kind{faults.Hold}})
+				cells, _ := plan.ExchangeCells(rec, plan.Options{Faults: []faults.Kind{faults.Hold}})
 				for _, cell := range cells {
 					v, err := r.Worker(0).ExecuteCell(t.Context(), cell)
 					if err != nil {

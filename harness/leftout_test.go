@@ -35,7 +35,7 @@ var hidden = []hiding{
 	{plan.ReasonEquivalent, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Kill && c.Fault.At.Label == "commit" && c.Fault.At.Moment == faults.After
 	}},
-	{plan.ReasonNext, func(t *testing.T) targets.Target { return find(t, "send-inside-transaction").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
+	{plan.ReasonNextRequest, func(t *testing.T) targets.Target { return find(t, "send-inside-transaction").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Cut && c.Fault.At.Label != "commit" && c.Fault.At.Moment == faults.After
 	}},
 	{plan.ReasonTransient, func(t *testing.T) targets.Target {
@@ -45,7 +45,7 @@ var hidden = []hiding{
 	}, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Run == plan.RunStepwise && c.Fault.At.Label == "begin" && c.Fault.At.Moment != faults.After
 	}},
-	{plan.ReasonBeside, func(t *testing.T) targets.Target {
+	{plan.ReasonSecondConnection, func(t *testing.T) targets.Target {
 		target := variation(t, "app-commits-on-two-connections")
 		// The event's commit takes longer: it is under way when the order's is
 		// through.
@@ -63,7 +63,7 @@ var hidden = []hiding{
 	{plan.ReasonBeforeOverlap, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 1, `app.0/postgres "commit" #1`, func(c plan.Cell) bool {
 		return c.Run == plan.RunOverlap
 	}},
-	{plan.ReasonSame, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c plan.Cell) bool {
+	{plan.ReasonSameState, func(t *testing.T) targets.Target { return find(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c plan.Cell) bool {
 		return c.Run == plan.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
 	}},
 }
@@ -78,15 +78,15 @@ func withRelays(target targets.Target, n int) targets.Target {
 func (r *run) cells(points string) (visited, left []plan.Cell) {
 	seen := map[string]bool{}
 	for _, rec := range r.Recorder.Recordings {
-		some, _ := plan.Cells(rec, plan.Options{Points: points, Chained: true})
+		some, _ := plan.ExchangeCells(rec, plan.Options{Points: points, Chained: true})
 		for _, c := range some {
 			seen[c.String()] = true
 		}
 		visited = append(visited, some...)
-		all, _ := plan.Cells(rec, plan.Options{Points: points, Everything: true})
+		all, _ := plan.ExchangeCells(rec, plan.Options{Points: points, IncludeOmitted: true})
 		left = append(left, slices.DeleteFunc(all, func(c plan.Cell) bool { return seen[c.String()] })...)
 	}
-	plan.Likeliest(visited)
+	plan.SortByRank(visited)
 	return visited, left
 }
 

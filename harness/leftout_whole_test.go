@@ -13,7 +13,7 @@ func TestWhatIsLeftOutHidesNothing(t *testing.T) {
 	t.Parallel()
 	for _, reason := range plan.Reasons() {
 		switch reason {
-		case plan.ReasonConvicted:
+		case plan.ReasonAlreadyFailed:
 			continue // the verdict is fail already
 		case plan.ReasonRecovery, plan.ReasonSchedule:
 			continue // no rule: these cells were tried, and found nothing to strike

@@ -61,7 +61,7 @@ func played() []targets.Target {
 	list := append(builtin.Roles(), ofOneRole(targets.Target{Go: polling.Roles()})...)
 	for _, t := range list {
 		for name := range t.Go {
-			if roles.Target(t.Name, name) == role {
+			if roles.TargetRole(t.Name, name) == role {
 				return list
 			}
 		}

@@ -87,7 +87,7 @@ func mark(t *testing.T, p *postgres.Server, text string) int {
 		t.Fatal(err)
 	}
 	for {
-		log, err := os.ReadFile(p.Log())
+		log, err := os.ReadFile(p.LogPath())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ var logLine = regexp.MustCompile(`(?m)^<((?:app|relay|consumer)\.[0-9]+)\|([0-9a
 // logged reads the sessions of the roles from a part of the server's log.
 func logged(t *testing.T, p *postgres.Server, from, to int) []sessionLog {
 	t.Helper()
-	text, err := os.ReadFile(p.Log())
+	text, err := os.ReadFile(p.LogPath())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,7 +61,7 @@ func (s *Session) replayFile(ctx context.Context, target targets.Target, path st
 	if replayed.Judgement.Verdict == properties.UnknownResult {
 		failure[0] = path + " shows nothing: if the outbox has changed and the points of the file no longer exist, give it other points or delete it"
 	}
-	return append(failure, report.Judgement(replayed.Judgement, replayed.History, false)...), nil
+	return append(failure, report.JudgementLines(replayed.Judgement, replayed.History, false)...), nil
 }
 
 // isForTarget reports whether a scenario names the target, or names no target at all.

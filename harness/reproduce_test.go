@@ -87,7 +87,7 @@ func causedBy(t *testing.T, v report.Violation, mutant string) {
 func conviction(t *testing.T, result Result, property string) report.Violation {
 	t.Helper()
 	if result.Verdict != properties.Fail {
-		t.Fatalf("the verdict is %s, want fail: %v", result.Verdict, report.Reasons(result))
+		t.Fatalf("the verdict is %s, want fail: %v", result.Verdict, report.UnknownReasons(result))
 	}
 	for _, p := range result.Properties {
 		for _, v := range p.Violations {

@@ -57,7 +57,7 @@ func stopGracefully(marks bool) targets.RoleFunc {
 		running, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer stop()
 		return parts.Loop(running, func(_ context.Context, conn *pgx.Conn) (bool, error) {
-			ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+			ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 			defer cancel()
 			batch, err := rowsOf(ctx, conn, selectUnpublished)
 			for _, row := range batch {
@@ -161,7 +161,7 @@ func ackWhatIsApplied(apply func(ctx context.Context, conn *pgx.Conn, name, even
 				if err != nil || msg == nil {
 					return true, err
 				}
-				ctx, cancel := context.WithTimeout(ctx, 5*parts.Patience)
+				ctx, cancel := context.WithTimeout(ctx, 5*parts.BatchTimeout)
 				defer cancel()
 				if err := apply(ctx, conn, name, msg.EventID()); err != nil {
 					return false, err

@@ -25,7 +25,7 @@ func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Verdict != properties.Pass {
-			t.Fatalf("shard %s: %s: %v", shard, report.Headline(r), report.Reasons(r))
+			t.Fatalf("shard %s: %s: %v", shard, report.Headline(r), report.UnknownReasons(r))
 		}
 		return r
 	}
@@ -51,7 +51,7 @@ func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if joined.Verdict != properties.Pass || joined.Points != whole.Points || joined.PlanDigest != whole.PlanDigest {
-		t.Errorf("joined %s, %+v, %v; whole %+v", joined.Verdict, joined.Points, report.Reasons(joined), whole.Points)
+		t.Errorf("joined %s, %+v, %v; whole %+v", joined.Verdict, joined.Points, report.UnknownReasons(joined), whole.Points)
 	}
 	if got, want := statuses(joined), statuses(whole); !reflect.DeepEqual(got, want) {
 		t.Errorf("joined:\n%v\nwhole:\n%v", got, want)

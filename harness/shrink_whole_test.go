@@ -76,7 +76,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := violations(r)[0]
-	told := strings.Join(report.Details(x), "\n")
+	told := strings.Join(report.ViolationDetails(x), "\n")
 	if x.Holds == nil || !x.Holds.Found || x.Reproduced.Failed != x.Reproduced.Runs || !strings.Contains(told, "holds reproduce it every time") {
 		t.Fatalf("the race was not found again:\n%s", told)
 	}

@@ -35,7 +35,7 @@ func TestWhatEndsTheRunIsShrunkAndTheOtherSaysThatItIsNot(t *testing.T) {
 	}
 	for _, p := range r.Result().Properties {
 		for _, x := range p.Violations {
-			told := strings.Join(strings.Fields(strings.Join(report.Details(x), " ")), " ")
+			told := strings.Join(strings.Fields(strings.Join(report.ViolationDetails(x), " ")), " ")
 			says := strings.Contains(told, report.ReasonStopped+"; run it again without --stop-at-first to shrink it")
 			if p.Name == "another" && (x.Unshrunk != report.ReasonStopped || !says) || p.Name != "another" && (x.Unshrunk != "" || says || x.Shrunk == nil) {
 				t.Errorf("%s: %q, shrunk %+v:\n%s", p.Name, x.Unshrunk, x.Shrunk, told)

@@ -71,10 +71,10 @@ func Test(t testing.TB, target targets.Target, o Options) {
 			continue
 		}
 		for _, v := range p.Violations {
-			t.Errorf("%s: %s\n%s", p.Name, v.Summary, strings.Join(report.Details(v), "\n"))
+			t.Errorf("%s: %s\n%s", p.Name, v.Summary, strings.Join(report.ViolationDetails(v), "\n"))
 		}
 	}
 	if result.Verdict == properties.UnknownResult {
-		t.Errorf("unknown: %s", strings.Join(report.Reasons(result), "\n"))
+		t.Errorf("unknown: %s", strings.Join(report.UnknownReasons(result), "\n"))
 	}
 }

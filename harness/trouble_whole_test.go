@@ -48,7 +48,7 @@ func TestTroubleInATrialIsTheTrialsOwn(t *testing.T) {
 				t.Fatalf("the run ended: %v", err)
 			}
 			if result.Verdict != c.verdict || j.hits != c.hits {
-				t.Errorf("%s after %d trials with trouble, want %s after %d: %v", result.Verdict, j.hits, c.verdict, c.hits, report.Reasons(result))
+				t.Errorf("%s after %d trials with trouble, want %s after %d: %v", result.Verdict, j.hits, c.verdict, c.hits, report.UnknownReasons(result))
 			}
 			if want := map[bool]int{false: 1}[c.verdict == properties.Pass]; undecided != want {
 				t.Errorf("the progress tells of %d trials without a verdict, want %d", undecided, want)
@@ -107,7 +107,7 @@ func TestTroubleHidesNoViolation(t *testing.T) {
 		t.Errorf("it ended with %v", err)
 	}
 	if result.Verdict != properties.Fail {
-		t.Fatalf("the verdict is %s: %v", result.Verdict, report.Reasons(result))
+		t.Fatalf("the verdict is %s: %v", result.Verdict, report.UnknownReasons(result))
 	}
 	for _, p := range result.Properties {
 		for _, v := range p.Violations {

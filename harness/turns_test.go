@@ -47,7 +47,7 @@ func takeTurn(t *testing.T) {
 	t.Parallel()
 	turns.Lock()
 	defer turns.Unlock()
-	for turns.running >= runtime.GOMAXPROCS(0) && !turns.gauge.Take() {
+	for turns.running >= runtime.GOMAXPROCS(0) && !turns.gauge.TryReserve() {
 		turns.Unlock()
 		time.Sleep(200 * time.Millisecond)
 		turns.Lock()

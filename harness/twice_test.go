@@ -68,7 +68,7 @@ func TestTwoDeliveriesAtOnce(t *testing.T) {
 				if err != nil || v.Judgement.Verdict != properties.Pass {
 					t.Fatalf("one after another: %s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
 				}
-				cells = plan.Twice(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: v.Scenario}, History: v.History}, false)
+				cells = plan.DuplicateRaceCells(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: v.Scenario}, History: v.History}, false)
 			}
 			if len(cells) != 1 {
 				t.Fatalf("%d cells, want 1", len(cells))

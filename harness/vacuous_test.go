@@ -116,7 +116,7 @@ func TestRunEndsAtWhatIsNotEarned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := strings.Join(report.Reasons(result), "\n")
+	why := strings.Join(report.UnknownReasons(result), "\n")
 	if result.Verdict != properties.UnknownResult || !strings.Contains(why, "what its WHERE excludes") {
 		t.Errorf("%s, %s", result.Verdict, why)
 	}

@@ -78,7 +78,7 @@ func TestARelayThatOnlyConnects(t *testing.T) {
 // Polls are counted for each link, so that many short-lived relays do not add up to one that works.
 func TestRoundsAreOfOneLink(t *testing.T) {
 	b := begin("o1").sql("relay.0/postgres", "select outbox", "select outbox").sql("relay.1/postgres", "select outbox").sql("app.0/postgres", "select outbox", "select outbox", "select outbox")
-	if n := history.Rounds(b.h, "relay", 0, time.Hour); n != 2 {
+	if n := history.CountPolls(b.h, "relay", 0, time.Hour); n != 2 {
 		t.Errorf("%d rounds, want 2", n)
 	}
 }
@@ -86,7 +86,7 @@ func TestRoundsAreOfOneLink(t *testing.T) {
 // An older history may lack the broker's ledger. The wire alone then shows that an event was redelivered without
 // effect.
 func TestAnEventGivenInVainNeedsNoReadingOfTheBroker(t *testing.T) {
-	for times, want := range map[int]Verdict{history.VainLeast: Fail, history.VainLeast - 1: UnknownResult} {
+	for times, want := range map[int]Verdict{history.MinUselessTries: Fail, history.MinUselessTries - 1: UnknownResult} {
 		h := slices.DeleteFunc(redeliveredInVain(times), func(e Event) bool { return e.Ledger != nil && e.Ledger.Name == LedgerBroker })
 		for i := range h {
 			h[i].Seq = i + 1

@@ -68,7 +68,7 @@ func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, e
 	if err != nil {
 		return "", err
 	}
-	if err := report.WriteDemoHead(out.Text, out.Text.Color); err != nil {
+	if err := report.WriteDemoHeader(out.Text, out.Text.Color); err != nil {
 		return "", err
 	}
 	d := &demoRun{meter: c.app.meter, options: o, text: out.Text, start: time.Now(), targets: list, results: make([]harness.Result, len(list))}
@@ -77,7 +77,7 @@ func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, e
 	}
 	demo := report.Demo{Version: report.Version, Seconds: time.Since(d.start).Seconds(), Targets: d.results}
 	demo.Judge()
-	return demo.Verdict, output.JoinWriteErrors(report.WriteDemoSum(out.Text, demo, out.Text.Color), out.WriteJSON(demo))
+	return demo.Verdict, output.JoinWriteErrors(report.WriteDemoSummary(out.Text, demo, out.Text.Color), out.WriteJSON(demo))
 }
 
 // demoRun is the state of a running demo.

@@ -32,16 +32,16 @@ func (n notePrinter) printStep(s diagnosis.Step) {
 	state, colored := "-", "-"
 	switch s.State {
 	case diagnosis.OK:
-		state, colored = "ok", report.Mark(properties.Pass, "ok", n.out.Color)
+		state, colored = "ok", report.ColorByVerdict(properties.Pass, "ok", n.out.Color)
 	case diagnosis.Wrong:
-		state, colored = "WRONG", report.Mark(properties.Fail, "WRONG", n.out.Color)
+		state, colored = "WRONG", report.ColorByVerdict(properties.Fail, "WRONG", n.out.Color)
 	}
 	n.printWrapped(fmt.Sprintf("%-*s %s%*s", labelWidth, s.Name, colored, stateWidth-len(state), ""), labelWidth+1+stateWidth, s.What)
 }
 
 // printWrapped prints a text after its heading, and indents the following lines by the heading's width.
 func (n notePrinter) printWrapped(heading string, headingWidth int, text string) {
-	for i, line := range report.Fold(strings.Repeat(" ", headingWidth+1), text) {
+	for i, line := range report.Wrap(strings.Repeat(" ", headingWidth+1), text) {
 		if i == 0 {
 			line = strings.TrimRight(heading+" "+strings.TrimSpace(line), " ")
 		}
@@ -76,7 +76,7 @@ func (n notePrinter) printSummary(target string, e harness.Examination) {
 	switch passed := e.Result.Verdict == properties.Pass; {
 	case passed && e.Pace != nil && e.Pace.Stranded:
 		n.print("ready", "for a verdict, which will be fail: the run shows how and where events are lost: outboxtest run %s", e.Result.Target)
-	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.Two:
+	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.TwoTransactions:
 		n.print("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
 	case passed:
 		n.print("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
@@ -93,7 +93,7 @@ func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 		n.print("fix", "%s", s.Mend)
 	}
 	for _, e := range s.Evidence {
-		output.PrintLines(n.out, report.Fold("  ", e))
+		output.PrintLines(n.out, report.Wrap("  ", e))
 	}
 	n.print("not ready", "%s fails at the step %s; the later steps were not tried", target, s.Name)
 }
@@ -107,11 +107,11 @@ func (n notePrinter) printVerdicts(r harness.Result) {
 		}
 		n.print("judged", "%s: %s", p.Name, text)
 		for _, v := range p.Violations {
-			output.PrintLines(n.out, append(report.Fold("  ", v.Summary), report.Details(v)...))
+			output.PrintLines(n.out, append(report.Wrap("  ", v.Summary), report.ViolationDetails(v)...))
 		}
 	}
-	for _, reason := range report.Reasons(r) {
-		output.PrintLines(n.out, report.Fold("  ", "not known: "+reason))
+	for _, reason := range report.UnknownReasons(r) {
+		output.PrintLines(n.out, report.Wrap("  ", "not known: "+reason))
 	}
 }
 

@@ -222,7 +222,7 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
 			c.notes.print(string(part), "%s", cmp.Or(value, "-"))
 			for _, line := range p.Why(part) {
-				output.PrintLines(c.app.stdout, report.Fold("              ", line))
+				output.PrintLines(c.app.stdout, report.Wrap("              ", line))
 			}
 		}
 	}

@@ -114,5 +114,5 @@ func (l listing) write(w io.Writer) error {
 
 func writeListItem(b *bytes.Buffer, name, about string) {
 	b.WriteString("  " + name + "\n")
-	output.PrintLines(b, report.Fold("      ", about))
+	output.PrintLines(b, report.Wrap("      ", about))
 }

@@ -50,7 +50,7 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 		fmt.Fprintln(w, "a race may pass once by luck: --times 10 tries it more often")
 	}
 	if r.Unknown > 1 || r.UnknownHistoryFile != "" {
-		output.PrintLines(w, report.Unknown(r.Unknown, r.Runs, r.Why))
+		output.PrintLines(w, report.UnknownReplayLines(r.Unknown, r.Runs, r.Why))
 	}
 	if r.HistoryFile != "" {
 		fmt.Fprintf(w, "judge this history again: outboxtest check %s\n", r.HistoryFile)
@@ -99,5 +99,5 @@ func (c *replayCommand) commandLine(source string) string {
 	if isFaultLine(source) {
 		words = append(words, "--run", c.runName, "--orders", strconv.Itoa(c.orders))
 	}
-	return report.Command(words...)
+	return report.ShellCommand(words...)
 }

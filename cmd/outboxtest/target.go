@@ -28,7 +28,7 @@ func findTarget(name string) (targets.Target, error) {
 		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/manifest.md explains how to write one", name)
 	}
 	return targets.Target{}, exit.BadInput("%q is neither a built-in target nor a manifest\n%s\n  for a manifest, give its path: ./%s.yaml",
-		name, strings.Join(report.Fold("  ", "built in: "+joinBuiltinNames()), "\n"), name)
+		name, strings.Join(report.Wrap("  ", "built in: "+joinBuiltinNames()), "\n"), name)
 }
 
 func looksLikePath(name string) bool { return strings.ContainsAny(name, `./\`) }

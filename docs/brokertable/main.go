@@ -116,7 +116,7 @@ func summarize(d report.Demo) string {
 		outcome := report.OutcomeOf(r)
 		if r.Expected == properties.Pass {
 			references++
-			if outcome == report.Acquitted {
+			if outcome == report.Passed {
 				passed++
 			}
 			continue

@@ -12,10 +12,10 @@ import (
 type Builtin struct {
 	// Name is the name that users and scenario files use, such as save-then-send.
 	Name string
-	// Code is a neutral name, which is also the name in Target. So the code that runs and judges a target cannot
+	// NeutralName is a neutral name, which is also the name in Target. So the code that runs and judges a target cannot
 	// know which target it is.
-	Code   string
-	Target targets.Target
+	NeutralName string
+	Target      targets.Target
 	// Expected is the property that a mutant must violate. It is empty for a reference.
 	Expected string
 	// Family is the name of the reference that this target is based on.
@@ -47,7 +47,7 @@ func All() []Builtin {
 		if e.brokers != nil {
 			t.Broker.Kind = e.brokers[0]
 		}
-		all = append(all, Builtin{Name: e.name, Brokers: e.brokers, Code: e.code, Target: t, Family: family, Expected: e.expected, About: e.about})
+		all = append(all, Builtin{Name: e.name, Brokers: e.brokers, NeutralName: e.code, Target: t, Family: family, Expected: e.expected, About: e.about})
 	}
 	return all
 }

@@ -58,22 +58,22 @@ func TestAll(t *testing.T) {
 		if err := b.Target.Validate(); err != nil {
 			t.Error(err)
 		}
-		if !neutral.MatchString(b.Code) {
-			t.Errorf("%s runs as %q, which is not neutral", b.Name, b.Code)
+		if !neutral.MatchString(b.NeutralName) {
+			t.Errorf("%s runs as %q, which is not neutral", b.Name, b.NeutralName)
 		}
-		if other, taken := codes[b.Code]; taken {
-			t.Errorf("%s and %s both run as %s", other, b.Name, b.Code)
+		if other, taken := codes[b.NeutralName]; taken {
+			t.Errorf("%s and %s both run as %s", other, b.Name, b.NeutralName)
 		}
-		codes[b.Code] = b.Name
-		if b.Target.Name != b.Code || b.Target.Ref != b.Name || b.About == "" {
+		codes[b.NeutralName] = b.Name
+		if b.Target.Name != b.NeutralName || b.Target.Ref != b.Name || b.About == "" {
 			t.Errorf("%s: %+v", b.Name, b)
 		}
 		if strings.Contains(b.About, "\n") {
 			t.Errorf("%s is described in more than one line", b.Name)
 		}
 		found, ok := Find(b.Name)
-		if !ok || found.Code != b.Code {
-			t.Errorf("Find(%q): %v, %v", b.Name, found.Code, ok)
+		if !ok || found.NeutralName != b.NeutralName {
+			t.Errorf("Find(%q): %v, %v", b.Name, found.NeutralName, ok)
 		}
 	}
 	if _, ok := Find("nothing"); ok {

@@ -27,7 +27,7 @@ func (o *observation) checkApp() Step {
 func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
 	lives := map[string]history.Life{}
 	for _, life := range o.view.Lives {
-		if history.TypedRoleOf(life.Instance) == role && lives[life.Instance].Ready == nil {
+		if history.RoleOf(life.Instance) == role && lives[life.Instance].Ready == nil {
 			lives[life.Instance] = life
 		}
 	}
@@ -41,7 +41,7 @@ func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
 		switch life := lives[name]; {
 		case life.Ready != nil:
 			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, shortDuration(life.Ready.At-life.Started.At)))
-		case o.hasReadyRule(role), !o.facts.Whole && !accepted: // a process without a ready rule may still exit at once
+		case o.hasReadyRule(role), !o.facts.Ended && !accepted: // a process without a ready rule may still exit at once
 			return Step{State: NotTried}
 		default:
 			texts = append(texts, name+" runs")
@@ -151,7 +151,7 @@ func (o *observation) checkPending() Step {
 	switch pending := o.view.Latest(history.LedgerPending).Pending; {
 	case pending != nil:
 		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))
-	case !o.facts.Whole || !o.ledgers.rowsRead:
+	case !o.facts.Ended || !o.ledgers.rowsRead:
 		return Step{State: NotTried}
 	}
 	return okStep("the query runs")

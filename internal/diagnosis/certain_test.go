@@ -95,7 +95,7 @@ func TestCertain(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h, f := faultFree()
-			step, certain := Certain(c.vary(h, &f), f)
+			step, certain := CertainlyWrongStep(c.vary(h, &f), f)
 			if certain != (c.step != "") || certain && step.Name != c.step {
 				t.Errorf("certain is %v, of the step %s (%s); want %q", certain, step.Name, step.What, c.step)
 			}

@@ -12,16 +12,16 @@ import (
 
 // Failure is an error of a trial, with the step to which it belongs.
 type Failure struct {
-	Step, What, Mend string
-	Evidence         []string
+	Step, What, Fix string
+	Evidence        []string
 }
 
 func (f Failure) asStep(name string) Step {
-	return Step{Name: name, State: Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence}
+	return Step{Name: name, State: Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence}
 }
 
 // Message is a message of the broker, with its headers and body.
-type Message = history.Sighting
+type Message = history.RawMessage
 
 // Facts is what is known about a trial besides its history.
 type Facts struct {
@@ -33,8 +33,8 @@ type Facts struct {
 	Subjects []string
 	// Logs holds the end of each instance's log, by the instance's name.
 	Logs map[string]string
-	// Whole means that the trial has ended, so whatever the history lacks did not happen.
-	Whole bool
+	// Ended means that the trial has ended, so whatever the history lacks did not happen.
+	Ended bool
 	// Idle means that the relays have finished all the work that they found. Resting means that they
 	// never reached Postgres, and have done almost nothing for as long as the delivery deadline.
 	Idle, Resting bool
@@ -45,7 +45,7 @@ type Facts struct {
 
 // wrongStep reports that something is missing from the history. Until the trial has ended, the step is only undecided.
 func (f Facts) wrongStep(what, fix string, evidence ...string) Step {
-	if !f.Whole {
+	if !f.Ended {
 		return Step{State: NotTried}
 	}
 	return Step{State: Wrong, What: what, Mend: fix, Evidence: evidence, Seen: true}

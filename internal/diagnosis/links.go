@@ -12,7 +12,7 @@ import (
 
 // checkLinks checks that all traffic of every instance passed its proxies, and that they could read it.
 func (o *observation) checkLinks() Step {
-	if !o.facts.Whole {
+	if !o.facts.Ended {
 		return Step{State: NotTried}
 	}
 	if unreadable := slices.DeleteFunc(o.traffic.links(), func(link string) bool { return !o.traffic.on(link).unreadable }); len(unreadable) > 0 {
@@ -20,7 +20,7 @@ func (o *observation) checkLinks() Step {
 	}
 	var used []string
 	for _, link := range o.traffic.links() {
-		switch role, server := history.TypedRoleOf(link), history.TypedServerOf(link); {
+		switch role, server := history.RoleOf(link), history.ServerOf(link); {
 		case o.traffic.on(link).used && o.view.HasRole(role):
 			used = append(used, link)
 		case o.mustConnect(role, server):

@@ -46,7 +46,7 @@ func MeasurePace(histories [][]history.Event) (p Pace) {
 	for _, h := range histories {
 		v := history.NewView(h)
 		for _, life := range v.Lives {
-			role, up := history.TypedRoleOf(life.Instance), cmp.Or(life.Ready, life.Connected)
+			role, up := history.RoleOf(life.Instance), cmp.Or(life.Ready, life.Connected)
 			first := v.Lives[slices.IndexFunc(v.Lives, func(l history.Life) bool { return l.Instance == life.Instance })]
 			if life == first && up != nil && up.At > life.Started.At && v.HasRole(role) {
 				starts[role] = append(starts[role], up.At-life.Started.At)
@@ -83,7 +83,7 @@ func pollLabel(v *history.View) (poll label.Label) {
 	idle := map[label.Label]int{}
 	for _, x := range v.Exchanges() {
 		l := label.Of(x.Label)
-		if x.Heard() && l.Idle() && history.Joins(x.Link, v.Publisher(), faults.Postgres) &&
+		if x.ReplyDelivered() && l.Idle() && history.Joins(x.Link, v.Publisher(), faults.Postgres) &&
 			!slices.Contains([]label.Label{label.Commit, label.Rollback, label.Begin, label.Sync}, l.Verb()) {
 			idle[l.WithoutIdle()]++
 		}
@@ -128,7 +128,7 @@ func pollIntervals(v *history.View) (intervals []time.Duration) {
 func publishDelays(h []history.Event) (delays []time.Duration) {
 	calledAt, answeredAt := map[string]time.Duration{}, map[string]time.Duration{}
 	var relayConnectedAt time.Duration
-	orderOf := map[history.Key]string{}
+	orderOf := map[history.ExchangeKey]string{}
 	confirm := func(order string, at time.Duration) {
 		if since, waiting := answeredAt[order]; waiting && order != "" {
 			delete(answeredAt, order)
@@ -149,7 +149,7 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 				answeredAt[e.Answer.Order] = e.At
 			}
 		case w == nil:
-		case w.What == history.WireOpen && history.TypedRoleOf(w.Link) == faults.Relay && relayConnectedAt == 0:
+		case w.What == history.WireOpen && history.RoleOf(w.Link) == faults.Relay && relayConnectedAt == 0:
 			relayConnectedAt = e.At
 		case label.Of(w.Label) != label.Publish:
 		case w.What == history.WireRequest:
@@ -163,9 +163,9 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 	return delays
 }
 
-// ReturnOf measures two times from a trial's first fault: until the broker next confirms an event, and
+// RecoveryTimes measures two times from a trial's first fault: until the broker next confirms an event, and
 // until the affected instance connects again. Both are 0 if no fault fired, or no event was confirmed.
-func ReturnOf(h []history.Event) (confirmed, connected time.Duration) {
+func RecoveryTimes(h []history.Event) (confirmed, connected time.Duration) {
 	fired := history.NewView(h).Fired
 	for _, e := range h {
 		switch w := e.Wire; {

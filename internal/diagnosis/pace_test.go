@@ -106,12 +106,12 @@ func TestReturn(t *testing.T) {
 	at := func(d time.Duration) { b.events[len(b.events)-1].At = d }
 	b.open("relay.0/broker")
 	b.exchange("publish", nil)
-	if got, _ := ReturnOf(b.events); got != 0 {
+	if got, _ := RecoveryTimes(b.events); got != 0 {
 		t.Errorf("without a fault it is %v", got)
 	}
 	b.add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: "fired", On: "relay.0/broker"}})
 	at(time.Second)
-	if got, _ := ReturnOf(b.events); got != 0 {
+	if got, _ := RecoveryTimes(b.events); got != 0 {
 		t.Errorf("without an event after the fault it is %v", got)
 	}
 	b.open("app.0/postgres")
@@ -121,7 +121,7 @@ func TestReturn(t *testing.T) {
 	b.exchange("publish", func(w *properties.Wire) { w.Error = "no space" })
 	b.exchange("publish", nil)
 	at(4 * time.Second)
-	if got, restart := ReturnOf(b.events); got != 3*time.Second || restart != 800*time.Millisecond {
+	if got, restart := RecoveryTimes(b.events); got != 3*time.Second || restart != 800*time.Millisecond {
 		t.Errorf("it is %v, and the restart %v, want 3s and 800ms", got, restart)
 	}
 	m := targets.Manifest{Drain: targets.Drain{Seconds: 2}}

@@ -144,7 +144,7 @@ func (e missingEvent) missingExchangeErrors() (n int) {
 func (e missingEvent) pollsThatFoundRows() (n int) {
 	tables := e.o.traffic.between(faults.App, faults.Postgres).writtenTables
 	for _, x := range e.o.view.Exchanges() {
-		if x.Heard() && x.Reply.Wire.Rows != 0 && history.Joins(x.Link, e.role, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
+		if x.ReplyDelivered() && x.Reply.Wire.Rows != 0 && history.Joins(x.Link, e.role, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
 			n++
 		}
 	}
@@ -169,9 +169,9 @@ func matchesSubject(patterns []string, subject string) bool {
 
 const fixOwnStream = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"
 
-// MendOwnStream returns the fix for a target that could not create its NATS stream, because the
+// StreamOverlapFix returns the fix for a target that could not create its NATS stream, because the
 // harness's stream already has the same subjects. It returns "" if that did not happen.
-func MendOwnStream(h []history.Event) string {
+func StreamOverlapFix(h []history.Event) string {
 	if slices.ContainsFunc(h, func(e history.Event) bool { return e.Wire != nil && isStreamOverlap(e.Wire.Label+": "+e.Wire.Error) }) {
 		return fixOwnStream
 	}

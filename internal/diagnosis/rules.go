@@ -62,7 +62,7 @@ func (a ruleAdvisor) fixIDRule(m Message) string {
 // orderRules lists the rules that find the order in a message. Rules that find its token come
 // first, because another number may equal its row's id by chance.
 func (a ruleAdvisor) orderRules(m Message) []string {
-	finder := manifest.FindOrders([]string{a.order})
+	finder := manifest.NewOrderFinder([]string{a.order})
 	var byToken, byID []string
 	for _, f := range fieldsOf(m, a.rules.Each) {
 		switch token, err := finder.Find(f.value); {

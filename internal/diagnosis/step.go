@@ -27,8 +27,8 @@ const (
 	Links      = "links"      // all traffic passed the proxies, and they could read it
 )
 
-// Names lists the steps that apply to a target, in their order.
-func Names(m targets.Manifest) []string {
+// StepNames lists the steps that apply to a target, in their order.
+func StepNames(m targets.Manifest) []string {
 	all := []string{Manifest, Servers, Build, Schema, App, Order, Committed, Pending, Relay, Event, Understood, Applied, Links}
 	return slices.DeleteFunc(all, func(name string) bool {
 		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == ""
@@ -85,7 +85,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 		Event: o.checkEvent, Understood: o.checkUnderstood, Applied: o.checkApplied, Links: o.checkLinks,
 	}
 	stopped := false
-	for _, name := range Names(f.Manifest) {
+	for _, name := range StepNames(f.Manifest) {
 		if checks[name] == nil {
 			continue
 		}
@@ -98,23 +98,23 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 		step.Name, stopped = name, stopped || step.State != OK
 		steps = append(steps, step)
 	}
-	if _, found := WrongOf(steps); !found && f.Whole {
+	if _, found := FirstWrongStep(steps); !found && f.Ended {
 		f.explainUntried(steps)
 	}
 	return steps
 }
 
-// Certain checks a fault-free trial that is still running. It reports whether a step is wrong and will stay wrong.
+// CertainlyWrongStep checks a fault-free trial that is still running. It reports whether a step is wrong and will stay wrong.
 // For example, the outbox has drained, and no event at the broker has the field that the manifest names.
 // While an event may still arrive, or may be lost, nothing is certain.
-func Certain(h []history.Event, f Facts) (Step, bool) {
-	f.Whole, f.stillRunning = true, true
-	step, found := WrongOf(Steps(h, f))
+func CertainlyWrongStep(h []history.Event, f Facts) (Step, bool) {
+	f.Ended, f.stillRunning = true, true
+	step, found := FirstWrongStep(Steps(h, f))
 	return step, found && step.Certain
 }
 
-// WrongOf returns the first wrong step, if there is one.
-func WrongOf(steps []Step) (Step, bool) {
+// FirstWrongStep returns the first wrong step, if there is one.
+func FirstWrongStep(steps []Step) (Step, bool) {
 	if i := slices.IndexFunc(steps, func(s Step) bool { return s.State == Wrong }); i >= 0 {
 		return steps[i], true
 	}

@@ -43,7 +43,7 @@ func faultFree() ([]properties.Event, Facts) {
 			Consumer:  &targets.Consumer{Names: []string{"kitchen"}, Applied: "SELECT 1"},
 			Committed: "SELECT ref, id FROM orders", Event: targets.EventRules{Order: "body:$.order", ID: "header:Event-Id"}, Drain: targets.Drain{Polls: 3, Seconds: 2},
 		},
-		Subjects: []string{"orders.*"}, Whole: true,
+		Subjects: []string{"orders.*"}, Ended: true,
 		Stored: []Message{{Position: 1, Subject: "orders.placed", Header: map[string][]string{"Event-Id": {"e1"}}, Body: []byte(`{"order":"o1"}`)}},
 	}
 }
@@ -138,7 +138,7 @@ var cases = []struct {
 }{
 	{"a sound one", nil, "", nil},
 	{"an error of the app", func(h []properties.Event, f *Facts) []properties.Event {
-		f.Failures = []Failure{{Step: App, What: "app.0 does not start", Mend: "check app.start"}}
+		f.Failures = []Failure{{Step: App, What: "app.0 does not start", Fix: "check app.start"}}
 		return h[:2]
 	}, App, []string{"app.0 does not start", "check app.start"}},
 	{"an error of a later step, before which nothing is known", func(h []properties.Event, f *Facts) []properties.Event {
@@ -286,7 +286,7 @@ func TestSteps(t *testing.T) {
 // Of a trial that goes on nothing is wrong yet, however little of it is there.
 func TestStepsOfTheBeginning(t *testing.T) {
 	whole, f := faultFree()
-	f.Whole = false
+	f.Ended = false
 	before := 0
 	for n := range len(whole) + 1 {
 		ok := 0

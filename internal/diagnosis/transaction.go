@@ -23,19 +23,19 @@ type Atomicity string
 
 // The values of Atomicity.
 const (
-	One     Atomicity = "one"
-	Two     Atomicity = "two"
-	NoRow   Atomicity = "no row"
-	NotTold Atomicity = "unknown"
+	OneTransaction   Atomicity = "one"
+	TwoTransactions  Atomicity = "two"
+	NoOutboxRow      Atomicity = "no row"
+	AtomicityUnknown Atomicity = "unknown"
 )
 
-// TransactionOf derives the answer from the server's log, in the complete history of a trial with one order.
-func TransactionOf(h []history.Event, m targets.Manifest) Transaction {
+// CheckAtomicity derives the answer from the server's log, in the complete history of a trial with one order.
+func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	o := observe(h, Facts{Manifest: m})
 	commits, tables := o.commitsUntilPublish(), o.view.Tables(m.Committed, m.Pending)
-	orderAt := slices.IndexFunc(commits, func(c history.Transaction) bool { return slices.ContainsFunc(c.Rows, tables.OfOrders) })
+	orderAt := slices.IndexFunc(commits, func(c history.Transaction) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) })
 	if orderAt < 0 {
-		return Transaction{State: NotTold, What: fmt.Sprintf("not known: the server's log was not read, or shows no row of %s before its event", o.order)}
+		return Transaction{State: AtomicityUnknown, What: fmt.Sprintf("not known: the server's log was not read, or shows no row of %s before its event", o.order)}
 	}
 	appCommits := make([]history.Commit, len(commits))
 	for i, c := range commits {
@@ -45,21 +45,21 @@ func TransactionOf(h []history.Event, m targets.Manifest) Transaction {
 	}
 	rowAt, row, _ := tables.OutboxRow(appCommits)
 	if rowAt < 0 {
-		return Transaction{State: NoRow, What: fmt.Sprintf("no outbox row was committed with %s: unless the relay reads the orders themselves, a crash loses the event", o.order)}
+		return Transaction{State: NoOutboxRow, What: fmt.Sprintf("no outbox row was committed with %s: unless the relay reads the orders themselves, a crash loses the event", o.order)}
 	}
 	both := o.order + " and its row in " + row.Table
 	if row.Table == "" {
 		both = o.order + " and its message in the server's log"
 	}
-	if slices.ContainsFunc(commits[rowAt].Rows, tables.OfOrders) {
-		return Transaction{State: One, What: both + " are in one transaction"}
+	if slices.ContainsFunc(commits[rowAt].Rows, tables.InOrdersTable) {
+		return Transaction{State: OneTransaction, What: both + " are in one transaction"}
 	}
 	first, second := commits[min(orderAt, rowAt)], commits[max(orderAt, rowAt)]
 	evidence := []string{describeCommit(first), describeCommit(second)}
 	if second.By.CommitsPrepared() {
-		return Transaction{NotTold, both + " are in two transactions, and the later one was prepared: a run shows whether the recovery keeps them together", evidence}
+		return Transaction{AtomicityUnknown, both + " are in two transactions, and the later one was prepared: a run shows whether the recovery keeps them together", evidence}
 	}
-	return Transaction{Two, both + " are in TWO transactions: a crash between them leaves one without the other. Write both in one transaction", evidence}
+	return Transaction{TwoTransactions, both + " are in TWO transactions: a crash between them leaves one without the other. Write both in one transaction", evidence}
 }
 
 // commitsUntilPublish returns the transactions between the order's call and the first publish of an event.
@@ -77,5 +77,5 @@ func describeCommit(c history.Transaction) string {
 		w := c.By.Request.Wire
 		who = fmt.Sprintf("%s %q #%d on connection %d", w.Link, w.Label, w.N, w.Conn)
 	}
-	return fmt.Sprintf("+%s %s committed: %s", shortDuration(c.At), who, history.ChangesOf(c.Commit))
+	return fmt.Sprintf("+%s %s committed: %s", shortDuration(c.At), who, history.DescribeChanges(c.Commit))
 }

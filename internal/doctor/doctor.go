@@ -145,7 +145,7 @@ func (x *examiner) add(steps ...diagnosis.Step) {
 // endWith adds the given steps, and all remaining steps as not tried.
 func (x *examiner) endWith(steps ...diagnosis.Step) {
 	x.add(steps...)
-	for _, name := range diagnosis.Names(x.target.Manifest) {
+	for _, name := range diagnosis.StepNames(x.target.Manifest) {
 		x.add(diagnosis.Step{Name: name, State: diagnosis.NotTried})
 	}
 }
@@ -157,7 +157,7 @@ func (x *examiner) endIfTargetError(err error) error {
 		return err
 	}
 	f := symptom.Failure(targetErr, nil)
-	x.endWith(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Mend, Evidence: f.Evidence})
+	x.endWith(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})
 	return nil
 }
 
@@ -167,14 +167,14 @@ func describeServers(s *session.Session) string {
 	postgres, broker := " of this machine, started for this run", ", started for this run"
 	if image := st.Postgres.Image(); image != "" {
 		postgres = " in a container of " + image
-	} else if !st.Postgres.Own() {
+	} else if !st.Postgres.IsManaged() {
 		postgres = " at " + st.Postgres.Addr() + ", given by URL"
 	} else if s.Options.Stack.Postgres == "embedded" {
 		postgres = ", downloaded, started for this run"
 	}
 	if image := st.BrokerImage(); image != "" {
 		broker = " in a container of " + image
-	} else if !st.Broker.Own() {
+	} else if !st.Broker.IsManaged() {
 		broker = " at " + st.Broker.Addr() + ", given by URL"
 	}
 	return fmt.Sprintf("PostgreSQL %s%s; %s %s%s", st.Postgres.Version(), postgres, st.Broker.Descriptor().Title, st.Broker.Version(), broker)

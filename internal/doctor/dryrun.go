@@ -36,17 +36,17 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 		}
 	})
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok {
-		seen.Wrong = append(seen.Wrong, targetErr)
+		seen.Errors = append(seen.Errors, targetErr)
 	} else if err != nil || ctx.Err() != nil {
 		return Examination{}, errors.Join(ctx.Err(), err)
 	}
 	facts := symptom.FinalFacts(m, seen, out.Logs)
-	for _, targetErr := range seen.Wrong {
+	for _, targetErr := range seen.Errors {
 		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
 	}
 	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}}
-	if _, wrong := diagnosis.WrongOf(dry.Steps); !wrong {
-		dry.Transaction = new(diagnosis.TransactionOf(out.History, m))
+	if _, wrong := diagnosis.FirstWrongStep(dry.Steps); !wrong {
+		dry.Transaction = new(diagnosis.CheckAtomicity(out.History, m))
 	}
 	return dry, nil
 }

@@ -88,7 +88,7 @@ func measureLease(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error
 	if err != nil {
 		return err
 	}
-	pace.Return, pace.Restart = diagnosis.ReturnOf(t.History)
+	pace.Return, pace.Restart = diagnosis.RecoveryTimes(t.History)
 	pace.Stranded = slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool {
 		return p.Property == properties.NoLostEvent && p.Verdict == properties.Fail
 	})

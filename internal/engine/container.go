@@ -84,7 +84,7 @@ func (c *Container) createAndStart(ctx context.Context, image string) error {
 	if err != nil {
 		return err
 	}
-	if err := c.PutAll(ctx, c.spec.Files); err != nil {
+	if err := c.WriteFiles(ctx, c.spec.Files); err != nil {
 		return err
 	}
 	return c.start(ctx)

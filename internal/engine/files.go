@@ -14,7 +14,7 @@ import (
 
 // WriteFiles writes files into the container, which need not be running. The keys are absolute paths inside it.
 // The engine creates missing folders.
-func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
+func (c *Container) WriteFiles(ctx context.Context, files map[string]File) error {
 	if len(files) == 0 {
 		return nil
 	}
@@ -41,5 +41,5 @@ func (c *Container) PutAll(ctx context.Context, files map[string]File) error {
 
 // WriteFile is WriteFiles for one file.
 func (c *Container) WriteFile(ctx context.Context, path string, f File) error {
-	return c.PutAll(ctx, map[string]File{path: f})
+	return c.WriteFiles(ctx, map[string]File{path: f})
 }

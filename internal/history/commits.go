@@ -46,8 +46,8 @@ func (c Commit) Names(order string) bool {
 
 func (c Commit) changes() []Changed { return slices.Concat(c.Rows, c.Others) }
 
-// ChangesOf describes what a transaction did, as in "insert orders, insert outbox".
-func ChangesOf(c Commit) string {
+// DescribeChanges describes what a transaction did, as in "insert orders, insert outbox".
+func DescribeChanges(c Commit) string {
 	var list []string
 	for _, r := range c.changes() {
 		if text := strings.TrimSpace(r.Kind + " " + r.Table); !slices.Contains(list, text) {

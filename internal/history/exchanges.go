@@ -6,14 +6,14 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Key identifies an exchange within its history.
-type Key struct {
+// ExchangeKey identifies an exchange within its history.
+type ExchangeKey struct {
 	conn     int
 	exchange uint64
 }
 
 // KeyOf returns the key of the exchange that a wire event belongs to.
-func KeyOf(w *Wire) Key { return Key{w.Conn, w.Exchange} }
+func KeyOf(w *Wire) ExchangeKey { return ExchangeKey{w.Conn, w.Exchange} }
 
 // Exchange is a message and the server's answer to it, as far as the proxy saw them.
 type Exchange struct {
@@ -33,14 +33,14 @@ type Exchange struct {
 	Answer, Reply *Event
 }
 
-// TypedRole returns relay for an exchange on relay.0/postgres.
-func (x Exchange) TypedRole() faults.Role { return TypedRoleOf(x.Link) }
+// Role returns relay for an exchange on relay.0/postgres.
+func (x Exchange) Role() faults.Role { return RoleOf(x.Link) }
 
 // Instance returns relay.0 for an exchange on relay.0/postgres.
 func (x Exchange) Instance() string { return InstanceOf(x.Link) }
 
-// TypedServer returns postgres for an exchange on relay.0/postgres.
-func (x Exchange) TypedServer() faults.Server { return TypedServerOf(x.Link) }
+// Server returns postgres for an exchange on relay.0/postgres.
+func (x Exchange) Server() faults.Server { return ServerOf(x.Link) }
 
 // Arrival returns the delivery of the message, or nil if the message never arrived.
 func (x Exchange) Arrival() *Event { return cmp.Or(x.Request, x.OneWay, x.Push) }
@@ -49,8 +49,8 @@ func (x Exchange) Arrival() *Event { return cmp.Or(x.Request, x.OneWay, x.Push) 
 // proxy.
 func (x Exchange) Sent() *Event { return cmp.Or(x.Arrival(), x.First) }
 
-// Heard reports whether an answer reached the client.
-func (x Exchange) Heard() bool { return x.Reply != nil }
+// ReplyDelivered reports whether an answer reached the client.
+func (x Exchange) ReplyDelivered() bool { return x.Reply != nil }
 
 // Succeeded reports whether the server answered without an error, even if the client never got the answer.
 func (x Exchange) Succeeded() bool { return x.Answer != nil && x.Answer.Wire.Error == "" }
@@ -60,13 +60,13 @@ func (x Exchange) Refused() bool { return x.Answer != nil && x.Answer.Wire.Error
 
 // ArrivedFrom reports whether the message arrived on a link of the role. It is false for a zero Exchange.
 func (x Exchange) ArrivedFrom(role faults.Role) bool {
-	return x.Arrival() != nil && x.TypedRole() == role
+	return x.Arrival() != nil && x.Role() == role
 }
 
 // groupExchanges groups the wire events of a history by exchange.
 func groupExchanges(h []Event) []Exchange {
 	capacity := len(h) / 2 // most events are a request or its reply
-	list, indexes := make([]Exchange, 0, capacity), make(map[Key]int, capacity)
+	list, indexes := make([]Exchange, 0, capacity), make(map[ExchangeKey]int, capacity)
 	for i := range h {
 		e, w := &h[i], h[i].Wire
 		if w == nil || w.What == WireOpen || w.What == WireClose || w.What == WireOpaque {

@@ -69,7 +69,7 @@ func parseLine(line []byte, n int) (Event, error) {
 	if e.Seq != n {
 		return Event{}, fmt.Errorf("seq is %d and should be %d: lines are missing or moved; use the whole file as the trial wrote it", e.Seq, n)
 	}
-	if err := Shape(e); err != nil {
+	if err := CheckPayload(e); err != nil {
 		return Event{}, err
 	}
 	if n == 1 && e.Kind != KindTrial {
@@ -78,8 +78,8 @@ func parseLine(line []byte, n int) (Event, error) {
 	return e, nil
 }
 
-// Shape returns an error unless the event carries exactly the payload of its kind.
-func Shape(e Event) error {
+// CheckPayload returns an error unless the event carries exactly the payload of its kind.
+func CheckPayload(e Event) error {
 	payloads := []struct {
 		kind    Kind
 		present bool
@@ -127,7 +127,7 @@ func Write(w io.Writer, h []Event) error {
 		if e.Seq != i+1 {
 			return fmt.Errorf("writing event %d of the history: its seq is %d", i+1, e.Seq)
 		}
-		if err := Shape(e); err != nil {
+		if err := CheckPayload(e); err != nil {
 			return fmt.Errorf("writing event %d of the history: %w", i+1, err)
 		}
 		line.Reset()

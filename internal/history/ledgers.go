@@ -109,8 +109,8 @@ type Effect struct {
 	Count    int    `json:"count"`
 }
 
-// Effects counts how often a consumer applied an event, according to a reading of the applied ledger.
-func Effects(applied []Effect, eventID, consumer string) (n int) {
+// CountEffects counts how often a consumer applied an event, according to a reading of the applied ledger.
+func CountEffects(applied []Effect, eventID, consumer string) (n int) {
 	for _, e := range applied {
 		if e.EventID == eventID && e.Consumer == consumer {
 			n += e.Count

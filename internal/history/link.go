@@ -12,19 +12,19 @@ func InstanceOf(link string) string {
 	return instance
 }
 
-// TypedRoleOf returns relay for relay.0/postgres and for relay.0.
-func TypedRoleOf(link string) faults.Role {
+// RoleOf returns relay for relay.0/postgres and for relay.0.
+func RoleOf(link string) faults.Role {
 	role, _, _ := strings.Cut(InstanceOf(link), ".")
 	return faults.Role(role)
 }
 
-// TypedServerOf returns postgres for relay.0/postgres, and "" for relay.0.
-func TypedServerOf(link string) faults.Server {
+// ServerOf returns postgres for relay.0/postgres, and "" for relay.0.
+func ServerOf(link string) faults.Server {
 	_, server, _ := strings.Cut(link, "/")
 	return faults.Server(server)
 }
 
 // Joins reports whether the link connects an instance of the role to the server.
 func Joins(link string, role faults.Role, server faults.Server) bool {
-	return TypedRoleOf(link) == role && TypedServerOf(link) == server
+	return RoleOf(link) == role && ServerOf(link) == server
 }

@@ -41,7 +41,7 @@ func (o Outlook) Shortfall() Shortfall {
 	switch p := o.Promise; {
 	case o.Waited/10 < p.Time, o.Polls/10 < p.Polls && !o.stoppedPolling() && !o.polledEnough():
 		return ShortSinceHealthy
-	case o.Arrived()/10 < p.Time:
+	case o.TimeAtWork()/10 < p.Time:
 		return ShortSinceStart
 	case timeSinceReconnect(o.Events, o.Stalls, o.Publisher, o.At)/10 < p.Time:
 		return ShortSinceReconnect
@@ -49,13 +49,13 @@ func (o Outlook) Shortfall() Shortfall {
 	return NoShortfall
 }
 
-// Arrived returns how long all publishers have been at work since they were started.
-func (o Outlook) Arrived() time.Duration {
+// TimeAtWork returns how long all publishers have been at work since they were started.
+func (o Outlook) TimeAtWork() time.Duration {
 	return TimeAtWork(o.Events, o.Stalls, o.Publisher, o.At)
 }
 
 func (o Outlook) stoppedPolling() bool {
-	return o.Waited >= SilentLeast && stoppedPolling(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
+	return o.Waited >= MinSilence && stoppedPolling(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
 }
 
 func (o Outlook) polledEnough() bool {

@@ -7,13 +7,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Rounds counts the polls of the busiest publisher between two moments. It shows that a relay is alive even if no
+// CountPolls counts the polls of the busiest publisher between two moments. It shows that a relay is alive even if no
 // poll comes back empty, as when the relay reads a stuck row again and again, or when its query always returns a
 // row.
 //
 // The result is the largest number of replies that one label had from Postgres on one link. So a poll of several
 // statements counts once.
-func Rounds(h []Event, publisher faults.Role, from, until time.Duration) int {
+func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int {
 	type request struct {
 		link  string
 		label label.Label
@@ -38,12 +38,12 @@ func Rounds(h []Event, publisher faults.Role, from, until time.Duration) int {
 // back empty. That is also true of a publisher that never polled in [MaxAbsence] plus ten times the deadline, such
 // as a client that opens and closes connections for ever.
 func polledEnough(h []Event, publisher faults.Role, p Promise, from, until time.Duration) bool {
-	polls := Rounds(h, publisher, from, until)
-	return polls/10 >= p.Polls || polls == 0 && until-from >= AbsentMost+10*p.Time
+	polls := CountPolls(h, publisher, from, until)
+	return polls/10 >= p.Polls || polls == 0 && until-from >= MaxAbsence+10*p.Time
 }
 
-// SilentLeast is the shortest silence on a relay's links that shows that the relay does not poll.
-const SilentLeast = 5 * time.Second
+// MinSilence is the shortest silence on a relay's links that shows that the relay does not poll.
+const MinSilence = 5 * time.Second
 
 // stoppedPolling reports whether the publisher's links were silent for so long that a polling relay would have made
 // ten times the polls of its deadline. A relay that waits for notifications never polls, and a relay that gave up
@@ -54,15 +54,15 @@ const SilentLeast = 5 * time.Second
 func stoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promise, at time.Duration) bool {
 	var lastMessage, lastPoll, pause time.Duration
 	for _, e := range h {
-		if e.Process != nil && e.Process.What == ProcessStarted && TypedRoleOf(e.Process.Instance) == publisher {
+		if e.Process != nil && e.Process.What == ProcessStarted && RoleOf(e.Process.Instance) == publisher {
 			lastPoll = 0 // a restart is not a pause between polls: its length depends on the machine
 		}
 		w := e.Wire
-		if w == nil || TypedRoleOf(w.Link) != publisher || w.What == WireOpen || w.What == WireClose {
+		if w == nil || RoleOf(w.Link) != publisher || w.What == WireOpen || w.What == WireClose {
 			continue
 		}
 		lastMessage = e.At
-		if w.What == WireReply && label.Of(w.Label).Idle() && TypedServerOf(w.Link) == faults.Postgres {
+		if w.What == WireReply && label.Of(w.Label).Idle() && ServerOf(w.Link) == faults.Postgres {
 			if lastPoll > 0 {
 				pause = max(pause, e.At-lastPoll)
 			}
@@ -72,6 +72,6 @@ func stoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promise,
 	if lastMessage == 0 {
 		return false
 	}
-	silence := Waited(stalls, lastMessage, at)
-	return silence >= SilentLeast && silence/10 >= p.Time && silence/10 >= time.Duration(p.Polls)*pause
+	silence := CountedTime(stalls, lastMessage, at)
+	return silence >= MinSilence && silence/10 >= p.Time && silence/10 >= time.Duration(p.Polls)*pause
 }

@@ -1,8 +1,8 @@
 package history
 
-// Sighting is a message of the broker with its subject, headers and body. A history keeps only what the manifest's
+// RawMessage is a message of the broker with its subject, headers and body. A history keeps only what the manifest's
 // rules read from the message.
-type Sighting struct {
+type RawMessage struct {
 	// Link, Conn and Exchange identify the message's publish in the history. They are zero for a message that was
 	// read from the log.
 	Link     string

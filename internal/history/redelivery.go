@@ -8,22 +8,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// VainLeast is the number of tries after which further tries count as useless, provided that everything was
+// MinUselessTries is the number of tries after which further tries count as useless, provided that everything was
 // healthy for ten times the delivery deadline. It applies to redeliveries that a consumer does not apply, to
 // publishes of an event that is in the log already, and to restarts in a crash loop.
-const VainLeast = 5
+const MinUselessTries = 5
 
-// PatienceMost is the longest time that a trial waits for a redelivery. JetStream and SQS redeliver after 30
+// MaxRedeliveryWait is the longest time that a trial waits for a redelivery. JetStream and SQS redeliver after 30
 // seconds by default.
-const PatienceMost = time.Minute
+const MaxRedeliveryWait = time.Minute
 
-// GivenAgain returns the time of the first delivery to a consumer. It also reports whether an event that was
+// RedeliveredAfterFault returns the time of the first delivery to a consumer. It also reports whether an event that was
 // delivered before the fault with this index was delivered again after it.
-func GivenAgain(h []Event, fault int) (first time.Duration, again bool) {
+func RedeliveredAfterFault(h []Event, fault int) (first time.Duration, again bool) {
 	deliveredBefore, afterFault := map[[2]string]bool{}, false
 	for _, e := range h {
 		afterFault = afterFault || e.Fault != nil && e.Fault.Index == fault
-		if w := e.Wire; w != nil && w.EventID != "" && label.Of(w.Label) != label.Publish && TypedRoleOf(w.Link) == faults.Consumer {
+		if w := e.Wire; w != nil && w.EventID != "" && label.Of(w.Label) != label.Publish && RoleOf(w.Link) == faults.Consumer {
 			delivery := [2]string{w.Consumer, w.EventID}
 			first, again = cmp.Or(first, e.At), again || afterFault && deliveredBefore[delivery]
 			deliveredBefore[delivery] = deliveredBefore[delivery] || !afterFault

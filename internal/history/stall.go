@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// StallLeast is the longest pause of the harness that is normal on a busy machine. During a longer pause the
+// MinStall is the longest pause of the harness that is normal on a busy machine. During a longer pause the
 // target may have been unable to work, too: either the whole machine stood still, or the proxies did.
-const StallLeast = 2 * time.Second
+const MinStall = 2 * time.Second
 
 // Stall is a period in which the harness did not run while it waited for the outbox.
 type Stall struct {
@@ -24,23 +24,23 @@ func (s Stall) End() time.Duration {
 	return s.From + s.For
 }
 
-// Turns finds stalls from the ticks of a loop. The zero value is ready to use.
-type Turns struct {
+// StallDetector finds stalls from the ticks of a loop. The zero value is ready to use.
+type StallDetector struct {
 	last    time.Duration
 	started bool
 }
 
-// Turn records a tick at a time since the trial began. It reports whether the harness stalled before this tick.
-func (t *Turns) Turn(now time.Duration) (Stall, bool) {
+// Tick records a tick at a time since the trial began. It reports whether the harness stalled before this tick.
+func (t *StallDetector) Tick(now time.Duration) (Stall, bool) {
 	s := Stall{From: t.last, For: now - t.last}
-	stalled := t.started && s.For > StallLeast
+	stalled := t.started && s.For > MinStall
 	t.last, t.started = now, true
 	return s, stalled
 }
 
-// Waited returns how much of the time between two moments counts against the target. The count starts over at the
+// CountedTime returns how much of the time between two moments counts against the target. The count starts over at the
 // end of each stall.
-func Waited(stalls []Stall, from, until time.Duration) time.Duration {
+func CountedTime(stalls []Stall, from, until time.Duration) time.Duration {
 	for _, s := range stalls {
 		if s.From < until {
 			from = max(from, s.End())

@@ -7,9 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// AbsentMost is how long a started process may take to connect to a server before the harness assumes that it
+// MaxAbsence is how long a started process may take to connect to a server before the harness assumes that it
 // never will. On a loaded machine, a start takes many times longer than usual.
-const AbsentMost = 30 * time.Second
+const MaxAbsence = 30 * time.Second
 
 // TimeAtWork returns how long all running processes of a role had been at work at a moment of the history. A process
 // is at work from its first connection to a server.
@@ -23,13 +23,13 @@ func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) t
 		atWork             bool
 	}
 	lives := map[string]*life{}
-	startTimeout := AbsentMost
+	startTimeout := MaxAbsence
 	for _, e := range h {
 		if e.At > at {
 			break
 		}
 		switch p, w := e.Process, e.Wire; {
-		case p != nil && TypedRoleOf(p.Instance) == role && p.What == ProcessStarted:
+		case p != nil && RoleOf(p.Instance) == role && p.What == ProcessStarted:
 			lives[p.Instance] = &life{started: e.At}
 		case p != nil && p.Ended():
 			delete(lives, p.Instance)
@@ -43,9 +43,9 @@ func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) t
 	shortest := at
 	for _, l := range lives {
 		if l.atWork {
-			shortest = min(shortest, Waited(stalls, l.connected, at))
+			shortest = min(shortest, CountedTime(stalls, l.connected, at))
 		} else {
-			shortest = min(shortest, max(0, Waited(stalls, l.started, at)-startTimeout))
+			shortest = min(shortest, max(0, CountedTime(stalls, l.started, at)-startTimeout))
 		}
 	}
 	return shortest
@@ -65,7 +65,7 @@ func timeSinceReconnect(h []Event, stalls []Stall, role faults.Role, at time.Dur
 			break
 		}
 		switch f, p, w := e.Fault, e.Process, e.Wire; {
-		case f != nil && TypedRoleOf(f.On) == role && TypedServerOf(f.On) != "":
+		case f != nil && RoleOf(f.On) == role && ServerOf(f.On) != "":
 			if _, isBroken := broken[f.On]; isBroken || f.What == FaultFired {
 				broken[f.On] = e.At
 			}
@@ -78,9 +78,9 @@ func timeSinceReconnect(h []Event, stalls []Stall, role faults.Role, at time.Dur
 			}
 		}
 	}
-	shortest := Waited(stalls, lastReconnect, at)
+	shortest := CountedTime(stalls, lastReconnect, at)
 	for _, since := range broken {
-		shortest = min(shortest, max(0, Waited(stalls, since, at)-AbsentMost))
+		shortest = min(shortest, max(0, CountedTime(stalls, since, at)-MaxAbsence))
 	}
 	return shortest
 }

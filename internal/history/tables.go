@@ -10,9 +10,9 @@ import (
 
 // Tables tells the orders table and the outbox from other tables that an app writes, such as an audit trail.
 type Tables struct {
-	// Committed is a text that names the tables of the orders. Asked is a text that names the tables that the
+	// OrdersText is a text that names the tables of the orders. Asked is a text that names the tables that the
 	// publisher uses.
-	Committed, Asked string
+	OrdersText, PublisherText string
 }
 
 // Tables finds the tables in the manifest's committed and pending queries, and in the requests of the publisher.
@@ -28,11 +28,11 @@ func (v *View) Tables(committed, pending string) Tables {
 	return Tables{committed, strings.Join(asked, " ")}
 }
 
-// OfOrders reports whether the row is in a table of the orders.
-func (t Tables) OfOrders(r Changed) bool { return mentions(t.Committed, r.Table) }
+// InOrdersTable reports whether the row is in a table of the orders.
+func (t Tables) InOrdersTable(r Changed) bool { return mentions(t.OrdersText, r.Table) }
 
-// AskedFor reports whether the publisher uses the row's table.
-func (t Tables) AskedFor(r Changed) bool { return mentions(t.Asked, r.Table) }
+// UsedByPublisher reports whether the publisher uses the row's table.
+func (t Tables) UsedByPublisher(r Changed) bool { return mentions(t.PublisherText, r.Table) }
 
 // OutboxRow finds the new row that holds an order's event, and the index of its commit. The index is -1 if there
 // is no such row.
@@ -46,13 +46,13 @@ func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
 	for i, c := range commits {
 		for _, r := range c.changes() {
 			score := namesOrder * min(1, len(r.Orders))
-			if slices.ContainsFunc(c.Rows, t.OfOrders) {
+			if slices.ContainsFunc(c.Rows, t.InOrdersTable) {
 				score += withOrderRow
 			}
-			if r.Table == "" || t.AskedFor(r) {
+			if r.Table == "" || t.UsedByPublisher(r) {
 				score += usedByPublisher
 			}
-			if r.Adds() && !t.OfOrders(r) && score > best {
+			if r.Adds() && !t.InOrdersTable(r) && score > best {
 				at, row, best = i, r, score
 			}
 		}

@@ -31,7 +31,7 @@ func (v *View) Attribute(commits []Commit) (list []Transaction) {
 	sentLabels := map[int]map[string]bool{} // by connection
 	total, overlapping := map[string]int{}, map[string]int{}
 	for _, x := range v.ExchangesAsSent() {
-		if x.Request == nil || x.TypedServer() != faults.Postgres {
+		if x.Request == nil || x.Server() != faults.Postgres {
 			continue
 		}
 		if sentLabels[x.Conn] == nil {
@@ -89,7 +89,7 @@ func prefer(list []Exchange, matches func(Exchange) bool) []Exchange {
 	return slices.DeleteFunc(list, func(x Exchange) bool { return !matches(x) })
 }
 
-func (x Exchange) roleAndLabel() string { return string(x.TypedRole()) + " " + x.Label }
+func (x Exchange) roleAndLabel() string { return string(x.Role()) + " " + x.Label }
 
 // reportsCommit reports whether the answer itself says that work was committed.
 func (x Exchange) reportsCommit() bool {

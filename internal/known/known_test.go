@@ -16,7 +16,7 @@ const kill, cut = `kill at relay.1/postgres "commit" #2 unanswered`, `cut at rel
 func swept(seen ...report.Sighting) report.Result {
 	p := report.Property{Name: properties.NoLostEvent, Claimed: true, Verdict: properties.Pass}
 	for _, s := range seen {
-		p.Verdict, p.Seen = properties.Fail, report.See(p.Seen, s)
+		p.Verdict, p.Seen = properties.Fail, report.AddSighting(p.Seen, s)
 	}
 	for _, s := range seen[:min(1, len(seen))] { // the others were not looked into
 		p.Violations = append(p.Violations, report.Violation{Summary: "lost", Sighting: s})
@@ -27,7 +27,7 @@ func swept(seen ...report.Sighting) report.Result {
 }
 
 func TestOnlyWhatIsOnTheListIsExcused(t *testing.T) {
-	marked := report.Sight(kill, "marked-before-publish")
+	marked := report.NewSighting(kill, "marked-before-publish")
 	with := func(change func(*report.Result)) report.Result {
 		r := swept(marked)
 		change(&r)
@@ -39,10 +39,10 @@ func TestOnlyWhatIsOnTheListIsExcused(t *testing.T) {
 		gone   int
 	}{
 		"the same":                     {swept(marked), properties.Pass, 0},
-		"its cause at another point":   {swept(report.Sight(cut, marked.Cause)), properties.Pass, 0},
-		"its point on another replica": {swept(report.Sight(`kill at relay.*/postgres "commit" #7 unanswered`, "")), properties.Pass, 0},
-		"another cause at its point":   {swept(report.Sight(kill, "claim-never-ends")), properties.Fail, 1},
-		"one more, not looked into":    {swept(marked, report.Sight(cut, "")), properties.Fail, 0},
+		"its cause at another point":   {swept(report.NewSighting(cut, marked.Cause)), properties.Pass, 0},
+		"its point on another replica": {swept(report.NewSighting(`kill at relay.*/postgres "commit" #7 unanswered`, "")), properties.Pass, 0},
+		"another cause at its point":   {swept(report.NewSighting(kill, "claim-never-ends")), properties.Fail, 1},
+		"one more, not looked into":    {swept(marked, report.NewSighting(cut, "")), properties.Fail, 0},
 		"another property":             {with(func(r *report.Result) { r.Properties[0].Name = properties.AppliedOnce }), properties.Fail, 1},
 		"one of an older release":      {with(func(r *report.Result) { r.Properties[0].Violations[0].Sighting = report.Sighting{} }), properties.Fail, 0},
 		"a trial without a verdict":    {with(func(r *report.Result) { r.Doubts = []string{"no relay ran"} }), properties.UnknownResult, 0},
@@ -56,7 +56,7 @@ func TestOnlyWhatIsOnTheListIsExcused(t *testing.T) {
 		var l List
 		l.Accept(swept(marked), "ticket 7")
 		l.Mark(&c.result)
-		if got := report.Excuse(c.result).Verdict; got != c.want || len(c.result.Gone) != c.gone {
+		if got := report.WithoutKnownFailures(c.result).Verdict; got != c.want || len(c.result.Gone) != c.gone {
 			t.Errorf("%s: %s, want %s; gone: %v", name, got, c.want, c.result.Gone)
 		}
 		var xml strings.Builder
@@ -74,7 +74,7 @@ func TestAcceptKeepsWhatPeopleWrote(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, path := swept(report.Sight(kill, ""), report.Sight(cut, "")), filepath.Join(t.TempDir(), "known.yaml")
+	r, path := swept(report.NewSighting(kill, ""), report.NewSighting(cut, "")), filepath.Join(t.TempDir(), "known.yaml")
 	if first, again := l.Accept(r, "see: #7 'größer'"), l.Accept(r, "again"); first != 1 || again != 0 {
 		t.Errorf("%d entries were added, and then %d", first, again)
 	}
@@ -110,8 +110,8 @@ func FuzzList(f *testing.F) {
 		if err != nil {
 			return
 		}
-		r := swept(report.Sight("a fault that no list can hold: "+string(text), ""))
-		if l.Mark(&r); report.Excuse(r).Verdict != properties.Fail {
+		r := swept(report.NewSighting("a fault that no list can hold: "+string(text), ""))
+		if l.Mark(&r); report.WithoutKnownFailures(r).Verdict != properties.Fail {
 			t.Errorf("%q excuses it", text)
 		}
 	})
@@ -119,7 +119,7 @@ func FuzzList(f *testing.F) {
 
 func TestAShardThatSweptNothingIsNotExcused(t *testing.T) {
 	for sweeps, want := range map[bool]properties.Verdict{true: properties.Pass, false: properties.UnknownResult} {
-		one, two := swept(), swept(report.Sight("", ""))
+		one, two := swept(), swept(report.NewSighting("", ""))
 		one.Shard, two.Shard = &report.Shard{Index: 1, Of: 2}, &report.Shard{Index: 2, Of: 2}
 		if !sweeps {
 			two.Matrix, two.Points = nil, report.Points{}
@@ -127,8 +127,8 @@ func TestAShardThatSweptNothingIsNotExcused(t *testing.T) {
 		r, err := report.Merge([]report.Result{one, two}, []string{"one", "two"})
 		var l List
 		l.Accept(r, "a race")
-		if l.Mark(&r); err != nil || report.Excuse(r).Verdict != want {
-			t.Errorf("got %s, want %s: %v", report.Excuse(r).Verdict, want, err)
+		if l.Mark(&r); err != nil || report.WithoutKnownFailures(r).Verdict != want {
+			t.Errorf("got %s, want %s: %v", report.WithoutKnownFailures(r).Verdict, want, err)
 		}
 	}
 }

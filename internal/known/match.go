@@ -59,7 +59,7 @@ func (l *List) Mark(r *report.Result) {
 // wasSweptFor reports whether the run was a complete sweep that included every kind of fault that the entry names.
 func (e Entry) wasSweptFor(r report.Result) bool {
 	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
-	swept := map[string]bool{kindOf(report.Sight("", "").Fault): true}
+	swept := map[string]bool{kindOf(report.NewSighting("", "").Fault): true}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
 			swept[kindOf(c.Fault)] = true

@@ -51,7 +51,7 @@ func NewGauge(dir string) *Gauge { return &Gauge{takeSample: func() sample { ret
 
 // TryReserve reports whether there is capacity for one more system. That capacity then counts as used until the
 // next sample.
-func (g *Gauge) Take() bool {
+func (g *Gauge) TryReserve() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.last.at) >= minSampleInterval {

@@ -26,7 +26,7 @@ func TestRoomTakesIdleProcessorsAndMemory(t *testing.T) {
 			time.Sleep(c.after)
 			c.then.at = time.Now()
 			got := 0
-			for g.Take() {
+			for g.TryReserve() {
 				got++
 			}
 			if got != c.want {

@@ -13,8 +13,8 @@ type OrderFinder struct {
 	uuids  map[string]string // maps the 32 hex digits of a UUID to the order's token
 }
 
-// FindOrders returns a finder for the orders with these tokens.
-func FindOrders(tokens []string) *OrderFinder {
+// NewOrderFinder returns a finder for the orders with these tokens.
+func NewOrderFinder(tokens []string) *OrderFinder {
 	f := &OrderFinder{uuids: map[string]string{}}
 	for _, token := range tokens {
 		if token == "" || slices.Contains(f.tokens, token) {

@@ -20,7 +20,7 @@ func TestUUID(t *testing.T) {
 func TestFindOrders(t *testing.T) {
 	uuid := UUID("o1")
 	foreign := "o1234567-0000-4000-8000-00000000000a"
-	finder := FindOrders([]string{"o1", "o2", "o12", "beef", "o1", ""})
+	finder := NewOrderFinder([]string{"o1", "o2", "o12", "beef", "o1", ""})
 	for value, want := range map[string]string{
 		"o1":                                   "o1",
 		"o12":                                  "o12",
@@ -67,7 +67,7 @@ func TestFindOrders(t *testing.T) {
 	if _, err := finder.Find("o1 o2 " + strings.Repeat("x", 1<<20)); err == nil || len(err.Error()) > 1000 {
 		t.Errorf("an error of %d bytes", len(errorText(err)))
 	}
-	if got, err := FindOrders([]string{"a o1", "o1"}).Find("a o1"); got != "a o1" || err != nil {
+	if got, err := NewOrderFinder([]string{"a o1", "o1"}).Find("a o1"); got != "a o1" || err != nil {
 		t.Errorf("the token itself comes first: %q, %v", got, err)
 	}
 }
@@ -79,7 +79,7 @@ func FuzzFindOrders(f *testing.F) {
 	f.Add("a1", "{", "}")
 	f.Add("beef", "00000000-", "-4000-8000-00000000000a")
 	f.Fuzz(func(t *testing.T, token, before, after string) {
-		finder := FindOrders([]string{token})
+		finder := NewOrderFinder([]string{token})
 		if got, err := finder.Find(before + token + after); err != nil || got != "" && got != token {
 			t.Errorf("got %q, %v", got, err)
 		}

@@ -84,12 +84,12 @@ func NewCall(r Request, a Addresses) (Call, error) {
 	return c, errors.Join(errs...)
 }
 
-// AnswerReader reads the values that a request saves from its response. It is safe for concurrent use.
-type AnswerReader struct{ rules map[string]fieldrule.Rule }
+// ResponseReader reads the values that a request saves from its response. It is safe for concurrent use.
+type ResponseReader struct{ rules map[string]fieldrule.Rule }
 
 // CompileSave checks the rules in a request's Save, and returns a reader for them.
-func CompileSave(r Request) (*AnswerReader, error) {
-	reader := AnswerReader{rules: map[string]fieldrule.Rule{}}
+func CompileSave(r Request) (*ResponseReader, error) {
+	reader := ResponseReader{rules: map[string]fieldrule.Rule{}}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(r.Save)) {
 		compiled, err := fieldrule.CompileForResponse(r.Save[name])
@@ -106,7 +106,7 @@ func CompileSave(r Request) (*AnswerReader, error) {
 
 // Read returns the saved values of one response, by name. An error says which value is missing and what the
 // response has instead. The values that were found are still returned.
-func (r *AnswerReader) Read(header map[string][]string, body []byte) (map[string]string, error) {
+func (r *ResponseReader) Read(header map[string][]string, body []byte) (map[string]string, error) {
 	m := &fieldrule.Input{Message: Message{Header: header, Body: body}}
 	found := map[string]string{}
 	var errs []error

@@ -11,11 +11,11 @@ import (
 
 // The races in this file need a kill first, so only the trial with that kill shows their two points.
 
-// Unheard returns the cell in which the next order commits between a restarted relay's first read and
+// ListenRaceCells returns the cell in which the next order commits between a restarted relay's first read and
 // its LISTEN. A relay that reads first and listens afterwards misses that order. The recording is a
 // trial in which the relay was killed with no work left. There is no cell if the relay listens
 // first, or never listens.
-func Unheard(rec Recording) []Cell {
+func ListenRaceCells(rec Recording) []Cell {
 	run := parse(rec)
 	s := run.Scenario
 	on, firedAt, fired := run.firstFault()
@@ -66,22 +66,22 @@ func publishesEarlierOrder(h []history.Event, index int) bool {
 	})
 }
 
-// Parallel reports whether a consumer ended one transaction while it had another one open. Such a
+// ConsumerIsConcurrent reports whether a consumer ended one transaction while it had another one open. Such a
 // consumer works on several messages at once.
-func Parallel(rec Recording) bool {
+func ConsumerIsConcurrent(rec Recording) bool {
 	return slices.ContainsFunc(traffic.Read(rec.History).Completed, func(e traffic.Exchange) bool {
 		return e.WithPostgres(faults.Consumer) && e.EndsTx && e.InstanceInTx
 	})
 }
 
-// Twice returns the cell in which a consumer works on an event and its duplicate at once. The effect
+// DuplicateRaceCells returns the cell in which a consumer works on an event and its duplicate at once. The effect
 // of the first delivery waits until the second delivery has checked for it. A consumer that checks
 // first and writes afterwards applies both. The recording is a trial in which a kill caused a duplicate.
 //
 // There is no cell if the consumer writes without a check, because Postgres then reports the conflict.
 // Nor is there one if both deliveries went to one instance, as those of a partition do, and the
 // consumer is not concurrent.
-func Twice(rec Recording, concurrent bool) []Cell {
+func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	list := rec.Run.Scenario.Faults
 	if len(list) != 1 || list[0].Do != faults.Kill || list[0].Instance().Is(faults.Consumer) {
 		return nil
@@ -112,7 +112,7 @@ func firstDuplicate(h []history.Event) (first, duplicate int) {
 	seen := map[delivery]int{}
 	for i, e := range h {
 		w := e.Wire
-		if w == nil || w.EventID == "" || history.TypedRoleOf(w.Link) != faults.Consumer {
+		if w == nil || w.EventID == "" || history.RoleOf(w.Link) != faults.Consumer {
 			continue
 		}
 		d := delivery{w.EventID, w.Consumer}

@@ -209,7 +209,7 @@ func (l *locator) eachCall() (sites []site) {
 // maxCallsOf returns how many points [EachCall] may have on one link of the role.
 func (l *locator) maxCallsOf(role faults.Role) int {
 	switch {
-	case role == faults.App && l.options.PlayedApp:
+	case role == faults.App && l.options.HarnessPlaysApp:
 		return 0
 	case l.options.Points != "": // the user may name any call
 		return len(l.bySent)

@@ -168,7 +168,7 @@ func Catalogue() []Row {
 // withTwoApps returns a workload that needs two instances of the app.
 func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
 	return func(s Shape) []scenario.Step {
-		if !s.Overlaps {
+		if !s.CanRunTwoApps {
 			return nil
 		}
 		return steps
@@ -179,11 +179,11 @@ func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
 // at the first write of the first order. In the others it comes after the first order's first, second
 // and third request, which usually are the begin and the writes of the order and its event.
 func concurrentRequests(s Shape) []scenario.Step {
-	if !s.Together {
+	if !s.TakesConcurrentOrders {
 		return nil
 	}
 	steps, first := []scenario.Step{place(1)}, place
-	if s.Aborts { // a rollback also undoes the other order's statements in its transaction
+	if s.CanAbort { // a rollback also undoes the other order's statements in its transaction
 		steps, first = append(steps, abort(1)), abort
 	}
 	for after := range 4 {

@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Links is a chain: one scenario that visits several cells.
-type Links struct {
+// CellChain is a chain: one scenario that visits several cells.
+type CellChain struct {
 	Scenario scenario.Scenario
 	// Cells has the index of the cell that each of the scenario's Segments visits, or -1 for a fault-free order.
 	Cells []int
@@ -18,12 +18,12 @@ type Links struct {
 	Orders map[string]string
 }
 
-// Chain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and
+// NewChain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and
 // ends with a fault-free order, and has one after each broken connection. The client may notice the
 // break only at that order, and the next fault might restart a role that has stopped working for good.
-func Chain(cells []Cell) Links {
+func NewChain(cells []Cell) CellChain {
 	run := cells[0].Scenario
-	chain := Links{Orders: map[string]string{}}
+	chain := CellChain{Orders: map[string]string{}}
 	number := 0 // of the segment; the scenario's own workload is 0
 	rename := func(o scenario.Order) scenario.Order {
 		original := o.Order
@@ -47,9 +47,9 @@ func Chain(cells []Cell) Links {
 	return chain
 }
 
-// Struck returns the index of the cell for each of the Segments of the part of the chain that was
+// CellsOfSegments returns the index of the cell for each of the Segments of the part of the chain that was
 // executed. The index is -1 for a segment without a fault.
-func (l Links) Struck(executed scenario.Scenario) (cells []int) {
+func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells []int) {
 	for _, segment := range executed.Segments {
 		cell := -1
 		if len(segment.Faults) > 0 {
@@ -62,7 +62,7 @@ func (l Links) Struck(executed scenario.Scenario) (cells []int) {
 
 // Baseline converts the baseline of the recorded run into that of the chain. Each order must show
 // what the order that it copies showed.
-func (l Links) Baseline(ofRun *history.Baseline) *history.Baseline {
+func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 	if ofRun == nil {
 		return nil
 	}

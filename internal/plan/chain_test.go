@@ -37,7 +37,7 @@ func stepByStep(orders int) Recording {
 }
 
 func TestSegmentsCountFromTheirStep(t *testing.T) {
-	cells, _ := Cells(twoSteps(), Options{})
+	cells, _ := ExchangeCells(twoSteps(), Options{})
 	chainable := map[string]string{}
 	for _, c := range cells {
 		if c.Segment != nil {
@@ -73,7 +73,7 @@ func TestWhatIsUnderWayAtACallIsVisitedAlone(t *testing.T) {
 	})
 	reply := rec.History[publish]
 	rec.History = slices.Insert(slices.Delete(rec.History, publish, publish+1), at, reply)
-	cells, _ := Cells(rec, Options{Points: "publish"})
+	cells, _ := ExchangeCells(rec, Options{Points: "publish"})
 	for _, c := range cells {
 		if c.Segment != nil {
 			t.Errorf("%s is in a chain, and cannot be counted from its call", c)
@@ -82,9 +82,9 @@ func TestWhatIsUnderWayAtACallIsVisitedAlone(t *testing.T) {
 }
 
 func TestChainGivesEveryCellASegment(t *testing.T) {
-	cells, _ := Cells(twoSteps(), Options{Points: `#2`})
+	cells, _ := ExchangeCells(twoSteps(), Options{Points: `#2`})
 	cells = slices.DeleteFunc(cells, func(c Cell) bool { return c.Segment == nil })
-	links := Chain(cells)
+	links := NewChain(cells)
 	if err := links.Scenario.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 }
 
 func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
-	cells, left := Cells(stepByStep(3), Options{Chained: true})
+	cells, left := ExchangeCells(stepByStep(3), Options{Chained: true})
 	got := map[string]string{}
 	for _, c := range cells {
 		if got[c.Fault.String()] = "alone"; c.Segment != nil {
@@ -136,13 +136,13 @@ func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
 	for cell, want := range map[string]string{
 		`cut at relay.0/broker "publish" #1 before`:            "alone",
 		`cut at relay.0/broker "publish" #2 before`:            "chained",
-		`cut at relay.0/broker "publish" #3 before`:            ReasonSame,
+		`cut at relay.0/broker "publish" #3 before`:            ReasonSameState,
 		`kill at app.0/postgres "insert outbox" #1 unanswered`: "alone",
 		`cut at app.0/postgres "connect" #1 before`:            "alone",
 		// On empty tables each state of the servers has one kill and one cut.
 		`cut at relay.0/broker "publish" #1 unanswered`:                                 "alone",
 		`cut at relay.0/broker "publish" #1 after`:                                      "chained",
-		`cut at relay.0/broker "publish" #2 after`:                                      ReasonSame,
+		`cut at relay.0/broker "publish" #2 after`:                                      ReasonSameState,
 		`cut at relay.0/postgres "begin" #1 unanswered`:                                 "chained",
 		`cut at relay.0/postgres "select outbox" #1 unanswered`:                         "alone",
 		`kill at relay.0/broker "publish" #1 unanswered`:                                "alone",
@@ -160,7 +160,7 @@ func TestAMessageThatIsRepeatedAddsNoCells(t *testing.T) {
 		for n := 1; n <= times; n++ {
 			tape.exchange("relay.0/broker", 1, n, "publish", n, "", true)
 		}
-		cells, _ := Cells(Recording{Run: Run{Name: RunStepwise}, History: tape.events}, Options{Faults: []faults.Kind{faults.Cut}})
+		cells, _ := ExchangeCells(Recording{Run: Run{Name: RunStepwise}, History: tape.events}, Options{Faults: []faults.Kind{faults.Cut}})
 		if len(cells) != 3*want || !slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.N == times }) {
 			t.Errorf("%d publishes have %d cells, want those of %d, the last among them", times, len(cells), want)
 		}
@@ -173,7 +173,7 @@ func TestNoRunChainsItsFirstOrder(t *testing.T) {
 	for _, run := range []string{RunReplicas, RunOverlap} {
 		rec := stepByStep(3)
 		rec.Run.Name = run
-		cells, _ := Cells(rec, Options{Chained: true})
+		cells, _ := ExchangeCells(rec, Options{Chained: true})
 		for cell, want := range map[string]bool{`cut at relay.0/broker "publish" #1 before`: false, `cut at relay.0/broker "publish" #2 before`: true} {
 			if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != want {
 				t.Errorf("%s: %s is missing, or chained is not %t", run, cell, want)
@@ -212,7 +212,7 @@ func TestTheFirstPublishOfABatchGetsAFaultOnEmptyTables(t *testing.T) {
 // wantChained checks that the run has each of the cells, and whether a chain visits it.
 func wantChained(t *testing.T, rec Recording, want map[string]bool) {
 	t.Helper()
-	cells, _ := Cells(rec, Options{Chained: true})
+	cells, _ := ExchangeCells(rec, Options{Chained: true})
 	for cell, chained := range want {
 		if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != chained {
 			t.Errorf("%s is missing, or chained is not %t", cell, chained)

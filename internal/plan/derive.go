@@ -30,9 +30,9 @@ func newDeriver(run *parsedRun, o Options) *deriver {
 	return &deriver{run: run, options: o, isCell: map[string]bool{}, isOmitted: map[string]bool{}}
 }
 
-// Cells returns the cells at the exchanges of one recording, likeliest first, and those that the
+// ExchangeCells returns the cells at the exchanges of one recording, likeliest first, and those that the
 // rules omit. It is the part of [New] that the tests of the rules call.
-func Cells(rec Recording, o Options) ([]Cell, []Omitted) { return exchangeCells(parse(rec), o) }
+func ExchangeCells(rec Recording, o Options) ([]Cell, []Omitted) { return exchangeCells(parse(rec), o) }
 
 func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
 	d, which := newDeriver(run, o), cellsOfRun(run.Name)
@@ -44,7 +44,7 @@ func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
 		d.addSharedTransactions()
 	}
 	d.assignSegments()
-	Likeliest(d.cells)
+	SortByRank(d.cells)
 	if which != AtEachExchange {
 		return d.cells, nil
 	}
@@ -64,12 +64,12 @@ func (d *deriver) addEachExchange() {
 		case e.Sent < overlapStart:
 			d.coveredBecause = ReasonBeforeOverlap
 		case sameState[i]:
-			d.coveredBecause = ReasonSame
+			d.coveredBecause = ReasonSameState
 		}
 		if d.options.wantsKind(faults.Kill) {
 			d.addKills(i, e)
 		}
-		if d.options.Alone && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
+		if d.options.SingleOrder && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
 			d.coveredBecause = ""
 		}
 		for _, kind := range linkFaults {
@@ -84,10 +84,10 @@ func (d *deriver) addEachExchange() {
 // add makes a cell of a fault. Holds are further faults that the cell's scenario needs.
 func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
 	// Only this kind of cell starts a relay beside the open transaction of a dead process.
-	firstLingeringKill := d.coveredBecause == ReasonSame && f.Then.Restart != "" && f.At.N == 1
+	firstLingeringKill := d.coveredBecause == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
 	switch key := f.String(); {
 	case !d.options.wantsPoint(f):
-	case d.coveredBecause != "" && !firstLingeringKill && !d.options.Everything:
+	case d.coveredBecause != "" && !firstLingeringKill && !d.options.IncludeOmitted:
 		d.omit(f, d.coveredBecause)
 	case !d.isCell[key]: // replicas that share a point share its cells
 		d.isCell[key] = true
@@ -100,7 +100,7 @@ func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
 // omit records that a rule leaves a fault out. With [Options.IncludeOmitted] the fault becomes a cell of the last rank.
 func (d *deriver) omit(f faults.Fault, reason string) {
 	switch key := f.String(); {
-	case d.options.Everything:
+	case d.options.IncludeOmitted:
 		d.add(f, rankOmitted)
 	case d.options.wantsPoint(f) && !d.isOmitted[key]:
 		d.isOmitted[key] = true
@@ -167,7 +167,7 @@ func (d *deriver) addBreaks(kind faults.Kind, i int, e traffic.Exchange) {
 		case e.Label != label.Begin && e.Label.IsSetup() && e.N > 1:
 			d.omit(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsNextRequest(kind, i):
-			d.omit(f, ReasonNext)
+			d.omit(f, ReasonNextRequest)
 		case m == faults.Before && kind == faults.Cut && e.Transient() && d.wantsProcessed(e, kind):
 			d.omit(f, ReasonTransient)
 		default:

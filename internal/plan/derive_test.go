@@ -77,7 +77,7 @@ func texts(cells []Cell) []string {
 }
 
 func TestKillsStandForEveryMomentThatTheServersCanTellApart(t *testing.T) {
-	cells, left := Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill}})
+	cells, left := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill}})
 	want := []string{
 		`kill at relay.0/broker "publish" #1 unanswered`,
 		`kill at relay.0/postgres "commit" #1 unanswered`,
@@ -114,11 +114,11 @@ func TestNamedPointsStandForThemselves(t *testing.T) {
 		{`relay.0/postgres "update outbox"`, `kill at relay.0/postgres "update outbox" #1 before`},
 		{`relay.0/postgres "update outbox"`, `cut at relay.0/postgres "update outbox" #1 after`},
 	} {
-		cells, _ := Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}, Points: c.points})
+		cells, _ := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}, Points: c.points})
 		if !slices.Contains(texts(cells), c.want) {
 			t.Errorf("--points %s: no cell %s in\n%s", c.points, c.want, strings.Join(texts(cells), "\n"))
 		}
-		all, _ := Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}})
+		all, _ := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}})
 		if slices.Contains(texts(all), c.want) {
 			t.Errorf("%s is visited twice", c.want)
 		}
@@ -133,7 +133,7 @@ func TestANamedReplicaStandsForSharedPoints(t *testing.T) {
 		"relay.0/broker": true, "relay.1/broker": true, "relay.*/broker": true, `broker "publish`: true,
 		"relay.0/postgres": false, "relay.x/broker": false, "app.0/broker": false,
 	} {
-		cells, _ := Cells(both.recording(), Options{Points: points})
+		cells, _ := ExchangeCells(both.recording(), Options{Points: points})
 		if got := slices.Contains(texts(cells), `cut at relay.*/broker "publish" #1 before`); got != want {
 			t.Errorf("--points %s: the publish is visited: %v, want %v", points, got, want)
 		}
@@ -149,7 +149,7 @@ func TestAnAppWithOneOrderIsBrokenBeforeTheNext(t *testing.T) {
 		app.exchange("app.0/postgres", 1, i+1, "commit", i+1, "commit", true)
 	}
 	for _, alone := range []bool{true, false} {
-		cells, _ := Cells(overlapRecording(app), Options{Alone: alone})
+		cells, _ := ExchangeCells(overlapRecording(app), Options{SingleOrder: alone})
 		for kind, want := range map[faults.Kind]bool{faults.Cut: alone, faults.Kill: false} {
 			first := fmt.Sprintf(`%s at app.0/postgres "commit" #1 unanswered`, kind)
 			if got := slices.Contains(texts(cells), first); got != want {
@@ -160,7 +160,7 @@ func TestAnAppWithOneOrderIsBrokenBeforeTheNext(t *testing.T) {
 }
 
 func TestOnlyTheReplyTellsAClaim(t *testing.T) {
-	cells, _ := Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Cut}})
+	cells, _ := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Cut}})
 	for _, c := range cells {
 		if c.Fault.At.Label == "select outbox" && c.Fault.At.Moment == faults.Before {
 			t.Errorf("%s: the label of a claim is not known before its reply", c)
@@ -174,25 +174,25 @@ func TestOnlyTheReplyTellsAClaim(t *testing.T) {
 }
 
 func TestABreakInsideATransactionIsSeenAtTheNextRequest(t *testing.T) {
-	cells, left := Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Cut}})
+	cells, left := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Cut}})
 	for _, c := range cells {
 		if c.Fault.At.Label == "update outbox" && c.Fault.At.Moment == faults.After {
 			t.Errorf("%s: the commit that follows finds out", c)
 		}
 	}
-	if !slices.ContainsFunc(Count(left), func(l LeftOut) bool { return l.Reason == ReasonNext && l.Cells == 4 }) {
+	if !slices.ContainsFunc(Count(left), func(l LeftOut) bool { return l.Reason == ReasonNextRequest && l.Cells == 4 }) {
 		t.Errorf("left out: %v, want four cells because of the next request", Count(left))
 	}
 }
 
 func TestMessagesInFlightAreDropped(t *testing.T) {
-	cells, _ := Cells(relay(properties.WireOneWay).recording(), Options{Faults: []faults.Kind{faults.Kill}})
+	cells, _ := ExchangeCells(relay(properties.WireOneWay).recording(), Options{Faults: []faults.Kind{faults.Kill}})
 	want := `kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1`
 	if !slices.Contains(texts(cells), want) {
 		t.Errorf("no cell %s in\n%s", want, strings.Join(texts(cells), "\n"))
 	}
 	// An answered publish has arrived: there is nothing to drop.
-	cells, _ = Cells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill}})
+	cells, _ = ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill}})
 	for _, text := range texts(cells) {
 		if strings.Contains(text, "dropping") {
 			t.Errorf("%s: the publish was answered before", text)
@@ -205,7 +205,7 @@ func TestReplicasShareTheirPoints(t *testing.T) {
 	h.exchange("relay.1/postgres", 3, 1, "connect", 1, "", false)
 	h.exchange("relay.1/postgres", 3, 2, "begin", 1, "", false)
 	h.exchange("relay.1/postgres", 3, 3, "update outbox", 1, "", true)
-	cells, _ := Cells(h.recording(), Options{Faults: []faults.Kind{faults.Cut}})
+	cells, _ := ExchangeCells(h.recording(), Options{Faults: []faults.Kind{faults.Cut}})
 	seen := map[string]int{}
 	for _, c := range cells {
 		if c.Fault.At.Link.Role == "relay" && c.Fault.At.Link.Index != faults.Any {
@@ -221,15 +221,15 @@ func TestReplicasShareTheirPoints(t *testing.T) {
 func TestRolesOfTheHarnessAreNotSwept(t *testing.T) {
 	h := newTape("app", "relay")
 	h.exchange("consumer.0/postgres", 1, 1, "insert effects", 1, "commit", true)
-	if cells, left := Cells(h.recording(), Options{}); len(cells) > 0 || len(left) > 0 {
+	if cells, left := ExchangeCells(h.recording(), Options{}); len(cells) > 0 || len(left) > 0 {
 		t.Errorf("cells %v, left out %v", cells, left)
 	}
 }
 
 func TestEverythingVisitsWhatTheRulesLeaveOut(t *testing.T) {
 	rec := relay("").recording()
-	some, left := Cells(rec, Options{})
-	all, none := Cells(rec, Options{Everything: true})
+	some, left := ExchangeCells(rec, Options{})
+	all, none := ExchangeCells(rec, Options{IncludeOmitted: true})
 	if len(none) != 0 || len(all) != len(some)+len(left) {
 		t.Errorf("%d cells and %d left out, but everything is %d cells", len(some), len(left), len(all))
 	}
@@ -245,7 +245,7 @@ func TestEverythingVisitsWhatTheRulesLeaveOut(t *testing.T) {
 }
 
 func TestPointsNarrowWhatIsLeftOutToo(t *testing.T) {
-	cells, left := Cells(relay("").recording(), Options{Points: "relay.0/broker"})
+	cells, left := ExchangeCells(relay("").recording(), Options{Points: "relay.0/broker"})
 	if len(cells) == 0 || len(left) == 0 {
 		t.Fatalf("%d cells and %d left out", len(cells), len(left))
 	}

@@ -51,7 +51,7 @@ func replaceTable(t *testing.T, text, table string) string {
 }
 
 func describeWaits(row plan.Row) (text string) {
-	for _, step := range row.Workload(plan.Shape{Overlaps: true, Together: true}) {
+	for _, step := range row.Workload(plan.Shape{CanRunTwoApps: true, TakesConcurrentOrders: true}) {
 		if step.Blocked > 0 {
 			text += fmt.Sprintf(" The wait lasts %v.", step.Blocked)
 		}

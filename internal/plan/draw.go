@@ -43,9 +43,9 @@ func (s Space) generator(first *goal) *rapid.Generator[scenario.Scenario] {
 func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
 	choice, o := rapid.IntRange(0, 5).Draw(t, "step"), newOrder()
 	switch {
-	case choice == 0 && s.shape.Aborts:
+	case choice == 0 && s.shape.CanAbort:
 		return scenario.Step{Abort: &o}
-	case choice == 1 && s.shape.Overlaps:
+	case choice == 1 && s.shape.CanRunTwoApps:
 		return scenario.Step{Overlap: []scenario.Order{o, newOrder()}, Crossed: rapid.Bool().Draw(t, "crossed")}
 	}
 	return scenario.Step{Place: &o}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDrawIsTheSameForTheSameSeed(t *testing.T) {
-	space := NewSpace(Shape{Target: "polling", Orders: 3, Aborts: true, Overlaps: true}, []Recording{relay("").recording()}, 2, nil)
+	space := NewSpace(Shape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, nil)
 	different := false
 	for i := range 50 {
 		one, two := space.Draw(7, i), space.Draw(7, i)
@@ -49,7 +49,7 @@ func TestDrawKeepsToWhatTheTargetCanDo(t *testing.T) {
 // TestAnOccurrenceIsOneThatTheOrdersCanReach: the runs do not all place as many
 // orders as were asked for.
 func TestAnOccurrenceIsOneThatTheOrdersCanReach(t *testing.T) {
-	space := NewSpace(Shape{Target: "polling", Orders: 1, Overlaps: true}, []Recording{overlapped(true)}, 1, nil)
+	space := NewSpace(Shape{Target: "polling", Orders: 1, CanRunTwoApps: true}, []Recording{overlapped(true)}, 1, nil)
 	reached := 0
 	for i := range 500 {
 		s := space.Draw(1, i)

@@ -38,9 +38,9 @@ func (s Space) listGoals() (list []goal) {
 	return list
 }
 
-// Visited returns a space whose draws prefer the exchanges, moments and kinds of fault that the list
+// PreferUnvisited returns a space whose draws prefer the exchanges, moments and kinds of fault that the list
 // does not have. It does not tell occurrences, replicas and restarts apart.
-func (s Space) Visited(list []faults.Fault) Space {
+func (s Space) PreferUnvisited(list []faults.Fault) Space {
 	visited := map[string]bool{}
 	for _, f := range list {
 		if f.At != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 func space(kinds ...faults.Kind) Space {
-	return NewSpace(Shape{Target: "polling", Orders: 3, Aborts: true, Overlaps: true}, []Recording{relay("").recording()}, 2, kinds)
+	return NewSpace(Shape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, kinds)
 }
 
 // firstFaultKinds are the distinct kinds of points, moments and faults with which some
@@ -41,12 +41,12 @@ func TestDrawsVisitEveryMomentBeforeTheyComeBack(t *testing.T) {
 }
 
 func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
-	cells, _ := Cells(relay("").recording(), Options{})
+	cells, _ := ExchangeCells(relay("").recording(), Options{})
 	var visited []faults.Fault
 	for _, c := range cells {
 		visited = append(visited, c.Fault)
 	}
-	s := space().Visited(visited)
+	s := space().PreferUnvisited(visited)
 	if len(s.unvisited) == 0 || len(s.unvisited) >= len(s.goals) {
 		t.Fatalf("of %d goals %d are not visited", len(s.goals), len(s.unvisited))
 	}
@@ -91,7 +91,7 @@ func TestEveryShardOfTheDrawsHasGoals(t *testing.T) {
 }
 
 func TestAimedDrawsAreTheSameForTheSameSeed(t *testing.T) {
-	s := space().Visited([]faults.Fault{{At: point(t, `relay.0/broker "publish" #2 before`), Do: faults.Cut}})
+	s := space().PreferUnvisited([]faults.Fault{{At: point(t, `relay.0/broker "publish" #2 before`), Do: faults.Cut}})
 	for i := range 60 {
 		one, two := s.Draw(2, i), s.Draw(2, i)
 		if !reflect.DeepEqual(one, two) {

@@ -47,9 +47,9 @@ var recordedTargets = []recordedTarget{
 
 // reasonKeys keep the golden files the same when the sentence of a reason is reworded.
 var reasonKeys = map[string]string{
-	plan.ReasonIdle: "idle", plan.ReasonSetup: "setup", plan.ReasonEquivalent: "equivalent", plan.ReasonNext: "next",
-	plan.ReasonTransient: "transient", plan.ReasonBeside: "second-connection", plan.ReasonStart: "start",
-	plan.ReasonRelays: "relays", plan.ReasonBeforeOverlap: "before-overlap", plan.ReasonSame: "same",
+	plan.ReasonIdle: "idle", plan.ReasonSetup: "setup", plan.ReasonEquivalent: "equivalent", plan.ReasonNextRequest: "next",
+	plan.ReasonTransient: "transient", plan.ReasonSecondConnection: "second-connection", plan.ReasonStart: "start",
+	plan.ReasonRelays: "relays", plan.ReasonBeforeOverlap: "before-overlap", plan.ReasonSameState: "same",
 }
 
 // TestGoldenCells pins the cells of each reference, and their order. It needs no server.
@@ -124,7 +124,7 @@ func TestGoldenSecondFaults(t *testing.T) {
 			t.Parallel()
 			recordings := target.recordings(t)
 			cells := plan.New(recordings, target.options()).Cells
-			text := "# first faults by default\n" + cellLines(plan.Likely(cells)) + "# first faults with --depth 2\n" + cellLines(plan.Firsts(cells))
+			text := "# first faults by default\n" + cellLines(plan.DefaultFirstFaults(cells)) + "# first faults with --depth 2\n" + cellLines(plan.AllFirstFaults(cells))
 			for _, file := range files {
 				rec := plan.Recording{Run: recordings[0].Run, History: readHistory(t, file)}
 				var err error
@@ -132,11 +132,11 @@ func TestGoldenSecondFaults(t *testing.T) {
 					t.Fatal(err)
 				}
 				saveScenario(t, file, rec.Run.Scenario)
-				first, recovery := rec.Run.Scenario.Faults[0], plan.Recovery(rec, 16)
+				first, recovery := rec.Run.Scenario.Faults[0], plan.RecoveryCells(rec, 16)
 				published := slices.IndexFunc(rec.History, func(e history.Event) bool { return e.Wire != nil && e.Wire.EventID != "" })
 				text += fmt.Sprintf("# recovery from %s\n%s# the same again\n%s# races\n%s# hazard\n%s", first, cellLines(recovery),
-					cellLines(plan.Repeated(recovery, first)), cellLines(append(plan.Unheard(rec), plan.Twice(rec, true)...)),
-					cellLines(plan.Hazard(rec, rec.History[published].Wire.EventID)))
+					cellLines(plan.SameKillAgain(recovery, first)), cellLines(append(plan.ListenRaceCells(rec), plan.DuplicateRaceCells(rec, true)...)),
+					cellLines(plan.HazardCells(rec, rec.History[published].Wire.EventID)))
 			}
 			checkGolden(t, filepath.Join("testdata", target.dir, "second-faults.cells"), text)
 		})
@@ -153,7 +153,7 @@ func TestGoldenDraws(t *testing.T) {
 		visited = append(visited, c.Fault)
 	}
 	space := plan.NewSpace(target.shape(), recordings, 3, []faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Pause})
-	afterSweep := plan.NewSpace(target.shape(), recordings, 3, nil).Visited(visited)
+	afterSweep := plan.NewSpace(target.shape(), recordings, 3, nil).PreferUnvisited(visited)
 	var text strings.Builder
 	for i := range 16 {
 		for _, s := range []scenario.Scenario{space.Draw(7, i), afterSweep.Draw(7, i), space.RandomMoment(7, i), space.RandomClock(7, i)} {
@@ -164,12 +164,12 @@ func TestGoldenDraws(t *testing.T) {
 }
 
 func (r recordedTarget) shape() plan.Shape {
-	return plan.Shape{Target: r.name, Orders: r.orders, Relays: r.relays, Aborts: true, Overlaps: true, Together: true}
+	return plan.Shape{Target: r.name, Orders: r.orders, Relays: r.relays, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true}
 }
 
 func (r recordedTarget) options() plan.Options {
 	leases := map[string]time.Duration{"app": r.lease, "relay": r.lease, "consumer": r.lease}
-	return plan.Options{Alone: r.orders == 1, CommitEvery: r.commitEvery, Leases: leases, Chained: true}
+	return plan.Options{SingleOrder: r.orders == 1, AutoCommitInterval: r.commitEvery, Leases: leases, Chained: true}
 }
 
 func (r recordedTarget) recordings(t *testing.T) (list []plan.Recording) {

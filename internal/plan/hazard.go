@@ -10,14 +10,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Hazard returns the cells that turn a hazard into a loss. In the recording, a relay released an
+// HazardCells returns the cells that turn a hazard into a loss. In the recording, a relay released an
 // event in Postgres before the broker had it, so for a while only the relay's memory held the event.
 // The cells kill the relay in that state.
 //
 // In the first cell the broker is down from the relay's first publish on, for longer than the
 // recording took to publish the event. Any timer that released the event expires in that time. In
 // the second cell the recording's own faults fire again, and the publish that succeeded is lost.
-func Hazard(rec Recording, eventID string) []Cell {
+func HazardCells(rec Recording, eventID string) []Cell {
 	run := parse(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {
 		request := run.traffic.Wire(e.Sent)

@@ -47,7 +47,7 @@ func (d *deriver) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
 		dropping := f
 		dropping.Drop = []faults.Point{*d.run.point(lost, faults.Before)}
 		if lost.Link == e.Link {
-			d.omit(dropping, ReasonBeside)
+			d.omit(dropping, ReasonSecondConnection)
 		} else {
 			d.add(dropping, rankOfDrop(e, lost))
 		}

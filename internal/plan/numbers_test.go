@@ -32,7 +32,7 @@ func TestReplicasCountTogether(t *testing.T) {
 	h.exchange("relay.0/postgres", 1, 11, "begin", 2, "", false)
 	h.exchange("relay.0/postgres", 1, 12, "delete outbox", 1, "commit", true)
 	h.exchange("relay.0/postgres", 1, 13, "begin", 3, "", false)
-	cells, left := Cells(h.recording(), Options{Faults: []faults.Kind{faults.Kill}})
+	cells, left := ExchangeCells(h.recording(), Options{Faults: []faults.Kind{faults.Kill}})
 	found := texts(cells)
 	for _, o := range left {
 		found = append(found, o.Fault.String())

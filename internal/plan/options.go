@@ -16,19 +16,19 @@ type Options struct {
 	// Points selects the cells whose point contains this text. A text that names one replica also
 	// selects the points that all replicas share.
 	Points string
-	// Alone is true if the stepwise run places only one order. A failed order may leave something
+	// SingleOrder is true if the stepwise run places only one order. A failed order may leave something
 	// in the app's memory that shows only at the next order, and then only the other runs have one.
-	Alone bool
-	// CommitEvery is how often the broker's clients acknowledge messages automatically; 0 if they never do.
-	CommitEvery time.Duration
+	SingleOrder bool
+	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
+	AutoCommitInterval time.Duration
 	// Leases says for each role how long one instance may keep work from the other instances.
 	Leases map[string]time.Duration
 	// Chained is true if the sweep visits the cells that have a segment in chains.
 	Chained bool
-	// PlayedApp is true if the harness plays the app.
-	PlayedApp bool
-	// Everything also makes cells of what the rules omit. The tests of the rules use it.
-	Everything bool
+	// HarnessPlaysApp is true if the harness plays the app.
+	HarnessPlaysApp bool
+	// IncludeOmitted also makes cells of what the rules omit. The tests of the rules use it.
+	IncludeOmitted bool
 }
 
 // DefaultFaults returns the kinds of fault that a sweep injects when the user names none.

@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// FirstLook is how many of the likeliest cells get a trial of their own. They fail too often for
+	// CellsInFirstLook is how many of the likeliest cells get a trial of their own. They fail too often for
 	// a chain, where each violation must be proven twice.
-	FirstLook = 5
-	// BeforeSlow is how many cells are visited before the slow cells of the catalogue. Most bugs
+	CellsInFirstLook = 5
+	// CellsBeforeSlow is how many cells are visited before the slow cells of the catalogue. Most bugs
 	// show by then, and enough quick cells remain to keep the other jobs busy.
-	BeforeSlow = 32
+	CellsBeforeSlow = 32
 )
 
 // Plan is what a sweep visits and what it omits.
@@ -45,17 +45,17 @@ func New(recordings []Recording, o Options) (p Plan) {
 		p.Runs = append(p.Runs, RunPlan{rec, slices.Concat(timed, cells), omitted, extended})
 		quick = append(quick, cells...)
 		for _, c := range timed {
-			if c.Last {
+			if c.Postponed {
 				postponed = append(postponed, c)
 			} else {
 				slow = append(slow, c)
 			}
 		}
 	}
-	Likeliest(quick)
-	copy(quick, Alone(quick[:min(FirstLook, len(quick))]...))
-	p.Cells = slices.Insert(quick, min(max(BeforeSlow, len(quick)/2), len(quick)), postponed...)
-	p.Cells = slices.Insert(p.Cells, min(BeforeSlow, len(p.Cells)), slow...)
+	SortByRank(quick)
+	copy(quick, WithoutChains(quick[:min(CellsInFirstLook, len(quick))]...))
+	p.Cells = slices.Insert(quick, min(max(CellsBeforeSlow, len(quick)/2), len(quick)), postponed...)
+	p.Cells = slices.Insert(p.Cells, min(CellsBeforeSlow, len(p.Cells)), slow...)
 	return p
 }
 

@@ -49,7 +49,7 @@ func overlapRecording(t *tape) Recording { return recordingOf(t, RunOverlap) }
 // recordingOf is the tape as the recording of one of the runs with one order.
 func recordingOf(t *tape, name string) Recording {
 	rec := t.recording()
-	for _, run := range Runs(Shape{Orders: 1, Overlaps: true, Together: true, Relays: 1}) {
+	for _, run := range Runs(Shape{Orders: 1, CanRunTwoApps: true, TakesConcurrentOrders: true, Relays: 1}) {
 		if run.Name == name {
 			rec.Run = run
 		}
@@ -59,7 +59,7 @@ func recordingOf(t *tape, name string) Recording {
 
 func TestALateCommitLandsBeforeEachStatementOfTheRelay(t *testing.T) {
 	hold := Options{Faults: []faults.Kind{faults.Hold}}
-	cells, _ := Cells(overlapped(true), hold)
+	cells, _ := ExchangeCells(overlapped(true), hold)
 	want := []string{
 		`overlap: hold at relay.0/postgres "update outbox" #2 before until app.0/postgres "commit" #2 after`,
 		`overlap: hold at relay.0/postgres "commit" #2 before until app.0/postgres "commit" #2 after`,
@@ -76,10 +76,10 @@ func TestALateCommitLandsBeforeEachStatementOfTheRelay(t *testing.T) {
 			t.Errorf("%s: %v, segment %v", c, err, c.Segment)
 		}
 	}
-	if got := Firsts(cells); len(got) > 0 {
+	if got := AllFirstFaults(cells); len(got) > 0 {
 		t.Errorf("a hold leaves nothing to recover from, and is taken for a first fault: %v", got)
 	}
-	if cells, _ := Cells(overlapped(false), hold); len(cells) > 0 {
+	if cells, _ := ExchangeCells(overlapped(false), hold); len(cells) > 0 {
 		t.Errorf("nothing commits late, and there is %v", cells)
 	}
 }
@@ -117,7 +117,7 @@ func TestTheNextCommitLandsBetweenTwoStatementsOfTheRelay(t *testing.T) {
 	} {
 		rec := overlapped(true)
 		rec.Run = Run{RunStepwise, scenario.Scenario{Workload: basicWorkload(orders, false)}}
-		cells, _ := Cells(rec, Options{Faults: []faults.Kind{faults.Hold}})
+		cells, _ := ExchangeCells(rec, Options{Faults: []faults.Kind{faults.Hold}})
 		if got := strings.Join(texts(cells), "; "); got != want {
 			t.Errorf("%d orders: %s, want %s", orders, got, want)
 		}
@@ -136,7 +136,7 @@ func TestTheFirstCommitLandsWhileTheRelayStarts(t *testing.T) {
 	for run, want := range map[string]string{
 		RunStepwise: `hold at relay.0/postgres "truncate outbox" #1 before until app.0/postgres "commit" #1 after`, RunBatch: "",
 	} {
-		cells, _ := Cells(recordingOf(h, run), Options{Faults: []faults.Kind{faults.Hold}})
+		cells, _ := ExchangeCells(recordingOf(h, run), Options{Faults: []faults.Kind{faults.Hold}})
 		if got := strings.Join(texts(cells), "; "); got != want {
 			t.Errorf("%s: %s, want %s", run, got, want)
 		}

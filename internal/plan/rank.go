@@ -21,8 +21,8 @@ const (
 	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
-// Likeliest sorts cells by rank, and keeps the order of cells with the same rank.
-func Likeliest(cells []Cell) {
+// SortByRank sorts cells by rank, and keeps the order of cells with the same rank.
+func SortByRank(cells []Cell) {
 	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })
 }
 

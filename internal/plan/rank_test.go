@@ -40,7 +40,7 @@ func TestAnEffectThatIsNotAnsweredIsAnEffect(t *testing.T) {
 			`kill at relay.0/postgres "status idle" #1 after, dropping relay.0/broker "publish" #1`, rankDrop},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			cells, _ := Cells(c.tape.recording(), Options{Faults: []faults.Kind{faults.Kill}})
+			cells, _ := ExchangeCells(c.tape.recording(), Options{Faults: []faults.Kind{faults.Kill}})
 			for _, cell := range cells {
 				if cell.Fault.String() == c.fault {
 					if cell.Rank != c.rank {

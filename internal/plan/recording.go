@@ -17,9 +17,9 @@ type Recording struct {
 	History []history.Event
 }
 
-// Shows reports whether the run has an exchange for each point of the fault. A point at the moment
+// HasPointsOf reports whether the run has an exchange for each point of the fault. A point at the moment
 // Unanswered needs an exchange with a reply.
-func (rec Recording) Shows(f faults.Fault) bool {
+func (rec Recording) HasPointsOf(f faults.Fault) bool {
 	run := parse(rec)
 	return !slices.ContainsFunc(append([]faults.Point{*f.At}, f.Drop...), func(p faults.Point) bool {
 		i := run.indexOf(p)
@@ -27,10 +27,10 @@ func (rec Recording) Shows(f faults.Fault) bool {
 	})
 }
 
-// Stumbled reports whether a client in a fault-free run gave up on a request and sent it again, as
+// HasRetriedRequest reports whether a client in a fault-free run gave up on a request and sent it again, as
 // it does when a server is slow for a moment. Only the retry would then get cells, and other
 // trials do not have that retry.
-func Stumbled(h []history.Event) bool {
+func HasRetriedRequest(h []history.Event) bool {
 	all := traffic.Read(h).All
 	for i, e := range all {
 		isRetry := func(x traffic.Exchange) bool {
@@ -43,10 +43,10 @@ func Stumbled(h []history.Event) bool {
 	return false
 }
 
-// Elsewhere reports whether another replica had the exchange that the fault was waiting for. Timing
+// OtherReplicaHadExchange reports whether another replica had the exchange that the fault was waiting for. Timing
 // decides which replica takes the work. An app that does not publish is the exception, because the
 // workload names the instance for each order.
-func Elsewhere(h []history.Event, f faults.Fault) bool {
+func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	t := traffic.Read(h)
 	if f.At == nil || f.At.Link.Index == faults.Any || f.At.Link.Is(faults.App) && t.View.Publisher() != faults.App {
 		return false
@@ -208,5 +208,5 @@ func (r *parsedRun) firstFault() (on faults.Link, index int, fired bool) {
 	}
 	e := r.traffic.View.Fired[0]
 	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
-	return instance.To(history.TypedServerOf(e.Fault.On)), r.traffic.Index(e), err == nil
+	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.Index(e), err == nil
 }

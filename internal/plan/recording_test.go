@@ -31,13 +31,13 @@ func TestAnotherInstanceMayTakeTheWork(t *testing.T) {
 		`app.0/postgres "publish" #1 before`: false,
 		`app.0/broker "connect" #1 before`:   false,
 	} {
-		if got := Elsewhere(h.recording().History, faults.Fault{At: point(t, text), Do: faults.Cut}); got != want {
+		if got := OtherReplicaHadExchange(h.recording().History, faults.Fault{At: point(t, text), Do: faults.Cut}); got != want {
 			t.Errorf("%s: %t, want %t", text, got, want)
 		}
 	}
 	with := newTape("app", "relay")
 	with.exchange("app.1/broker", 2, 1, "publish", 1, "", true)
-	if Elsewhere(with.recording().History, faults.Fault{At: point(t, `app.0/broker "publish" #2 before`), Do: faults.Cut}) {
+	if OtherReplicaHadExchange(with.recording().History, faults.Fault{At: point(t, `app.0/broker "publish" #2 before`), Do: faults.Cut}) {
 		t.Error("an app beside a relay has orders of its own")
 	}
 }

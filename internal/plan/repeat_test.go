@@ -112,7 +112,7 @@ func TestAReadAgainInARoundOfWorkIsVisited(t *testing.T) {
 	if len(again) != 2 {
 		t.Fatalf("the relay asks again %d times, want 2", len(again))
 	}
-	cells, _ := Cells(h.recording(), Options{})
+	cells, _ := ExchangeCells(h.recording(), Options{})
 	for _, want := range again {
 		if !slices.Contains(texts(cells), want) {
 			t.Errorf("no cell %s in\n%s", want, strings.Join(texts(cells), "\n"))
@@ -122,7 +122,7 @@ func TestAReadAgainInARoundOfWorkIsVisited(t *testing.T) {
 
 // However often a relay polls, its idle polls have the cells of the first ones.
 func TestPollsThatAlwaysReturnARowAreIdle(t *testing.T) {
-	cells, left := Cells(cursorRelay(t).recording(), Options{Faults: []faults.Kind{faults.Cut}})
+	cells, left := ExchangeCells(cursorRelay(t).recording(), Options{Faults: []faults.Kind{faults.Cut}})
 	for _, c := range cells {
 		if c.Fault.At.N > 12 {
 			t.Errorf("%s: every poll has cells", c)

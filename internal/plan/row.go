@@ -122,7 +122,7 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 						continue
 					}
 					seen[c.String()] = true
-					c.Last = row.Broad && !early.admit(c.Fault, run.publisher)
+					c.Postponed = row.Broad && !early.admit(c.Fault, run.publisher)
 					cells = append(cells, c)
 					if row.MinOrders > 0 && extended == nil {
 						workload := row.extend(run.Run).Scenario
@@ -179,7 +179,7 @@ func (in Injection) fault(l *locator, s site) faults.Fault {
 		f.For = min(f.For+l.options.Leases[s.link.Role], faults.ForMost)
 	}
 	if in.PlusAutoCommit {
-		f.Later += l.options.CommitEvery
+		f.Later += l.options.AutoCommitInterval
 	}
 	if in.Server != "" {
 		f.On = s.link.To(in.Server)

@@ -18,12 +18,12 @@ type Shape struct {
 	Target string
 	// Orders is the number of orders that a basic run places.
 	Orders int
-	// Aborts is true if the app can be asked to roll an order back.
-	Aborts bool
-	// Overlaps is true if two instances of the app may run at once.
-	Overlaps bool
-	// Together is true if one instance of the app can be asked for two orders at once.
-	Together bool
+	// CanAbort is true if the app can be asked to roll an order back.
+	CanAbort bool
+	// CanRunTwoApps is true if two instances of the app may run at once.
+	CanRunTwoApps bool
+	// TakesConcurrentOrders is true if one instance of the app can be asked for two orders at once.
+	TakesConcurrentOrders bool
 	// Relays is the number of relays that the manifest asks for.
 	Relays int
 	// Partitioned is true if each relay has its own part of the events, so that all relays must run.
@@ -39,7 +39,7 @@ const (
 
 // Runs returns the fault-free runs of a target: the basic runs, then those of the [Catalogue].
 func Runs(s Shape) []Run {
-	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.Aborts)}
+	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.CanAbort)}
 	runs := []Run{{RunStepwise, basic}}
 	if s.Relays > 1 && !s.Partitioned {
 		runs[0].Scenario.Replicas = 1

@@ -8,7 +8,7 @@ import (
 
 // A replica that hands a part of its batch back loses an event only where another one takes the rest over.
 func TestOnlyTheStepwiseRunHasOneRelayOfSeveral(t *testing.T) {
-	for _, run := range Runs(Shape{Orders: 3, Relays: 2, Overlaps: true, Together: true}) {
+	for _, run := range Runs(Shape{Orders: 3, Relays: 2, CanRunTwoApps: true, TakesConcurrentOrders: true}) {
 		if alone := run.Scenario.Replicas == 1; alone != (run.Name == RunStepwise) {
 			t.Errorf("the %s run asks for %d relays, where 0 is all", run.Name, run.Scenario.Replicas)
 		}
@@ -31,11 +31,11 @@ func TestARunStumblesWhereARequestIsGivenUpAndRepeated(t *testing.T) {
 		if c.then != "" {
 			h.exchange(c.then, 2, 1, c.label, 2, "", true)
 		}
-		if got := Stumbled(h.events); got != c.want {
+		if got := HasRetriedRequest(h.events); got != c.want {
 			t.Errorf("%s: %t, want %t", c.name, got, c.want)
 		}
 	}
-	if Stumbled(relay(properties.WireRequest).events) {
+	if HasRetriedRequest(relay(properties.WireRequest).events) {
 		t.Error("a run in which everything is answered has stumbled")
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Likely returns the cells that get a second fault by default. These are a cut at a role's first
+// DefaultFirstFaults returns the cells that get a second fault by default. These are a cut at a role's first
 // publish, a cut at the end of a consumer's first transaction, and one kill at each kind of exchange
 // of the roles that publish or consume.
-func Likely(cells []Cell) []Cell {
+func DefaultFirstFaults(cells []Cell) []Cell {
 	hasRelay := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Is(faults.Relay) })
-	return slices.DeleteFunc(Firsts(cells), func(c Cell) bool {
+	return slices.DeleteFunc(AllFirstFaults(cells), func(c Cell) bool {
 		p, l := c.Fault.At, label.Of(c.Fault.At.Label)
 		publishes := l == label.Publish && p.Moment != faults.After
 		applies := p.Link.Is(faults.Consumer) && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankUnknownOutcome
@@ -24,9 +24,9 @@ func Likely(cells []Cell) []Cell {
 	})
 }
 
-// Firsts returns one cell for each kind of first fault, likeliest first. Cells are of one kind if
+// AllFirstFaults returns one cell for each kind of first fault, likeliest first. Cells are of one kind if
 // they differ only in the occurrence, the replica, the run, or the messages that they drop.
-func Firsts(cells []Cell) (list []Cell) {
+func AllFirstFaults(cells []Cell) (list []Cell) {
 	type kind struct {
 		do      faults.Kind
 		series  traffic.Series
@@ -46,7 +46,7 @@ func Firsts(cells []Cell) (list []Cell) {
 			list[i] = c
 		}
 	}
-	Likeliest(list)
+	SortByRank(list)
 	return list
 }
 
@@ -59,9 +59,9 @@ func isSimpler(a, b Cell) bool {
 	return cmp.Or(len(a.Fault.Drop)-len(b.Fault.Drop), a.Fault.At.N-b.Fault.At.N) < 0
 }
 
-// Repeated picks from the second faults after a kill the one that is the same kill again. A role
+// SameKillAgain picks from the second faults after a kill the one that is the same kill again. A role
 // that counts an attempt before it does the work may run out of retries after two crashes.
-func Repeated(seconds []Cell, first faults.Fault) []Cell {
+func SameKillAgain(seconds []Cell, first faults.Fault) []Cell {
 	i := slices.IndexFunc(seconds, func(c Cell) bool {
 		p := c.Fault.At
 		return p.Link.Server == first.At.Link.Server && p.Label == first.At.Label && p.Moment == first.At.Moment
@@ -72,7 +72,7 @@ func Repeated(seconds []Cell, first faults.Fault) []Cell {
 	return seconds[i : i+1]
 }
 
-// Recovery derives at most limit second faults from a trial whose first fault has fired. Each
+// RecoveryCells derives at most limit second faults from a trial whose first fault has fired. Each
 // cell's scenario has both faults. The second fault hits whichever instance of the role does the recovery:
 //   - If the first fault broke a link, the same fault hits the link's next reconnect and its next
 //     exchange with the same label.
@@ -80,7 +80,7 @@ func Repeated(seconds []Cell, first faults.Fault) []Cell {
 //     postponing a row and claiming it may have the same label.
 //   - After a cut publish, a cut hits each write to Postgres before the retry. Code that records a
 //     failure seldom expects to fail itself.
-func Recovery(rec Recording, limit int) []Cell {
+func RecoveryCells(rec Recording, limit int) []Cell {
 	run := parse(rec)
 	on, firedAt, fired := run.firstFault()
 	if !fired || len(run.Scenario.Faults) == 0 {

@@ -38,7 +38,7 @@ func TestRecoveryInjectsAfterTheFirstFault(t *testing.T) {
 	h.exchange("relay.0/postgres", 1, 13, "update outbox", 2, "", true)
 	h.exchange("relay.0/postgres", 1, 14, "commit", 2, "commit", false)
 	rec := after(h, f)
-	cells := Recovery(rec, 10)
+	cells := RecoveryCells(rec, 10)
 	if got := texts(cells); !slices.Equal(got, []string{`kill at relay.0/postgres "update outbox" #2 unanswered`, `kill at relay.0/postgres "commit" #2 unanswered`}) {
 		t.Errorf("second faults: %v", got)
 	}
@@ -47,7 +47,7 @@ func TestRecoveryInjectsAfterTheFirstFault(t *testing.T) {
 			t.Errorf("%s does not keep the first fault", c)
 		}
 	}
-	if got := Recovery(rec, 1); len(got) != 1 {
+	if got := RecoveryCells(rec, 1); len(got) != 1 {
 		t.Errorf("the bound of 1 gives %d cells", len(got))
 	}
 }
@@ -71,7 +71,7 @@ func TestEveryWriteBeforeTheRetryGetsAFault(t *testing.T) {
 		`kill at relay.0/broker "publish" #3 after`,
 		`kill at relay.0/postgres "update outbox" #3 unanswered`,
 	}
-	if got := texts(Recovery(after(h, f), 10)); !slices.Equal(got, want) {
+	if got := texts(RecoveryCells(after(h, f), 10)); !slices.Equal(got, want) {
 		t.Errorf("second faults: %v", got)
 	}
 }
@@ -82,7 +82,7 @@ func TestARunShowsAPointOnlyWithItsMoment(t *testing.T) {
 	h.add(properties.Event{Kind: properties.KindWire, Wire: &properties.Wire{Link: "relay.0/broker", Conn: 1, Exchange: 1, What: properties.WireOneWay, Label: "publish", N: 1}})
 	h.exchange("relay.0/broker", 1, 2, "publish", 2, "", true)
 	for at, want := range map[string]bool{"#1 before": true, "#1 unanswered": false, "#2 unanswered": true, "#3 before": false} {
-		if got := h.recording().Shows(faults.Fault{At: point(t, `relay.0/broker "publish" `+at), Do: faults.Cut}); got != want {
+		if got := h.recording().HasPointsOf(faults.Fault{At: point(t, `relay.0/broker "publish" `+at), Do: faults.Cut}); got != want {
 			t.Errorf("%s is shown: %t", at, got)
 		}
 	}
@@ -97,7 +97,7 @@ func TestABrokenConnectionIsBrokenAgain(t *testing.T) {
 		h.exchange("relay.0/broker", 5, 1, "connect", 2, "", false)
 		h.exchange("relay.0/broker", 5, 2, "publish", 2, "", true)
 		h.exchange("relay.0/broker", 5, 3, "publish", 3, "", true)
-		got := texts(Recovery(after(h, f), 10))
+		got := texts(RecoveryCells(after(h, f), 10))
 		want := []string{
 			string(do) + ` at relay.0/broker "connect" #2 unanswered`,
 			string(do) + ` at relay.0/broker "publish" #2 unanswered`,
@@ -107,7 +107,7 @@ func TestABrokenConnectionIsBrokenAgain(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("after %s:\n%s\nwant:\n%s", f, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
-		if got := Recovery(after(h, f), 1); len(got) != 1 {
+		if got := RecoveryCells(after(h, f), 1); len(got) != 1 {
 			t.Errorf("the bound of 1 gives %d cells", len(got))
 		}
 	}
@@ -131,7 +131,7 @@ func TestARecoveryGetsAFaultOnceAtEveryKindOfExchange(t *testing.T) {
 		`kill at relay.0/postgres "update outbox" #2 unanswered`,
 		`kill at relay.0/postgres "commit" #3 unanswered`,
 	}
-	if got := texts(Recovery(after(h, f), 16)); !slices.Equal(got, want) {
+	if got := texts(RecoveryCells(after(h, f), 16)); !slices.Equal(got, want) {
 		t.Errorf("second faults:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
@@ -146,7 +146,7 @@ func TestAKilledRelayIsKilledAgainWhicheverReplicaRecovers(t *testing.T) {
 	h.exchange("relay.1/postgres", 3, 3, "select outbox", 1, "", false)
 	h.exchange("relay.1/postgres", 3, 4, "update outbox", 1, "", true)
 	h.exchange("app.0/postgres", 9, 4, "insert outbox", 1, "", true)
-	cells := Recovery(after(h, f), 10)
+	cells := RecoveryCells(after(h, f), 10)
 	want := []string{`kill at relay.*/postgres "select outbox" #2 unanswered`, `kill at relay.*/postgres "update outbox" #2 unanswered`}
 	if got := texts(cells); !slices.Equal(got, want) {
 		t.Errorf("second faults %v, want %v", got, want)
@@ -159,17 +159,17 @@ func TestAKilledRelayIsKilledAgainWhicheverReplicaRecovers(t *testing.T) {
 }
 
 func TestRecoveryOfNothing(t *testing.T) {
-	if got := Recovery(relay("").recording(), 10); len(got) > 0 {
+	if got := RecoveryCells(relay("").recording(), 10); len(got) > 0 {
 		t.Errorf("no fault gives %v", texts(got))
 	}
 	f := faults.Fault{At: point(t, `relay.0/broker "publish" #1 unanswered`), Do: faults.Kill}
-	if got := Recovery(after(relay(""), f), 10); len(got) > 0 {
+	if got := RecoveryCells(after(relay(""), f), 10); len(got) > 0 {
 		t.Errorf("a fault that did not fire gives %v", texts(got))
 	}
 	h := relay("")
 	h.fired(f, "relay.0")
 	h.exchange("relay.0/broker", 2, 3, "publish", 2, "", true)
-	if got := Recovery(h.recording(), 10); len(got) > 0 {
+	if got := RecoveryCells(h.recording(), 10); len(got) > 0 {
 		t.Errorf("a fault that the scenario does not have gives %v", texts(got))
 	}
 }
@@ -181,11 +181,11 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 	h.exchange("relay.0/broker", 2, 3, "publish", 2, "", true)
 	stepwise := h.recording()
 	stepwise.Run.Name = RunStepwise
-	some, _ := Cells(batch, Options{})
-	more, _ := Cells(stepwise, Options{})
+	some, _ := ExchangeCells(batch, Options{})
+	more, _ := ExchangeCells(stepwise, Options{})
 	cells := append(some, more...)
-	Likeliest(cells)
-	firsts := Firsts(cells)
+	SortByRank(cells)
+	firsts := AllFirstFaults(cells)
 	kinds := map[string]bool{}
 	for _, c := range firsts {
 		if c.Fault.At.N != 1 || c.Run != RunStepwise || len(c.Fault.Drop) > 0 {
@@ -204,7 +204,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 			t.Errorf("no first fault stands for %s", c)
 		}
 	}
-	for _, c := range Likely(cells) {
+	for _, c := range DefaultFirstFaults(cells) {
 		if !kinds[c.Fault.String()] {
 			t.Errorf("%s is a first fault by default, and none with more of them", c)
 		}
@@ -222,7 +222,7 @@ func TestWhatRecordsAFailedPublishLosesItsConnection(t *testing.T) {
 	h.exchange("relay.0/postgres", 1, 20, "update attempts", 1, "commit", true)
 	h.exchange("relay.0/broker", 3, 2, "publish", 2, "", false)
 	h.exchange("relay.0/postgres", 1, 21, "update outbox", 2, "commit", true)
-	got := slices.DeleteFunc(texts(Recovery(after(h, f), 16)), func(cell string) bool { return !strings.HasPrefix(cell, "cut at relay.0/postgres") })
+	got := slices.DeleteFunc(texts(RecoveryCells(after(h, f), 16)), func(cell string) bool { return !strings.HasPrefix(cell, "cut at relay.0/postgres") })
 	if want := []string{`cut at relay.0/postgres "update attempts" #1 unanswered`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

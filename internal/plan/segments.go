@@ -16,12 +16,12 @@ func (d *deriver) assignSegments() {
 	seen := map[string]bool{}
 	var cells []Cell
 	for _, c := range d.cells {
-		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.Chained && !d.options.Everything {
+		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.Chained && !d.options.IncludeOmitted {
 			step := c.Segment.Workload[0]
 			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
 			if seen[state] {
 				delete(d.isCell, c.Fault.String())
-				d.omit(c.Fault, ReasonSame)
+				d.omit(c.Fault, ReasonSameState)
 				continue
 			}
 			seen[state] = true

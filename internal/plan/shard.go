@@ -7,16 +7,16 @@ import (
 	"slices"
 )
 
-// Part returns the cells of shard i of n, counted from 1, in their given order. Only its name decides
+// CellsOfShard returns the cells of shard i of n, counted from 1, in their given order. Only its name decides
 // which shard has a cell, so machines whose recordings differ in some exchanges agree on all others.
 // Every cell is in exactly one shard. If n is 1 or less, Part returns all cells.
-func Part(cells []Cell, i, n int) []Cell {
+func CellsOfShard(cells []Cell, i, n int) []Cell {
 	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return n > 1 && hashName(0, c.String())%uint64(n) != uint64(i-1) })
 }
 
-// Shuffled returns the cells in a random order that ignores their ranks. The order depends only on the
+// Shuffle returns the cells in a random order that ignores their ranks. The order depends only on the
 // seed and the names, so the cells that two targets have in common come in the same order for both.
-func Shuffled(cells []Cell, seed uint64) []Cell { return sortByHash(cells, seed, Cell.String) }
+func Shuffle(cells []Cell, seed uint64) []Cell { return sortByHash(cells, seed, Cell.String) }
 
 // sortByHash returns a copy of the list, sorted by the hashes of the elements' names.
 func sortByHash[T any](list []T, seed uint64, name func(T) string) []T {

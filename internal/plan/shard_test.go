@@ -33,7 +33,7 @@ func TestPartsAreTheWhole(t *testing.T) {
 	for n := 1; n <= 6; n++ {
 		found := map[string]int{}
 		for i := 1; i <= n; i++ {
-			part := Part(cells, i, n)
+			part := CellsOfShard(cells, i, n)
 			if !slices.IsSortedFunc(part, func(a, b Cell) int { return a.Rank - b.Rank }) {
 				t.Errorf("shard %d/%d is not likeliest first", i, n)
 			}
@@ -57,7 +57,7 @@ func TestPartDoesNotDependOnTheOrderOfTheRecording(t *testing.T) {
 	turned := slices.Clone(cells)
 	slices.Reverse(turned)
 	for i := 1; i <= 4; i++ {
-		one, two := texts(Part(cells, i, 4)), texts(Part(turned, i, 4))
+		one, two := texts(CellsOfShard(cells, i, 4)), texts(CellsOfShard(turned, i, 4))
 		slices.Reverse(two)
 		if !slices.Equal(one, two) {
 			t.Errorf("shard %d/4 is %v, but %v when the cells come in another order", i, one, two)
@@ -68,7 +68,7 @@ func TestPartDoesNotDependOnTheOrderOfTheRecording(t *testing.T) {
 func TestACellMoreMovesNoOther(t *testing.T) {
 	fewer, more := deck(4, 9, 9), deck(5, 9, 9)
 	for i := 1; i <= 3; i++ {
-		one, two := texts(Part(fewer, i, 3)), texts(Part(more, i, 3))
+		one, two := texts(CellsOfShard(fewer, i, 3)), texts(CellsOfShard(more, i, 3))
 		for _, c := range one {
 			if !slices.Contains(two, c) {
 				t.Errorf("shard %d/3 has %s no longer, with one more cell in all", i, c)
@@ -80,7 +80,7 @@ func TestACellMoreMovesNoOther(t *testing.T) {
 func TestPartOfNoShards(t *testing.T) {
 	cells := deck(3)
 	for _, c := range []struct{ i, n, want int }{{1, 1, 3}, {0, 0, 3}, {0, 2, 0}, {3, 2, 0}} {
-		if got := len(Part(cells, c.i, c.n)); got != c.want {
+		if got := len(CellsOfShard(cells, c.i, c.n)); got != c.want {
 			t.Errorf("shard %d/%d has %d cells, want %d", c.i, c.n, got, c.want)
 		}
 	}
@@ -88,13 +88,13 @@ func TestPartOfNoShards(t *testing.T) {
 
 func TestShuffledIsTheSameForTheSameSeed(t *testing.T) {
 	cells := deck(20, 20)
-	one := Shuffled(cells, 3)
+	one := Shuffle(cells, 3)
 	turned := slices.Clone(cells)
 	slices.Reverse(turned)
-	if !slices.Equal(texts(one), texts(Shuffled(turned, 3))) {
+	if !slices.Equal(texts(one), texts(Shuffle(turned, 3))) {
 		t.Error("the order of seed 3 depends on the order of the cells")
 	}
-	if slices.Equal(texts(one), texts(Shuffled(cells, 4))) {
+	if slices.Equal(texts(one), texts(Shuffle(cells, 4))) {
 		t.Error("seeds 3 and 4 give the same order")
 	}
 	if slices.IsSortedFunc(one, func(a, b Cell) int { return a.Rank - b.Rank }) {
@@ -112,10 +112,10 @@ func TestShuffledIsTheSameForTheSameSeed(t *testing.T) {
 func TestShuffledIsTheSameWhateverTheTarget(t *testing.T) {
 	cells := deck(20, 20)
 	common := cells[5:25]
-	whole := slices.DeleteFunc(Shuffled(cells, 7), func(c Cell) bool {
+	whole := slices.DeleteFunc(Shuffle(cells, 7), func(c Cell) bool {
 		return !slices.Contains(texts(common), c.Fault.String())
 	})
-	if !slices.Equal(texts(whole), texts(Shuffled(common, 7))) {
+	if !slices.Equal(texts(whole), texts(Shuffle(common, 7))) {
 		t.Error("a target with more cells visits the common ones in another order")
 	}
 }

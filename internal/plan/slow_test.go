@@ -58,7 +58,7 @@ func TestAServerIsSlowBeforeARoleDies(t *testing.T) {
 		{"no kills", relay(""), RunStepwise, Options{Faults: []faults.Kind{faults.Cut}}, ""},
 		{"some points", relay(""), RunStepwise, Options{Points: "publish"}, ""},
 		{"effects on one connection", consumer(deliver, effect(1, 1), effect(2, 1)), RunBatch, Options{}, first},
-		{"effects, and offsets are committed by a timer", consumer(deliver, effect(1, 1)), RunBatch, Options{CommitEvery: 5 * time.Second}, strings.Replace(first, "1.5s", "6.5s", 1)},
+		{"effects, and offsets are committed by a timer", consumer(deliver, effect(1, 1)), RunBatch, Options{AutoCommitInterval: 5 * time.Second}, strings.Replace(first, "1.5s", "6.5s", 1)},
 		{"effects on two connections", consumer(deliver, effect(1, 1), effect(2, 2)), RunBatch, Options{}, first + "; " + second},
 		{"effects one after another", consumer(deliver, effect(1, 1), effect(2, 2)), RunStepwise, Options{}, ""},
 		{"what is written before anything is delivered", consumer(effect(1, 1), deliver), RunBatch, Options{}, ""},

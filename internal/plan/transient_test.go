@@ -35,7 +35,7 @@ func TestWhatPostgresForgetsHasFewerCells(t *testing.T) {
 		default:
 			h.exchange("app.0/postgres", 1, 3, c.after, 1, "", false)
 		}
-		cells, _ := Cells(h.recording(), Options{})
+		cells, _ := ExchangeCells(h.recording(), Options{})
 		at := ` at app.0/postgres "` + c.label + `" #1 `
 		for bit, cell := range map[int]string{
 			0: "cut" + at + "unanswered", kill: "kill" + at + "unanswered", cut: "cut" + at + "before", linger: "kill" + at + "unanswered, restart while backends linger",

@@ -53,7 +53,7 @@ func TestAnEventIsAtHandTwiceAtOnce(t *testing.T) {
 			for _, next := range c.then {
 				next(h)
 			}
-			cells := Twice(after(h, f), c.parallel)
+			cells := DuplicateRaceCells(after(h, f), c.parallel)
 			if !c.want {
 				if len(cells) > 0 {
 					t.Errorf("got %s", cells[0])

@@ -39,7 +39,7 @@ func TestAnOrderBetweenTheLookAndTheListen(t *testing.T) {
 			for _, next := range c.then {
 				next(h)
 			}
-			cells := Unheard(after(h, f))
+			cells := ListenRaceCells(after(h, f))
 			if !c.want {
 				if len(cells) > 0 {
 					t.Errorf("got %s", cells[0])

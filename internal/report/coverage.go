@@ -27,9 +27,9 @@ const (
 func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	t := newMatrixTable(r)
-	writeLines(&b, Fold("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, cellsText(r))))
+	writeLines(&b, Wrap("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, cellsText(r))))
 	if r.Recovery != nil {
-		writeLines(&b, Fold("", recoveryText(*r.Recovery)))
+		writeLines(&b, Wrap("", recoveryText(*r.Recovery)))
 	}
 	if len(r.Matrix) == 0 {
 		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
@@ -138,10 +138,10 @@ func (t *matrixTable) legend() []string {
 			charUnreached + " unreached   " + charNotTried + " not tried",
 	}
 	for i, l := range t.result.LeftOut {
-		lines = append(lines, Fold("  ", fmt.Sprintf("%c not applicable (%s): %s", reasonDigits[min(i, len(reasonDigits)-1)], l, l.Reason))...)
+		lines = append(lines, Wrap("  ", fmt.Sprintf("%c not applicable (%s): %s", reasonDigits[min(i, len(reasonDigits)-1)], l, l.Reason))...)
 	}
 	for _, l := range t.result.NotTried {
-		lines = append(lines, Fold("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
+		lines = append(lines, Wrap("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
 	}
 	lines = append(lines, "  A column has a character for each moment: before, unanswered, after. A blank means no such cell.")
 	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVariant }) {
@@ -199,7 +199,7 @@ func (t *matrixTable) runLines(rows []Row) []string {
 	for _, c := range t.columns {
 		head += "  " + fmt.Sprintf("%*s", -c.width, c.name)
 	}
-	lines := append([]string{""}, Fold("", rows[0].runTitle())...)
+	lines := append([]string{""}, Wrap("", rows[0].runTitle())...)
 	lines = append(lines, strings.TrimRight(head, " "))
 	for _, p := range list {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("  %*s%s", -width, printable(p.text()), p.chars), " "))
@@ -251,7 +251,7 @@ func (t *matrixTable) writeNotes(b *bytes.Buffer) {
 				if note.matches(c) {
 					b.WriteString(title)
 					title = ""
-					writeLines(b, Fold("  ", appendReason(fmt.Sprintf("%s (%s)", row.Text(c), row.runTitle()), c.Reason)))
+					writeLines(b, Wrap("  ", appendReason(fmt.Sprintf("%s (%s)", row.Text(c), row.runTitle()), c.Reason)))
 				}
 			}
 		}

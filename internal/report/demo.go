@@ -15,7 +15,7 @@ type Outcome string
 
 // The outcomes. Only [Acquitted] and [Caught] are as expected.
 const (
-	Acquitted Outcome = "pass"    // a reference passed
+	Passed    Outcome = "pass"    // a reference passed
 	Caught    Outcome = "caught"  // a mutant failed the expected property
 	Missed    Outcome = "MISSED"  // a mutant passed
 	Wrong     Outcome = "WRONG"   // a reference failed, or a mutant failed only other properties
@@ -45,7 +45,7 @@ func OutcomeOf(r Result) Outcome {
 	case r.Expected == properties.Fail:
 		return Missed
 	}
-	return Acquitted
+	return Passed
 }
 
 // verdict is pass for an expected outcome, and fail for a missed mutant or a wrong failure.
@@ -76,8 +76,8 @@ const (
 	outcomeWidth = 8
 )
 
-// WriteDemoHead writes the header of the demo's table.
-func WriteDemoHead(w io.Writer, color bool) error {
+// WriteDemoHeader writes the header of the demo's table.
+func WriteDemoHeader(w io.Writer, color bool) error {
 	line := fmt.Sprintf("%-*s %-*s %s", nameWidth, "target", outcomeWidth, "verdict", "why")
 	_, err := fmt.Fprintln(w, paint(bold, line, color))
 	return err
@@ -88,7 +88,7 @@ func WriteDemoHead(w io.Writer, color bool) error {
 func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	outcome := OutcomeOf(r)
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%-*s %s ", nameWidth, printable(r.Target), Mark(outcome.verdict(), fmt.Sprintf("%-*s", outcomeWidth, outcome), color))
+	fmt.Fprintf(&b, "%-*s %s ", nameWidth, printable(r.Target), ColorByVerdict(outcome.verdict(), fmt.Sprintf("%-*s", outcomeWidth, outcome), color))
 	var below []string
 	switch outcome {
 	case Caught, Wrong:
@@ -117,7 +117,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	}
 	b.WriteString("\n")
 	if outcome == NoVerdict {
-		reasons := Reasons(r)
+		reasons := UnknownReasons(r)
 		below = append(below, reasons[:min(len(reasons), maxDemoReasons)]...)
 		if more := len(reasons) - maxDemoReasons; more > 0 {
 			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", plural(more, "reason"), shellQuote(r.Target)))
@@ -156,20 +156,20 @@ func pointText(v Violation) string {
 	return " at " + v.Point
 }
 
-// WriteDemoSum writes the last line of a demo.
-func WriteDemoSum(w io.Writer, d Demo, color bool) error {
+// WriteDemoSummary writes the last line of a demo.
+func WriteDemoSummary(w io.Writer, d Demo, color bool) error {
 	count := map[Outcome]int{}
 	trials := 0
 	for _, r := range d.Targets {
 		count[OutcomeOf(r)]++
 		trials += r.Trials
 	}
-	line := fmt.Sprintf("%s: %d passed, %d caught", d.Verdict, count[Acquitted], count[Caught])
+	line := fmt.Sprintf("%s: %d passed, %d caught", d.Verdict, count[Passed], count[Caught])
 	for _, o := range []Outcome{Missed, Wrong, NoVerdict} {
 		if n := count[o]; n > 0 {
 			line += fmt.Sprintf(", %d %s", n, strings.ToLower(string(o)))
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", Mark(d.Verdict, line, color), plural(trials, "trial"), d.Seconds)
+	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", ColorByVerdict(d.Verdict, line, color), plural(trials, "trial"), d.Seconds)
 	return err
 }

@@ -36,7 +36,7 @@ func TestOutcomes(t *testing.T) {
 		want    Outcome
 		verdict properties.Verdict
 	}{
-		{"a reference that passes", passed(), Acquitted, properties.Pass},
+		{"a reference that passes", passed(), Passed, properties.Pass},
 		{"a mutant that is caught", failed(), Caught, properties.Pass},
 		{"a mutant that passes", missed, Missed, properties.Fail},
 		{"a mutant that fails only another property", byAnother, Wrong, properties.Fail},
@@ -84,7 +84,7 @@ func TestWriteDemo(t *testing.T) {
 // WriteDemo writes the whole table of a demo: the head, a row a target, and
 // the sum. An error is that of w.
 func WriteDemo(w io.Writer, d Demo, color bool) error {
-	if err := WriteDemoHead(w, color); err != nil {
+	if err := WriteDemoHeader(w, color); err != nil {
 		return err
 	}
 	for _, r := range d.Targets {
@@ -92,5 +92,5 @@ func WriteDemo(w io.Writer, d Demo, color bool) error {
 			return err
 		}
 	}
-	return WriteDemoSum(w, d, color)
+	return WriteDemoSummary(w, d, color)
 }

@@ -73,11 +73,11 @@ func WriteMarkdown(w io.Writer, r Result) error {
 			b.WriteString("\n" + codeBlock(lines.String()))
 		}
 	}
-	if reasons := Reasons(r); len(reasons) > 0 {
+	if reasons := UnknownReasons(r); len(reasons) > 0 {
 		b.WriteString("\nWhat is not known, and why:\n\n" + codeBlock(strings.Join(wrapEach("", reasons...), "\n")+"\n"))
 	}
-	if len(r.Gone) > 0 || Excuse(r).Verdict != r.Verdict {
-		b.WriteString("\n" + codeBlock(strings.Join(Known(r), "\n")+"\n"))
+	if len(r.Gone) > 0 || WithoutKnownFailures(r).Verdict != r.Verdict {
+		b.WriteString("\n" + codeBlock(strings.Join(KnownFailureLines(r), "\n")+"\n"))
 	}
 	b.WriteString("\n")
 	_, err := w.Write(b.Bytes())

@@ -60,7 +60,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
 	p := page{
-		Result: r, CoverageText: coverageText(r), IsPartial: isPartial(r) || len(r.Matrix) == 0, Reasons: Reasons(r), Violations: pageViolations(r), TimeShares: timeShares(r.Time),
+		Result: r, CoverageText: coverageText(r), IsPartial: isPartial(r) || len(r.Matrix) == 0, Reasons: UnknownReasons(r), Violations: pageViolations(r), TimeShares: timeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
@@ -74,7 +74,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		p.EnvironmentText = environmentText(r)
 	}
 	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c pageViolation) bool { return c.Known != "" }) {
-		p.KnownLines = Known(r)
+		p.KnownLines = KnownFailureLines(r)
 	}
 	return template.Must(template.New("").Funcs(template.FuncMap{"lane": lanePath, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
 }
@@ -157,7 +157,7 @@ func newGrid(r Result, cases []pageViolation) grid {
 				sign = t.statusChar(c)
 			}
 			if c.Status == Violated {
-				fault := Sight(row.Text(c), "").Fault
+				fault := NewSighting(row.Text(c), "").Fault
 				shown = 1 + slices.IndexFunc(cases, func(v pageViolation) bool { return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault) })
 			}
 			line = append(line, slices.Index(t.columns, t.column(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)

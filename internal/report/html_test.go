@@ -18,7 +18,7 @@ func illustrated(rows, violations int, text string) Result {
 	r := failed()
 	r.Target, r.Blame, r.Why, r.Time = text, text, []string{text}, map[string]float64{text: 3, "starts": 1}
 	v := r.Properties[0].Violations[0]
-	v.Summary, v.ScenarioText, v.Sighting = text, text, Sight(v.Fault, "")
+	v.Summary, v.ScenarioText, v.Sighting = text, text, NewSighting(v.Fault, "")
 	v.Evidence = append(slices.Repeat(v.Evidence[:1], 120), "ledgers: "+text)
 	v.Story = &story.Story{
 		Sentences: []string{text}, Cause: &story.Cause{Name: "name", What: text, Mend: text},
@@ -75,7 +75,7 @@ func TestTheStoryComesFirstAndTheLogOnRequest(t *testing.T) {
 	r := illustrated(0, 1, "text")
 	whole := r.Properties[0].Violations
 	whole[0].Story.Steps = whole[0].Story.Steps[:3]
-	golden(t, "story", strings.Join(Details(Brief(r).Properties[0].Violations[0]), "\n")+"\n")
+	golden(t, "story", strings.Join(ViolationDetails(WithoutWireLog(r).Properties[0].Violations[0]), "\n")+"\n")
 	if len(whole[0].Evidence) != 121 {
 		t.Errorf("the result itself has lost evidence: %q", whole[0].Evidence)
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Judgement formats the checker's result for one history, indented by two columns. Each property gets a line,
+// JudgementLines formats the checker's result for one history, indented by two columns. Each property gets a line,
 // followed by its violations and its reasons for unknown. With brief, it leaves out the wire log.
-func Judgement(j properties.Judgement, h []properties.Event, brief bool) []string {
+func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []string {
 	width := 0
 	for _, r := range j.Results {
 		width = max(width, len(r.Property))
@@ -18,7 +18,7 @@ func Judgement(j properties.Judgement, h []properties.Event, brief bool) []strin
 	for _, r := range j.Results {
 		lines = append(lines, verdictLine(r.Property, width, string(r.Verdict), r.Claimed))
 		for i, v := range r.Violations {
-			lines = append(lines, Fold("    ", v.Summary)...)
+			lines = append(lines, Wrap("    ", v.Summary)...)
 			if brief && i > 0 { // further violations usually have the same story
 				continue
 			}
@@ -29,24 +29,24 @@ func Judgement(j properties.Judgement, h []properties.Event, brief bool) []strin
 			lines = append(lines, wrapEach("      ", v.Evidence...)...)
 		}
 		for _, why := range r.Why {
-			lines = append(lines, Fold("    ", "unknown: "+why)...)
+			lines = append(lines, Wrap("    ", "unknown: "+why)...)
 		}
 	}
 	for _, why := range j.Why {
-		lines = append(lines, Fold("  ", "unknown: "+why)...)
+		lines = append(lines, Wrap("  ", "unknown: "+why)...)
 	}
 	if j.Caveat != "" {
-		lines = append(lines, Fold("  ", "note: "+j.Caveat)...)
+		lines = append(lines, Wrap("  ", "note: "+j.Caveat)...)
 	}
 	if j.Blame != "" {
-		lines = append(lines, Fold("  ", "to blame: "+j.Blame)...)
+		lines = append(lines, Wrap("  ", "to blame: "+j.Blame)...)
 	}
 	return lines
 }
 
-// Unknown says how many replays of a scenario had the verdict unknown, and why. The lines are indented by two
+// UnknownReplayLines says how many replays of a scenario had the verdict unknown, and why. The lines are indented by two
 // columns.
-func Unknown(unknown, runs int, why []string) []string {
+func UnknownReplayLines(unknown, runs int, why []string) []string {
 	return append([]string{fmt.Sprintf("  unknown %d of %d:", unknown, runs)}, wrapEach("    ", why...)...)
 }
 

@@ -53,7 +53,7 @@ type (
 // Only w can cause an error.
 func WriteJUnit(w io.Writer, r Result) error {
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
-	withoutKnown := Excuse(r)
+	withoutKnown := WithoutKnownFailures(r)
 	for _, p := range r.Properties {
 		if withoutKnown.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // the coverage suite has the reasons that still count
 			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: newJUnitMessage("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
@@ -138,7 +138,7 @@ func violationCases(p Property) (cases []junitCase) {
 		cases = append(cases, c)
 	}
 	if lastFailure == nil && p.Claimed && !p.allKnown() { // the run did not replay the new violations
-		lastFailure = newJUnitMessage(p.Name, Known(Result{Properties: []Property{p}})...)
+		lastFailure = newJUnitMessage(p.Name, KnownFailureLines(Result{Properties: []Property{p}})...)
 		cases = append(cases, junitCase{Name: "not on the known list", Failure: lastFailure})
 	}
 	if len(p.More) > 0 && lastFailure != nil {

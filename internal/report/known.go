@@ -16,8 +16,8 @@ type Sighting struct {
 	Cause string `json:"cause,omitempty"`
 }
 
-// Sight returns the sighting for a violation's one-line fault text and its cause.
-func Sight(fault, cause string) Sighting {
+// NewSighting returns the sighting for a violation's one-line fault text and its cause.
+func NewSighting(fault, cause string) Sighting {
 	if fault == "" {
 		return Sighting{"no fault", cause}
 	}
@@ -32,8 +32,8 @@ type Seen struct {
 	Known string `json:"known,omitempty"`
 }
 
-// See appends a sighting to the list, unless the list already has it.
-func See(list []Seen, s Sighting) []Seen {
+// AddSighting appends a sighting to the list, unless the list already has it.
+func AddSighting(list []Seen, s Sighting) []Seen {
 	if slices.ContainsFunc(list, func(have Seen) bool { return have.Sighting == s }) {
 		return list
 	}
@@ -56,9 +56,9 @@ func (p Property) allKnown() bool {
 		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.knownReason(v) == "" })
 }
 
-// Excuse returns the result as if its known failures had passed. Whatever the failures hid counts again: trials
+// WithoutKnownFailures returns the result as if its known failures had passed. Whatever the failures hid counts again: trials
 // without a verdict, missing cells, and a sweep that never started.
-func Excuse(r Result) Result {
+func WithoutKnownFailures(r Result) Result {
 	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.allKnown() }) {
 		return r
 	}
@@ -84,25 +84,25 @@ func Excuse(r Result) Result {
 	return r
 }
 
-// Known describes how the list of known failures changes a result.
-func Known(r Result) (lines []string) {
+// KnownFailureLines describes how the list of known failures changes a result.
+func KnownFailureLines(r Result) (lines []string) {
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
 			if p.Claimed && s.Known == "" {
-				lines = append(lines, Fold("", appendReason(fmt.Sprintf("not on the known list: %s by %s", p.Name, s.Fault), s.Cause))...)
+				lines = append(lines, Wrap("", appendReason(fmt.Sprintf("not on the known list: %s by %s", p.Name, s.Fault), s.Cause))...)
 			}
 		}
 	}
 	for _, gone := range r.Gone {
-		lines = append(lines, Fold("", "gone, so remove it from the list: "+gone)...)
+		lines = append(lines, Wrap("", "gone, so remove it from the list: "+gone)...)
 	}
-	switch withoutKnown := Excuse(r); {
+	switch withoutKnown := WithoutKnownFailures(r); {
 	case withoutKnown.Verdict == r.Verdict:
 	case withoutKnown.Verdict == properties.Pass:
 		lines = append(lines, "counts as a pass, by --known: every violation is on the list")
 	default:
 		lines = append(lines, "every violation is on the list, and the rest is unknown:")
-		lines = append(lines, wrapEach("  ", Reasons(withoutKnown)...)...)
+		lines = append(lines, wrapEach("  ", UnknownReasons(withoutKnown)...)...)
 		if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
 			lines = append(lines, "run it with --known in place of --stop-at-first")
 		}

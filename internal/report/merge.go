@@ -191,7 +191,7 @@ func joinProperties(into, from []Property) []Property {
 			joined.Violations = joinViolation(joined.Violations, v)
 		}
 		for _, s := range p.Seen {
-			joined.Seen = See(joined.Seen, s.Sighting)
+			joined.Seen = AddSighting(joined.Seen, s.Sighting)
 		}
 		joined.More = withoutDuplicateFaults(append(joined.More, p.More...), joined.Violations)
 	}

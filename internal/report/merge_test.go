@@ -218,7 +218,7 @@ func TestMergeSaysWhatDoesNotFit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if reasons := strings.Join(Reasons(got), "\n"); got.Verdict != c.verdict || !strings.Contains(reasons, c.why) {
+			if reasons := strings.Join(UnknownReasons(got), "\n"); got.Verdict != c.verdict || !strings.Contains(reasons, c.why) {
 				t.Errorf("%s: %s", got.Verdict, reasons)
 			}
 		})

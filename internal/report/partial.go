@@ -31,8 +31,8 @@ func EndedByBudget(r Result) bool {
 		!slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.Verdict != properties.Pass })
 }
 
-// Partial says in one sentence whether --partial-ok lets an unknown result count as a pass, and why.
-func Partial(r Result) string {
+// PartialOKLine says in one sentence whether --partial-ok lets an unknown result count as a pass, and why.
+func PartialOKLine(r Result) string {
 	if EndedByBudget(r) {
 		return fmt.Sprintf("counts as a pass, by --partial-ok: the only gap is what the budget left untried: %s", cellsWithReason(r.NotTried, ReasonBudget))
 	}

@@ -58,14 +58,14 @@ func TestEndedByBudget(t *testing.T) {
 		if got := EndedByBudget(r); got != c.want {
 			t.Errorf("%s: %t, want %t", c.name, got, c.want)
 		}
-		if got := strings.HasPrefix(Partial(r), "counts as a pass"); got != c.want {
-			t.Errorf("%s: it says %q", c.name, Partial(r))
+		if got := strings.HasPrefix(PartialOKLine(r), "counts as a pass"); got != c.want {
+			t.Errorf("%s: it says %q", c.name, PartialOKLine(r))
 		}
 	}
 }
 
 func TestPartialSaysWhatWasLeftOut(t *testing.T) {
-	if got, want := Partial(outOfBudget()), "the only gap is what the budget left untried: 1 cell"; !strings.Contains(got, want) {
+	if got, want := PartialOKLine(outOfBudget()), "the only gap is what the budget left untried: 1 cell"; !strings.Contains(got, want) {
 		t.Errorf("%q does not say %q", got, want)
 	}
 }
@@ -82,7 +82,7 @@ func TestShardsEndedByTheirBudgets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := EndedByBudget(joined); got != want {
-			t.Errorf("%d shards are missing: %t, want %t: %v", missing, got, want, Reasons(joined))
+			t.Errorf("%d shards are missing: %t, want %t: %v", missing, got, want, UnknownReasons(joined))
 		}
 	}
 }

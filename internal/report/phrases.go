@@ -13,7 +13,7 @@ import (
 // Headline summarizes a result in one line: the target, the verdict, the coverage and the duration.
 func Headline(r Result) string {
 	verdict := string(r.Verdict)
-	if reasons := Reasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
+	if reasons := UnknownReasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
 		verdict += " because the budget ran out"
 	}
 	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
@@ -63,10 +63,10 @@ func plural(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// Details returns the lines below a violation's summary, indented by two columns: the story, the replay command,
+// ViolationDetails returns the lines below a violation's summary, indented by two columns: the story, the replay command,
 // the fault, the evidence, and how many replays failed again.
-func Details(v Violation) []string {
-	lines := append(storyLines("  ", v.Story, replayLines(v)...), Fold("  ", "fault: "+faultText(v))...)
+func ViolationDetails(v Violation) []string {
+	lines := append(storyLines("  ", v.Story, replayLines(v)...), Wrap("  ", "fault: "+faultText(v))...)
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 		lines = append(lines, wrapEach("    ", v.Evidence...)...)
@@ -76,9 +76,9 @@ func Details(v Violation) []string {
 
 // footerLines returns the lines that end the report of every violation, even a short one.
 func footerLines(v Violation) []string {
-	lines := append(Fold("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
+	lines := append(Wrap("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
 	if v.Unkept != "" {
-		lines = append(lines, Fold("  ", "not saved: "+v.Unkept)...)
+		lines = append(lines, Wrap("  ", "not saved: "+v.Unkept)...)
 	}
 	if v.History != "" {
 		lines = append(lines, "  judge this history again: outboxtest check "+shellQuote(v.History))
@@ -109,8 +109,8 @@ func ReplayLine(v Violation) string {
 	return line
 }
 
-// Command returns the shell command that runs outboxtest with these arguments.
-func Command(words ...string) string {
+// ShellCommand returns the shell command that runs outboxtest with these arguments.
+func ShellCommand(words ...string) string {
 	line := "outboxtest"
 	for _, word := range words {
 		line += " " + shellQuote(word)
@@ -188,9 +188,9 @@ func shrinkTexts(v Violation) (texts []string) {
 // maxUnreached limits how many unreached cells the text lists. The JSON result has all of them.
 const maxUnreached = 10
 
-// Reasons explains why a result is unknown, one reason to a line. It lists the cells whose fault did not fire, the
+// UnknownReasons explains why a result is unknown, one reason to a line. It lists the cells whose fault did not fire, the
 // cells that were not tried, the reasons of each claimed property, and the reasons that belong to no property.
-func Reasons(r Result) []string {
+func UnknownReasons(r Result) []string {
 	if w := r.Wrong; w != nil { // every other reason follows from this one
 		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
 		for _, e := range w.Evidence {
@@ -239,8 +239,8 @@ func appendReason(text, why string) string {
 	return text + ": " + why
 }
 
-// Path returns a path for display: relative to the working directory, unless the absolute path is shorter.
-func Path(path string) string {
+// DisplayPath returns a path for display: relative to the working directory, unless the absolute path is shorter.
+func DisplayPath(path string) string {
 	wd, err := os.Getwd()
 	if err != nil {
 		return path

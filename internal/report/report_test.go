@@ -63,8 +63,8 @@ func TestAPassTellsOfSeveralEvents(t *testing.T) {
 func TestHeadline(t *testing.T) {
 	outOfBudget := Result{Target: "polling", Verdict: properties.UnknownResult, Points: Points{Total: 600, Exercised: 100}, Trials: 100, Seconds: 60,
 		NotTried: []LeftOut{{Reason: ReasonBudget, Cells: 500}}}
-	if want := []string{"not tried: 500 cells: the budget was spent; at this rate they need 5 more minutes"}; !slices.Equal(Reasons(outOfBudget), want) {
-		t.Errorf("got %q, want %q", Reasons(outOfBudget), want)
+	if want := []string{"not tried: 500 cells: the budget was spent; at this rate they need 5 more minutes"}; !slices.Equal(UnknownReasons(outOfBudget), want) {
+		t.Errorf("got %q, want %q", UnknownReasons(outOfBudget), want)
 	}
 	explored := passed()
 	explored.Points = Points{}
@@ -89,7 +89,7 @@ func TestHeadline(t *testing.T) {
 
 func TestPace(t *testing.T) {
 	for rate, want := range map[float64]string{14.12: "14.1 trials/s", 1: "1.0 trials/s", 0.999: "60 trials/min", 0.0467: "2.8 trials/min", 0.0005: "0.03 trials/min"} {
-		if got := Pace(rate); got != want {
+		if got := FormatTrialRate(rate); got != want {
 			t.Errorf("%v a second is told as %q, want %q", rate, got, want)
 		}
 	}
@@ -107,7 +107,7 @@ func TestWriteJudgement(t *testing.T) {
 		Why:   []string{"kill at clock 5ms did not fire"},
 		Blame: "the broker: it acknowledged the event of o2 and does not hold it",
 	}
-	lines := append(Judgement(j, nil, false), Unknown(3, 5, []string{
+	lines := append(JudgementLines(j, nil, false), UnknownReplayLines(3, 5, []string{
 		"applied-once: kitchen has not applied the event of o1, but the consumer did not have its grace (and 8 more like this, of other orders or trials)",
 		"and 12 more",
 	})...)
@@ -141,7 +141,7 @@ func TestFold(t *testing.T) {
 		{"a word too long", "see " + long + " there", []string{"  see", "    " + long, "    there"}},
 		{"what a terminal obeys", "a\x1b[2Jb\nc\u202ed", []string{"  a\uFFFD[2Jb c\uFFFDd"}},
 	} {
-		if got := Fold("  ", c.text); strings.Join(got, "\n") != strings.Join(c.want, "\n") {
+		if got := Wrap("  ", c.text); strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -152,7 +152,7 @@ func FuzzFold(f *testing.F) {
 	f.Add(strings.Repeat("wörter ", 40), 0)
 	f.Fuzz(func(t *testing.T, text string, indent int) {
 		indent = min(max(indent, 0), 20)
-		lines := Fold(strings.Repeat(" ", indent), text)
+		lines := Wrap(strings.Repeat(" ", indent), text)
 		words := strings.Fields(strings.Join(lines, " "))
 		if want := strings.Fields(printable(text)); strings.Join(words, " ") != strings.Join(want, " ") {
 			t.Errorf("words changed: %q, want %q", words, want)
@@ -228,7 +228,7 @@ func TestAViolationSaysWhyItIsNotShrunk(t *testing.T) {
 		ReasonBudget:      "run it again with a larger --budget, or without one, to shrink it",
 		ReasonInterrupted: "run it again to shrink it",
 	} {
-		text := strings.Join(strings.Fields(strings.Join(Details(Violation{Unshrunk: why}), " ")), " ")
+		text := strings.Join(strings.Fields(strings.Join(ViolationDetails(Violation{Unshrunk: why}), " ")), " ")
 		if says := strings.Contains(text, "not shrunk"); says != (why != "") || !strings.Contains(text, why) || !strings.Contains(text, fix) {
 			t.Errorf("%q: %s", why, text)
 		}

@@ -56,9 +56,9 @@ func drawArrow(s story.Step) string {
 	return string(line)
 }
 
-// Brief returns the result without the wire log of the violations that have a story. The evidence from the ledgers
+// WithoutWireLog returns the result without the wire log of the violations that have a story. The evidence from the ledgers
 // stays.
-func Brief(r Result) Result {
+func WithoutWireLog(r Result) Result {
 	r.Properties = slices.Clone(r.Properties)
 	for i := range r.Properties {
 		list := slices.Clone(r.Properties[i].Violations)

@@ -26,9 +26,9 @@ func printable(text string) string {
 	}, text)
 }
 
-// Fold makes a text printable and wraps it at spaces into indented lines of at most 100 columns. Continuation
+// Wrap makes a text printable and wraps it at spaces into indented lines of at most 100 columns. Continuation
 // lines are indented by two more columns. A word that is longer than a line stays whole.
-func Fold(indent, text string) []string {
+func Wrap(indent, text string) []string {
 	var lines []string
 	line, width := indent, len(indent)
 	for _, word := range strings.Fields(printable(text)) {
@@ -49,7 +49,7 @@ func Fold(indent, text string) []string {
 // wrapEach wraps several texts, each from a new line.
 func wrapEach(indent string, texts ...string) (lines []string) {
 	for _, text := range texts {
-		lines = append(lines, Fold(indent, text)...)
+		lines = append(lines, Wrap(indent, text)...)
 	}
 	return lines
 }
@@ -90,8 +90,8 @@ func paint(style, text string, color bool) string {
 	return style + text + resetStyle
 }
 
-// Mark gives a text the terminal color of a verdict if color is set.
-func Mark(v properties.Verdict, text string, color bool) string {
+// ColorByVerdict gives a text the terminal color of a verdict if color is set.
+func ColorByVerdict(v properties.Verdict, text string, color bool) string {
 	switch v {
 	case properties.Pass:
 		return paint(green, text, color)

@@ -18,7 +18,7 @@ const maxDetailedViolations = 2
 // Write writes the full text report of a run. Set color for a terminal. Only w can cause an error.
 func Write(w io.Writer, r Result, color bool) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), Mark(r.Verdict, string(r.Verdict), color), coverageText(r))
+	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color), coverageText(r))
 	width := 0
 	for _, property := range r.Properties {
 		width = max(width, len(property.Name))
@@ -42,7 +42,7 @@ func Write(w io.Writer, r Result, color bool) error {
 	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
 		writeParagraph(&b, "", notTriedLine(r, n))
 	}
-	if reasons := Reasons(r); len(reasons) > 0 {
+	if reasons := UnknownReasons(r); len(reasons) > 0 {
 		b.WriteString("\nwhat is not known, and why:\n")
 		writeLines(&b, wrapEach("  ", reasons...))
 		if r.Look != "" {
@@ -54,12 +54,12 @@ func Write(w io.Writer, r Result, color bool) error {
 	}
 	writeParagraph(&b, "", environmentText(r))
 	if r.Caveat != "" {
-		writeLines(&b, Fold("", "note: "+r.Caveat))
+		writeLines(&b, Wrap("", "note: "+r.Caveat))
 	}
 	if r.Verdict == properties.Pass {
-		writeLines(&b, Fold("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
+		writeLines(&b, Wrap("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
 		if r.Events > 1 {
-			writeLines(&b, Fold("", fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
+			writeLines(&b, Wrap("", fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
 				"set event.when in the manifest, such as when: 'body:$.type == OrderPlaced'.", r.Events)))
 		}
 	}
@@ -73,7 +73,7 @@ func isPartial(r Result) bool {
 }
 
 func writeProperty(b *bytes.Buffer, property Property, width int, partial, color bool) {
-	line := verdictLine(property.Name, width, Mark(property.Verdict, string(property.Verdict), color), property.Claimed)
+	line := verdictLine(property.Name, width, ColorByVerdict(property.Verdict, string(property.Verdict), color), property.Claimed)
 	if partial && property.Verdict == properties.Pass {
 		line += partialNote
 	}
@@ -86,9 +86,9 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partial, color
 			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
 			continue
 		}
-		lines := Details(v)
+		lines := ViolationDetails(v)
 		if shown++; shown > maxDetailedViolations {
-			lines = slices.Concat(replayLines(v), Fold("  ", "fault: "+faultText(v)), footerLines(v))
+			lines = slices.Concat(replayLines(v), Wrap("  ", "fault: "+faultText(v)), footerLines(v))
 		}
 		for _, line := range lines {
 			b.WriteString("  " + line + "\n")
@@ -107,10 +107,10 @@ func writeOtherFaults(b *bytes.Buffer, more []More) {
 	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", plural(len(more), "other fault")))
 	for i, m := range more {
 		if i == maxOtherFaults {
-			writeLines(b, Fold("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
+			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
 			break
 		}
-		writeLines(b, Fold("    ", printable(cmp.Or(m.Command, m.Fault))))
+		writeLines(b, Wrap("    ", printable(cmp.Or(m.Command, m.Fault))))
 	}
 }
 
@@ -123,8 +123,8 @@ func recoveryText(p Points) string {
 	return text + "; they are not in the total above"
 }
 
-// Pace formats a rate of trials. A slow rate is given per minute, so that it does not round to zero.
-func Pace(perSecond float64) string {
+// FormatTrialRate formats a rate of trials. A slow rate is given per minute, so that it does not round to zero.
+func FormatTrialRate(perSecond float64) string {
 	if perSecond < 1 {
 		return fmt.Sprintf("%.2g trials/min", 60*perSecond)
 	}
@@ -139,7 +139,7 @@ func environmentText(r Result) string {
 		parts = append(parts, fmt.Sprintf("seed %d", r.Seed))
 	}
 	if r.TrialsPerSecond > 0 {
-		parts = append(parts, Pace(r.TrialsPerSecond))
+		parts = append(parts, FormatTrialRate(r.TrialsPerSecond))
 	}
 	for _, server := range []struct{ name, version string }{{"PostgreSQL", e.Postgres}, {"", e.Broker}, {"outboxtest", e.Harness}} {
 		if server.version != "" {
@@ -161,5 +161,5 @@ func writeLines(b *bytes.Buffer, lines []string) {
 // writeParagraph writes an empty line and then a wrapped text.
 func writeParagraph(b *bytes.Buffer, indent, text string) {
 	b.WriteString("\n")
-	writeLines(b, Fold(indent, text))
+	writeLines(b, Wrap(indent, text))
 }

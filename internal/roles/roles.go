@@ -16,12 +16,12 @@ const Variable = "OUTBOXTEST_ROLE"
 // main begins. testcontainers-go triggers that, and only the harness itself needs that library. The listing took
 // more than half of a role's start.
 const (
-	NoProcesses       = processesVariable + "=" + os.DevNull
+	SkipProcessList   = processesVariable + "=" + os.DevNull
 	processesVariable = "HOST_PROC"
 )
 
 // RestoreProcessList undoes [SkipProcessList], so that the role's own code is not affected.
-func Begun() {
+func RestoreProcessList() {
 	if os.Getenv(processesVariable) == os.DevNull {
 		_ = os.Unsetenv(processesVariable)
 	}
@@ -38,7 +38,7 @@ const (
 )
 
 // TargetRole returns the name of a target's role that is a Go function.
-func Target(target, role string) string { return "target/" + target + "/" + role }
+func TargetRole(target, role string) string { return "target/" + target + "/" + role }
 
 // readSettings reads the role's settings from the environment.
 func readSettings[T any]() (T, error) {

@@ -54,5 +54,5 @@ func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error 
 		return sweep.Invalid("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().Title, given.Descriptor().Kind)
 	}
-	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].Use(ctx, kind) })
+	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].UseBroker(ctx, kind) })
 }

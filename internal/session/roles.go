@@ -14,7 +14,7 @@ import (
 // RoleCommand returns the command that starts our own binary again as a role.
 func (s *Session) RoleCommand(role string) (argv, env []string) {
 	// With the default GOGC, just loading the harness's packages would trigger a garbage collection at each start.
-	env = []string{roles.Variable + "=" + role, roles.NoProcesses, "GOGC=400"}
+	env = []string{roles.Variable + "=" + role, roles.SkipProcessList, "GOGC=400"}
 	if role == roles.Consumer || role == roles.SQLApp || stack.IsBrokerRole(role) {
 		// Dozens of these processes run at once and do little, so more threads would only look for work.
 		// The target's own roles keep all their threads.
@@ -26,13 +26,13 @@ func (s *Session) RoleCommand(role string) (argv, env []string) {
 // PlayRole is the main function of a process that [Session.RoleCommand] has started. The role is
 // one of the harness's own, or a Go function of one of the targets.
 func PlayRole(ctx context.Context, role string, list []targets.Target) error {
-	roles.Begun()
+	roles.RestoreProcessList()
 	if played, err := stack.BrokerMain(ctx, role); played {
 		return err
 	}
 	switch role {
 	case roles.Guard:
-		return proc.GuardMain(os.Stdin, os.Stdout, stack.Undo())
+		return proc.GuardMain(os.Stdin, os.Stdout, stack.Undoers())
 	case roles.SQLApp:
 		return roles.RunSQLApp(ctx)
 	case roles.Consumer:
@@ -40,7 +40,7 @@ func PlayRole(ctx context.Context, role string, list []targets.Target) error {
 	}
 	for _, t := range list {
 		for name, run := range t.Go {
-			if roles.Target(t.Name, name) == role {
+			if roles.TargetRole(t.Name, name) == role {
 				return run(ctx)
 			}
 		}

@@ -116,12 +116,12 @@ func (s *Session) startStacks(ctx context.Context) error {
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
 		i, o := started.Add(1)-1, shared
 		o.Kind, o.Dir, o.RunID = cmp.Or(brokerKind, o.Kind), fmt.Sprintf("%s/job-%d", s.Dir, i), fmt.Sprintf("%s%d", runID, i)
-		o.BrokerLater = o.Broker == stack.Container && o.Kind == ""
+		o.DeferBroker = o.Broker == stack.Container && o.Kind == ""
 		return stack.Start(ctx, o)
 	}
 	// On other systems, containers run in a virtual machine that the gauge cannot see, and only a few servers get shared memory.
 	if s.Options.Adaptive && runtime.GOOS == "linux" {
-		s.hasCapacity = machine.NewGauge(s.Dir).Take
+		s.hasCapacity = machine.NewGauge(s.Dir).TryReserve
 	}
 	s.Stacks = make([]*stack.Stack, s.Options.Jobs)
 	return parallel.All(len(s.Stacks), func(i int) (err error) {

@@ -22,13 +22,13 @@ const (
 	maxExchanges = 1000
 )
 
-// Holds proposes scenarios that repeat the timing of a failing trial. Each is the trial's scenario
+// ProposeHolds proposes scenarios that repeat the timing of a failing trial. Each is the trial's scenario
 // with faults that keep the order of its exchanges. The proposals are valid, and the likeliest comes
 // first. A scenario with segments has none, because each segment counts its occurrences from 1.
 //
 // The first proposals keep the other connections where they were when a fault fired. The later ones
 // keep the order in which the exchanges of two instances passed.
-func Holds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
+func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 	if len(s.Segments) > 0 {
 		return nil
 	}

@@ -41,7 +41,7 @@ func holds(from, s scenario.Scenario) string {
 
 func TestHoldsBringBothClaimsBeforeEitherMark(t *testing.T) {
 	h, s := race()
-	proposals := Holds(h.events, s)
+	proposals := ProposeHolds(h.events, s)
 	var got []string
 	for _, p := range proposals {
 		got = append(got, holds(s, p))
@@ -70,7 +70,7 @@ func TestHoldsAreScenarios(t *testing.T) {
 	kill := faults.Fault{At: point(t, `relay.*/broker "publish" #2 unanswered`), Do: faults.Kill}
 	s.Faults = []faults.Fault{kill}
 	s.Target = filepath.Join(t.TempDir(), "outbox.yaml")
-	proposals := Holds(h.events, s)
+	proposals := ProposeHolds(h.events, s)
 	if len(proposals) == 0 {
 		t.Fatal("no proposals")
 	}
@@ -107,7 +107,7 @@ func TestHoldsAreScenarios(t *testing.T) {
 		}
 		seen[text(t, p)] = true
 	}
-	if again := Holds(h.events, s); !reflect.DeepEqual(again, proposals) {
+	if again := ProposeHolds(h.events, s); !reflect.DeepEqual(again, proposals) {
 		t.Error("a second time the proposals are others")
 	}
 }
@@ -118,7 +118,7 @@ func TestAHoldWaitsForWhatWasProcessedThoughNobodyHeard(t *testing.T) {
 	h.wire("relay.0/broker", 4, properties.WireAnswered, 9, "publish", 2, "", true)
 	h.exchange("relay.1/broker", 5, 2, "publish", 2, "", true)
 	want := `hold at relay.1/broker "publish" #2 before until relay.0/broker "publish" #2 unanswered`
-	for _, p := range Holds(h.events, s) {
+	for _, p := range ProposeHolds(h.events, s) {
 		if holds(s, p) == want {
 			return
 		}
@@ -148,16 +148,16 @@ func TestHoldsBeginNearTheViolation(t *testing.T) {
 func TestNothingToHold(t *testing.T) {
 	h, s := race()
 	s.Segments = []scenario.Segment{{Workload: []scenario.Step{place(2)}}}
-	if got := Holds(h.events, s); got != nil {
+	if got := ProposeHolds(h.events, s); got != nil {
 		t.Errorf("a scenario with segments has %d proposals", len(got))
 	}
 	s.Segments = nil
-	if got := Holds(relay("").events, s); got != nil {
+	if got := ProposeHolds(relay("").events, s); got != nil {
 		t.Errorf("one instance alone has %d proposals", len(got))
 	}
 	// The scenario has a fault at that very moment.
 	s.Faults = []faults.Fault{{At: point(t, `relay.1/postgres "update outbox" #1 before`), Do: faults.Cut}}
-	for _, p := range Holds(h.events, s) {
+	for _, p := range ProposeHolds(h.events, s) {
 		if strings.Contains(holds(s, p), `hold at relay.1/postgres "update outbox" #1 before`) {
 			t.Errorf("two faults of one moment: %s", holds(s, p))
 		}

@@ -56,8 +56,8 @@ func firedAt(v *history.View, f faults.Fault) int {
 // passedPoints lists the points that passed on a link or an instance, in their order. The server may
 // have processed a request that has no answer, so the moments Unanswered of such requests come last.
 func passedPoints(h []history.Event, on faults.Link) (points []faults.Point) {
-	unanswered := map[history.Key]faults.Point{}
-	var requests []history.Key
+	unanswered := map[history.ExchangeKey]faults.Point{}
+	var requests []history.ExchangeKey
 	for _, e := range h {
 		w := e.Wire
 		if w == nil || w.Exchange == 0 || w.Label == "" || w.N == 0 {

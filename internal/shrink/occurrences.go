@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// AtFirst returns the fault with each of its points at the first occurrence.
-func AtFirst(f faults.Fault) faults.Fault { return lowerOccurrences(f, maxOccurrence(f)) }
+// AtFirstOccurrence returns the fault with each of its points at the first occurrence.
+func AtFirstOccurrence(f faults.Fault) faults.Fault { return lowerOccurrences(f, maxOccurrence(f)) }
 
 // earlierOccurrences first moves all faults to the first occurrence. Then it moves one fault at a
 // time: to the first occurrence, to half of its number, and back by one.

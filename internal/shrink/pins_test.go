@@ -77,7 +77,7 @@ func TestPinsReachOtherInstances(t *testing.T) {
 		`hold at relay.0/broker "publish" #1 before until relay.1/postgres "select outbox" #1 after`,
 		`hold at relay.1/postgres "update outbox" #1 before until relay.0/broker "publish" #1 after`,
 	}
-	if !slices.ContainsFunc(Holds(h.events, s), func(p scenario.Scenario) bool {
+	if !slices.ContainsFunc(ProposeHolds(h.events, s), func(p scenario.Scenario) bool {
 		got := holdsOf(p)
 		return !slices.ContainsFunc(want, func(w string) bool { return !slices.Contains(got, w) })
 	}) {
@@ -91,7 +91,7 @@ func TestPinsLeaveTheClockOut(t *testing.T) {
 	clock := faults.Fault{Clock: 2, Do: faults.Cut, On: faults.Link{Instance: faults.Instance{Role: "consumer"}, Server: faults.Postgres}}
 	s.Faults = append(s.Faults, clock)
 	h.events = slices.Insert(h.events, 4, properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: 1, What: "fired", Text: clock.String()}})
-	list := Holds(h.events, s)
+	list := ProposeHolds(h.events, s)
 	if len(list) == 0 || len(list) > maxPinned+maxLateReplies {
 		t.Fatalf("%d proposals", len(list))
 	}
@@ -114,7 +114,7 @@ func TestAReplyThatWasLateIsLateAgain(t *testing.T) {
 	s := scenario.Scenario{Target: "timer", Workload: []scenario.Step{place(1)}}
 	s.Faults = []faults.Fault{{At: point(t, `app.0/postgres "commit" #9 before`), Do: faults.Cut}} // it never came
 	var got []string
-	for _, p := range Holds(h.events, s) {
+	for _, p := range ProposeHolds(h.events, s) {
 		got = append(got, faults.FormatFaults(p.Faults))
 	}
 	if want := []string{`hang at app.0/broker "publish" #1 unanswered`}; !slices.Equal(got, want) {
@@ -125,7 +125,7 @@ func TestAReplyThatWasLateIsLateAgain(t *testing.T) {
 // likeliest is the first of the proposals.
 func likeliest(t *testing.T, h *tape, s scenario.Scenario) scenario.Scenario {
 	t.Helper()
-	list := Holds(h.events, s)
+	list := ProposeHolds(h.events, s)
 	if len(list) == 0 {
 		t.Fatal("nothing is proposed")
 	}
@@ -144,7 +144,7 @@ func holdsOf(s scenario.Scenario) (list []string) {
 
 func proposed(h *tape, s scenario.Scenario) string {
 	var list []string
-	for _, p := range Holds(h.events, s) {
+	for _, p := range ProposeHolds(h.events, s) {
 		list = append(list, faults.FormatFaults(p.Faults))
 	}
 	return strings.Join(list, "\n")

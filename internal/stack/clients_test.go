@@ -145,7 +145,7 @@ func testClient(t *testing.T, b broker.Broker, client *exec.Cmd) {
 		t.Errorf("the client says %q, %v", told, err)
 	}
 	// Its connections are still there.
-	if past, err := b.Strangers(t.Context(), nil); err != nil || len(past) > 0 {
+	if past, err := b.UnproxiedConnections(t.Context(), nil); err != nil || len(past) > 0 {
 		t.Errorf("past the proxy there are %q, %v", past, err)
 	}
 	if err := in.Close(); err != nil {

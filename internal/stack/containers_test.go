@@ -35,10 +35,10 @@ func TestContainerServers(t *testing.T) {
 				Broker: Container, BrokerImage: os.Getenv("OUTBOXTEST_TEST_NATS_IMAGE"), Guard: g, Role: role,
 				Engine: func(context.Context) (*engine.Engine, error) { return e, nil },
 			})
-			if s.Postgres.Image() != image || s.BrokerImage() == "" || !s.Postgres.Own() || !s.Broker.Own() {
+			if s.Postgres.Image() != image || s.BrokerImage() == "" || !s.Postgres.IsManaged() || !s.Broker.IsManaged() {
 				t.Errorf("they run in %q and %q", s.Postgres.Image(), s.BrokerImage())
 			}
-			if err := s.Postgres.Template(t.Context(), schema); err != nil {
+			if err := s.Postgres.SetTemplate(t.Context(), schema); err != nil {
 				t.Fatal(err)
 			}
 			testSettings(t, s.Postgres)
@@ -87,7 +87,7 @@ func testContainedCrashes(t *testing.T, s *Stack) {
 	if got, err := logOf(t, stream); err != nil || len(got) != 1 {
 		t.Errorf("%d messages after the crash, %v", len(got), err)
 	}
-	if log, err := os.ReadFile(s.Postgres.Log()); err != nil || !strings.Contains(string(log), "ready to accept connections") {
+	if log, err := os.ReadFile(s.Postgres.LogPath()); err != nil || !strings.Contains(string(log), "ready to accept connections") {
 		t.Errorf("its log holds %d bytes, %v", len(log), err)
 	}
 	if err := s.Check(); err != nil {

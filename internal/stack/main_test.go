@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	case "":
 		goleak.VerifyTestMain(m)
 	case roles.Guard:
-		exitWith(proc.GuardMain(os.Stdin, os.Stdout, Undo()))
+		exitWith(proc.GuardMain(os.Stdin, os.Stdout, Undoers()))
 	case "harness":
 		exitWith(standIn(context.Background()))
 	default:
@@ -78,21 +78,21 @@ func standIn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := own.Postgres.Template(ctx, schema); err != nil {
+	if err := own.Postgres.SetTemplate(ctx, schema); err != nil {
 		return err
 	}
 	given, err := Start(ctx, Options{Postgres: os.Getenv("STACK_TEST_POSTGRES"), Broker: os.Getenv("STACK_TEST_BROKER"), Guard: g})
 	if err != nil {
 		return err
 	}
-	if err := given.Postgres.Template(ctx, schema); err != nil {
+	if err := given.Postgres.SetTemplate(ctx, schema); err != nil {
 		return err
 	}
-	db, err := given.Postgres.Database(ctx)
+	db, err := given.Postgres.NewDatabase(ctx)
 	if err != nil {
 		return err
 	}
-	stream, err := given.Broker.Stream(ctx, broker.Layout{})
+	stream, err := given.Broker.NewStream(ctx, broker.Layout{})
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func startStack(t *testing.T, o Options) *Stack {
 
 func fresh(t *testing.T, p *postgres.Server) *postgres.Database {
 	t.Helper()
-	db, err := p.Database(t.Context())
+	db, err := p.NewDatabase(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func write(t *testing.T, db *postgres.Database, sql string) {
 
 func freshStream(t *testing.T, b broker.Broker) broker.Stream {
 	t.Helper()
-	s, err := b.Stream(t.Context(), broker.Layout{})
+	s, err := b.NewStream(t.Context(), broker.Layout{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,7 @@ func TestWrongOptions(t *testing.T) {
 }
 
 func TestUndoRefuses(t *testing.T) {
-	table := Undo()
+	table := Undoers()
 	for kind, args := range map[string][]string{
 		undoRemoveAll:                 {"", "/", "relative", "/x/.."},
 		"drop-database":               {"", "{}", `{"url":"postgres://h/","name":"customers"}`},

@@ -45,7 +45,7 @@ type Options struct {
 	// empty, tries these two in that order.
 	Broker string
 	// DeferBroker makes Start leave the broker to UseBroker, for callers that do not know the kind yet.
-	BrokerLater bool
+	DeferBroker bool
 	// Kind is one of [brokers.Kinds]. Empty means the kind of the URL, or else NATS.
 	Kind string
 	// Engine returns the container engine. It must return the same engine for all stacks of a run, and the caller
@@ -115,7 +115,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 			time.AfterFunc(failureGracePeriod, cancelStart)
 		}
 	})
-	if !o.BrokerLater {
+	if !o.DeferBroker {
 		servers.Go(func() {
 			if s.Broker, errBroker = startBroker(starting, s); errBroker != nil {
 				time.AfterFunc(failureGracePeriod, cancelStart)
@@ -169,7 +169,7 @@ func (s *Stack) makeDir() error {
 
 // UseBroker makes sure that the broker is of the given kind, one of [brokers.Kinds]. A broker of another kind is
 // closed, and its data is lost. The context limits only the start.
-func (s *Stack) Use(ctx context.Context, kind string) error {
+func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
 	}

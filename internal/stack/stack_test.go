@@ -26,7 +26,7 @@ import (
 func TestStack(t *testing.T) {
 	g, start := startGuard(t)
 	s := startStack(t, Options{Guard: g, Role: start})
-	if err := s.Postgres.Template(t.Context(), schema); err != nil {
+	if err := s.Postgres.SetTemplate(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
 	data := dataDir(s)
@@ -149,7 +149,7 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if given.Postgres.Own() || given.Broker.Own() {
+	if given.Postgres.IsManaged() || given.Broker.IsManaged() {
 		t.Error("what is given is not own")
 	}
 	for _, err := range []error{given.Postgres.Kill(), given.Postgres.Restart(t.Context()), given.Broker.Kill(), given.Broker.Restart(t.Context())} {
@@ -157,24 +157,24 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 			t.Errorf("got %v", err)
 		}
 	}
-	if _, err := given.Broker.Strangers(t.Context(), nil); !errors.Is(err, server.ErrUnknown) {
+	if _, err := given.Broker.UnproxiedConnections(t.Context(), nil); !errors.Is(err, server.ErrUnknown) {
 		t.Errorf("got %v", err)
 	}
-	if err := given.Postgres.Template(t.Context(), schema); err != nil {
+	if err := given.Postgres.SetTemplate(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
-	copied, err := given.Postgres.Database(t.Context())
+	copied, err := given.Postgres.NewDatabase(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.HasPrefix(copied.Name, "outboxtest_given_") {
 		t.Errorf("its name is %s", copied.Name)
 	}
-	stream, err := given.Broker.Stream(t.Context(), broker.Layout{})
+	stream, err := given.Broker.NewStream(t.Context(), broker.Layout{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := given.Postgres.Elsewhere(t.Context()); err != nil {
+	if _, err := given.Postgres.AdvanceWAL(t.Context()); err != nil {
 		t.Error(err)
 	}
 	publish(t, given.Broker, stream, "m1")
@@ -204,7 +204,7 @@ func testSecrets(t *testing.T, s *Stack) {
 	_, password := s.Postgres.Credentials()
 	address := freshStream(t, s.Broker).Address(s.Broker.Addr())
 	second := address.Password
-	for _, file := range []string{s.Postgres.Log(), s.dir + "/broker-1/nats.log", s.dir + "/initdb.log"} {
+	for _, file := range []string{s.Postgres.LogPath(), s.dir + "/broker-1/nats.log", s.dir + "/initdb.log"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -20,11 +20,11 @@ const undoRemoveAll = "remove-all"
 
 // Clean removes what this user's runs have left on this machine because they were killed together with their
 // guard. It also reports runs that are still alive. See [proc.Clean].
-func Clean() ([]proc.Leftover, error) { return proc.Clean(Undo()) }
+func Clean() ([]proc.Leftover, error) { return proc.Clean(Undoers()) }
 
 // Undoers returns the table for [proc.GuardMain]. It removes what a stack creates, and any other path that is
 // registered as remove-all.
-func Undo() map[string]proc.Undoer {
+func Undoers() map[string]proc.Undoer {
 	table := postgres.Undoers()
 	table[undoRemoveAll], table[engine.UndoRemove] = removeAll, engine.Undo
 	for _, d := range brokers.All() {

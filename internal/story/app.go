@@ -14,7 +14,7 @@ type appChecks struct{ t *trace }
 
 // committedOrderAlone reports whether the order's own row is all that was ever committed for the order.
 func (a appChecks) committedOrderAlone() bool {
-	return len(a.t.orderCommits) == 1 && history.ChangesOf(a.t.orderCommit.Commit) == history.ChangeInsert+" "+a.t.view.Trial.OrderTable
+	return len(a.t.orderCommits) == 1 && history.DescribeChanges(a.t.orderCommit.Commit) == history.ChangeInsert+" "+a.t.view.Trial.OrderTable
 }
 
 // hasNoOutbox reports whether a fault hit an app that stores the event nowhere. The event might be stored
@@ -59,7 +59,7 @@ func (a appChecks) publishedBeforeCommit() bool {
 // wroteRowTwice reports whether the app lost the reply to the order's commit, and then added to one of the same tables again.
 func (a appChecks) wroteRowTwice() bool {
 	first := a.t.orderCommit
-	return !first.By.Heard() && a.t.firstFault(faults.App) != nil && slices.ContainsFunc(a.t.orderCommits, func(c history.Transaction) bool {
+	return !first.By.ReplyDelivered() && a.t.firstFault(faults.App) != nil && slices.ContainsFunc(a.t.orderCommits, func(c history.Transaction) bool {
 		return c.At > first.At && c.By.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsTo(first, r.Table) })
 	})
 }

@@ -29,7 +29,7 @@ type consumerChecks struct {
 func newConsumerChecks(t *trace, v properties.Violation) consumerChecks {
 	c := consumerChecks{
 		t: t, name: v.Consumer, eventID: v.EventID,
-		effects: history.Effects(t.ledgers.applied, v.EventID, v.Consumer), fault: t.firstFault(faults.Consumer),
+		effects: history.CountEffects(t.ledgers.applied, v.EventID, v.Consumer), fault: t.firstFault(faults.Consumer),
 	}
 	for _, x := range t.exchanges {
 		switch {
@@ -110,7 +110,7 @@ func (c consumerChecks) ackedWithoutEffect() bool {
 // anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.
 func (c consumerChecks) anyQueryAfterDelivery(condition func(exchange) bool) bool {
 	return c.t.exchanges.any(func(x exchange) bool {
-		return x.ArrivedFrom(faults.Consumer) && x.TypedServer() == faults.Postgres && x.at > c.lastDelivery().at && condition(x)
+		return x.ArrivedFrom(faults.Consumer) && x.Server() == faults.Postgres && x.at > c.lastDelivery().at && condition(x)
 	})
 }
 

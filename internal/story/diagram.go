@@ -112,7 +112,7 @@ func (d diagram) actions() []action {
 	}
 	hideConsumers := t.property != properties.AppliedOnce && d.consumer.fault == nil
 	list = slices.DeleteFunc(list, func(a action) bool {
-		return a.Mark != Fault && (hideConsumers && history.TypedRoleOf(a.Who) == faults.Consumer || a.At > t.endedAt || a.At < start && !a.relevant)
+		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > t.endedAt || a.At < start && !a.relevant)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
 	return list
@@ -123,7 +123,7 @@ func (d diagram) processActions() (list []action) {
 	started, endedByFault, exits := map[string]bool{}, map[string]bool{}, map[string]int{}
 	for i, e := range d.t.view.Events {
 		add := func(who, text, mark string, relevant bool) {
-			lane := string(history.TypedRoleOf(who))
+			lane := string(history.RoleOf(who))
 			list = append(list, action{Step: Step{e.At, history.InstanceOf(who), lane, lane, text, mark}, relevant: relevant})
 		}
 		switch p := e.Process; {

@@ -22,15 +22,15 @@ func (d diagram) commitAction(c history.Transaction) action {
 		orders = append(orders, r.Orders...)
 	}
 	slices.Sort(orders)
-	effect, relevant := "committed "+history.ChangesOf(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.t.order)
+	effect, relevant := "committed "+history.DescribeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.t.order)
 	if name := consumerOf(c); name != "" {
 		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
 	}
 	if c.By.CommitsPrepared() {
 		effect += " by COMMIT PREPARED" // another process may have written the rows
 	}
-	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.TypedRole()), To: string(faults.Postgres), Text: effect}, effect, relevant}
-	if !c.By.Heard() {
+	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.Role()), To: string(faults.Postgres), Text: effect}, effect, relevant}
+	if !c.By.ReplyDelivered() {
 		a.Text += replyLost
 	}
 	return a
@@ -48,7 +48,7 @@ func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 	name, sent := d.consumer.name, string(x.sentLabel)
 	forOtherConsumer := name != "" && x.sent.Consumer != name && slices.Contains(d.t.view.Trial.Consumers, x.sent.Consumer)
 	a.effect, a.relevant = d.effectOf(x), x.names(d.t.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
-	a.Step = Step{At: x.at, Who: x.Instance(), From: string(x.TypedRole()), To: string(x.TypedServer()), Text: cmp.Or(a.effect, "sent "+strconv.Quote(sent))}
+	a.Step = Step{At: x.at, Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.effect, "sent "+strconv.Quote(sent))}
 	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sent.What == history.WirePush {
 		a.From, a.To = a.To, a.From
 	}
@@ -59,7 +59,7 @@ func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 		a.Text, a.Mark, a.effect = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
 	case x.Refused():
 		a.Text, a.effect = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
-	case x.Answer != nil && !x.Heard():
+	case x.Answer != nil && !x.ReplyDelivered():
 		a.Text += replyLost
 	default:
 		return a, a.effect != ""
@@ -70,7 +70,7 @@ func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 // isNoise reports whether an exchange explains nothing, even if it failed.
 func (d diagram) isNoise(x exchange) bool {
 	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAborted)
-	joinsGroup := x.Heard() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
+	joinsGroup := x.ReplyDelivered() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
 	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
 }
 
@@ -82,7 +82,7 @@ func (d diagram) abortsOtherOrder(x exchange) (aborts bool) {
 			aborts = e.Call.Op == history.OpAbort && e.Call.Order != d.t.order
 		}
 	}
-	return aborts && x.TypedServer() == faults.Postgres
+	return aborts && x.Server() == faults.Postgres
 }
 
 // effectOf says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
@@ -106,7 +106,7 @@ func (d diagram) effectOf(x exchange) string {
 		return "rolled back a prepared transaction"
 	case orders != "" && l == label.Publish:
 		return "published " + orders
-	case l == label.Publish && x.Answer != nil && !x.Heard():
+	case l == label.Publish && x.Answer != nil && !x.ReplyDelivered():
 		return "published a message that names no order"
 	case orders != "" && l == label.XLogData:
 		return "read " + orders + " from its slot"

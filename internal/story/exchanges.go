@@ -20,7 +20,7 @@ type exchange struct {
 
 func newExchange(x history.Exchange) exchange {
 	sent := x.Sent()
-	if label.Of(sent.Wire.Label) == label.Get && x.Heard() && len(x.Reply.Wire.Carried()) > 0 {
+	if label.Of(sent.Wire.Label) == label.Get && x.ReplyDelivered() && len(x.Reply.Wire.Carried()) > 0 {
 		return exchange{x, x.Reply.Wire, label.Deliver, label.Deliver, sent.At} // the reply is a delivery
 	}
 	return exchange{x, sent.Wire, label.Of(sent.Wire.Label), label.Of(x.Label), sent.At}
@@ -63,7 +63,9 @@ func (l exchangeList) usesReplication() bool {
 
 // noReplySince reports whether no request after a time got a reply, on the links whose names have the prefix.
 func (l exchangeList) noReplySince(linkPrefix string, from time.Duration) bool {
-	return !l.any(func(x exchange) bool { return strings.HasPrefix(x.Link, linkPrefix) && x.at > from && x.Heard() })
+	return !l.any(func(x exchange) bool {
+		return strings.HasPrefix(x.Link, linkPrefix) && x.at > from && x.ReplyDelivered()
+	})
 }
 
 // undoesWork reports whether a rollback ends a transaction that wrote or failed. Some relays end every poll with a rollback.

@@ -10,7 +10,7 @@ import (
 // describeFault says what a fault did to its instance, as the predicate of a sentence.
 // A kind of fault that has no wording here is described by its name.
 func describeFault(f *history.Fault) string {
-	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker", "": "its servers"}[history.TypedServerOf(f.On)]
+	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker", "": "its servers"}[history.ServerOf(f.On)]
 	plan := parseFault(f)
 	switch faults.Kind(f.Do) {
 	case faults.Kill:

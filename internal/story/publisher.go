@@ -47,7 +47,7 @@ func (p publisherChecks) waitsOnSilentLink() bool { return p.t.waitsOnSilentLink
 // markedRow reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
 func (p publisherChecks) markedRow() bool {
 	return len(p.rowUpdates) > 0 && p.fault != nil &&
-		(p.t.ledgers.nothingPending() || strings.Contains(history.ChangesOf(p.lastUpdate.Commit), history.ChangeDelete+" "))
+		(p.t.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
 }
 
 func (p publisherChecks) markedBeforeFault() bool {
@@ -76,7 +76,7 @@ func (p publisherChecks) markedWithoutAck() bool {
 		}
 	}
 	// If the link to Postgres failed before any publish, an interrupted transaction may have removed the row.
-	return len(p.t.publishes) > 0 || history.TypedServerOf(p.fault.Fault.On) != faults.Postgres
+	return len(p.t.publishes) > 0 || history.ServerOf(p.fault.Fault.On) != faults.Postgres
 }
 
 // claimNeverExpires reports whether the row was updated once before the connections broke, and is still pending while polls find nothing.
@@ -87,7 +87,7 @@ func (p publisherChecks) claimNeverExpires() bool {
 		return false
 	}
 	// A relay that has not reached the broker since the fault may still be working on the row.
-	stillRetrying := history.TypedServerOf(e.Fault.On) == faults.Broker && t.exchanges.noReplySince(e.Fault.On, e.At)
+	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && t.exchanges.noReplySince(e.Fault.On, e.At)
 	return t.ledgers.pending != nil && *t.ledgers.pending > 0 && t.drain.Polls > 0 && !stillRetrying
 }
 
@@ -95,7 +95,7 @@ func (p publisherChecks) claimNeverExpires() bool {
 func (p publisherChecks) skippedLateCommit() bool {
 	t := p.t
 	polled := t.drain.Polls > 0 || t.exchanges.any(func(x exchange) bool {
-		return x.ArrivedFrom(p.role) && x.at > t.orderCommit.At && x.Heard() && x.isStatement(label.Select)
+		return x.ArrivedFrom(p.role) && x.at > t.orderCommit.At && x.ReplyDelivered() && x.isStatement(label.Select)
 	})
 	return len(t.faults) == 0 && t.overtakingOrder() != "" && len(t.orderCommit.Changes()) > 1 &&
 		len(p.rowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && polled

@@ -29,13 +29,13 @@ func (n narrator) orderSentence() string {
 		return ""
 	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
 		c := t.orderCommits[0]
-		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.By.Instance(), history.ChangesOf(c.Commit), timestamp(c.At))
+		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.By.Instance(), history.DescribeChanges(c.Commit), timestamp(c.At))
 	case !committed && answer != nil && answer.Answer.Outcome == history.Failed && firstLine(answer.Answer.Error) != "":
 		return fmt.Sprintf("%s was never committed (the app's answer: %s).", t.order, firstLine(answer.Answer.Error))
 	case !committed:
 		return t.order + " was never committed."
 	case len(t.orderCommits) > 0:
-		return fmt.Sprintf("%s was committed at %s (%s).", t.order, timestamp(t.orderCommit.At), history.ChangesOf(t.orderCommit.Commit))
+		return fmt.Sprintf("%s was committed at %s (%s).", t.order, timestamp(t.orderCommit.At), history.DescribeChanges(t.orderCommit.Commit))
 	}
 	return t.order + " was committed."
 }

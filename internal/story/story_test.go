@@ -228,7 +228,7 @@ func TestAnEarlierOrderThatAHoldMetIsDrawn(t *testing.T) {
 
 func TestTimeIsAllAccountedFor(t *testing.T) {
 	h, _, _ := recorded(t, "faststream-outbox")
-	spent, all := Time(h), time.Duration(0)
+	spent, all := TimeSpent(h), time.Duration(0)
 	for _, long := range spent {
 		all += long
 	}

@@ -17,8 +17,8 @@ const (
 	Readings = "the last reading of the ledgers"
 )
 
-// Time returns how long a trial spent on each activity.
-func Time(h []history.Event) map[string]time.Duration {
+// TimeSpent returns how long a trial spent on each activity.
+func TimeSpent(h []history.Event) map[string]time.Duration {
 	spent, phase := map[string]time.Duration{}, Orders
 	starting, activeFaults := map[string]bool{}, map[int]bool{}
 	reportsReady := map[string]bool{} // any other instance counts as started when it first connects
@@ -40,7 +40,7 @@ func Time(h []history.Event) map[string]time.Duration {
 		case e.Process != nil && e.Process.What == history.ProcessStarted:
 			starting[e.Process.Instance] = true
 		case e.Answer != nil: // a second replica of the app may connect only when it gets a call
-			maps.DeleteFunc(starting, func(instance string, _ bool) bool { return history.TypedRoleOf(instance) == faults.App })
+			maps.DeleteFunc(starting, func(instance string, _ bool) bool { return history.RoleOf(instance) == faults.App })
 		case e.Process != nil && e.Process.What == history.ProcessReady:
 			delete(starting, e.Process.Instance)
 		case e.Wire != nil && !reportsReady[history.InstanceOf(e.Wire.Link)]:

@@ -75,7 +75,7 @@ func faultsFor(v *history.View, order string) (list []*history.Event) {
 // firstFault returns the first of t.faults on a role, or nil. If kinds are given, only those count.
 func (t *trace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
 	for _, e := range t.faults {
-		if history.TypedRoleOf(e.Fault.On) == role && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
+		if history.RoleOf(e.Fault.On) == role && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
 			return e
 		}
 	}
@@ -90,7 +90,7 @@ func (t *trace) waitsOnSilentLink(role faults.Role) bool {
 
 // inCrashLoop reports whether a crash loop of the role ended the wait for the outbox.
 func (t *trace) inCrashLoop(role faults.Role) bool {
-	return history.TypedRoleOf(t.drain.Looping) == role
+	return history.RoleOf(t.drain.Looping) == role
 }
 
 func (t *trace) anyCommit(condition func(history.Transaction) bool) bool {

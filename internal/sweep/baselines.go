@@ -58,7 +58,7 @@ func (b *Baselines) Learn(t triage.Trial) {
 }
 
 // DeriveForChain stores a baseline for a chain, derived from the baseline of the cell's workload, and returns it.
-func (b *Baselines) DeriveForChain(chain plan.Links, cell plan.Cell) *properties.Baseline {
+func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *properties.Baseline {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	baseline := chain.Baseline(b.byWorkload[workloadKey(cell.Scenario)])

@@ -31,7 +31,7 @@ func TestNoCellStartsAfterTheBudget(t *testing.T) {
 		r.Budget = NewBudget(time.Nanosecond, time.Now().Add(-time.Second))
 		return answer{}
 	}
-	cells := plan.Alone(killCells(t, "a", "b", "c")...)
+	cells := plan.WithoutChains(killCells(t, "a", "b", "c")...)
 	r.PassedFirstLook = []string{cells[2].String()}
 	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.Exercised)
 	wantEqual(t, "trials", job.executed(), "a")

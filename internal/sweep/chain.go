@@ -49,7 +49,7 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 		case !chain.included[i] || hasBlamed && i == blamed:
 		case !slices.Contains(chain.cellOfSegment, i):
 			log.Debug("a fault did not fire in a chain", "cell", c.String())
-			requeue = append(requeue, plan.Alone(c)...)
+			requeue = append(requeue, plan.WithoutChains(c)...)
 		case passed:
 			exercised++
 			s.setStatus(c, report.Exercised, "")
@@ -64,7 +64,7 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 			s.queue.countChainFailure(suspects[0])
 		}
 	} else if !passed {
-		requeue = plan.Alone(requeue...)
+		requeue = plan.WithoutChains(requeue...)
 		suspects = requeue
 	}
 	for _, c := range suspects {
@@ -89,7 +89,7 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 // executeChain executes the cells of a work item in one trial. It skips the cells that no longer
 // need a trial, and those that another worker has taken over.
 func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) (chainResult, error) {
-	chain, included := plan.Chain(item.cells), map[int]bool{}
+	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
 	t, err := w.Execute(ctx, chain.Scenario, trial.Options{WantSegment: func(segment int) bool {
 		// A fault-free segment belongs to the cell before it, but the last segment is always executed.
@@ -103,7 +103,7 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		return included[i] || segment == len(chain.Cells)-1
 	}})
 	s.run.Baselines.set(t.Scenario, baseline)
-	return chainResult{t, chain.Struck(t.Scenario), included}, err
+	return chainResult{t, chain.CellsOfSegments(t.Scenario), included}, err
 }
 
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.

@@ -44,7 +44,7 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 		c.addPlanned(cell)
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNext})
+	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
 	c.set(publish, report.Exercised, "")
 	c.set(second, report.NotReached, strings.Repeat("ä", 1000))
 
@@ -58,7 +58,7 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 			{Moment: "before", Fault: "cut", Status: report.NotTried, Reason: report.ReasonStopped},
 		}},
 		{Run: "batch", Exchange: `relay.0/broker "publish" #1`, Cells: []report.Cell{
-			{Moment: "before", Fault: "cut", Status: report.NotApplicable, Reason: plan.ReasonNext},
+			{Moment: "before", Fault: "cut", Status: report.NotApplicable, Reason: plan.ReasonNextRequest},
 			{Moment: "after", Fault: "cut", Status: report.Exercised},
 			{Moment: "after", Fault: "kill, restart while backends linger", Status: report.NotTried, Reason: report.ReasonStopped},
 		}},
@@ -87,7 +87,7 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 	}{
 		{report.Exercised, "", true},
 		{report.Violated, "", true},
-		{report.NotApplicable, plan.ReasonConvicted, true},
+		{report.NotApplicable, plan.ReasonAlreadyFailed, true},
 		{report.NotTried, report.ReasonShard, true},
 		{report.NotTried, report.ReasonBudget, false},
 		{report.NotTried, "", false},
@@ -101,7 +101,7 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 		}
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNext})
+	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
 	second := cellAt(t, "batch, after "+left.Fault.String(), `relay.0/broker "ack" #1 before`, cut, left.Fault)
 	c.addPlanned(second)
 	c.set(second, report.Exercised, "")

@@ -28,7 +28,7 @@ func (r *Run) explore(ctx context.Context) error {
 		return Invalid("there is nothing to explore: the recorded runs show no exchange")
 	}
 	if !o.SkipSweep {
-		space = space.Visited(r.coverage.visitedFaults())
+		space = space.PreferUnvisited(r.coverage.visitedFaults())
 	}
 	var mu sync.Mutex
 	start, explored := time.Now(), &report.Explored{}

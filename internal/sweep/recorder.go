@@ -104,7 +104,7 @@ func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 		return nil
 	}
 	if target.Ref != "" {
-		command = report.Command("doctor", target.Ref)
+		command = report.ShellCommand("doctor", target.Ref)
 	}
 	rec.run.Findings.SetWrongStep(report.WrongStep{Step: step.Name, What: step.What, Mend: step.Mend, Evidence: step.Evidence}, command)
 	if step.Certain || step.Name == diagnosis.Order {
@@ -118,7 +118,7 @@ func wrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
 		return nil
 	}
-	step, found := diagnosis.WrongOf(diagnosis.Steps(t.History, symptom.FinalFacts(target.Manifest, t.Seen, t.Logs)))
+	step, found := diagnosis.FirstWrongStep(diagnosis.Steps(t.History, symptom.FinalFacts(target.Manifest, t.Seen, t.Logs)))
 	if !found {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell)
 			}
 			rec.repeats[run.Name] = append(rec.repeats[run.Name], plan.Recording{Run: run, History: t.History})
 		}
-		if !rec.repeats[run.Name][i].Shows(c.Fault) {
+		if !rec.repeats[run.Name][i].HasPointsOf(c.Fault) {
 			return true, nil
 		}
 	}

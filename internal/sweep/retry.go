@@ -86,7 +86,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p p
 		case p == recording && rounds == 1 && unknown && !isCertain(wrongStep(r.Target, t)):
 			// The target's own timeouts may have expired while the machine was busy for a moment.
 			o = trial.Options{}
-		case p == recording && retries < MaxTries-1 && verdict == properties.Pass && plan.Stumbled(t.History):
+		case p == recording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
 			// The request that was given up would have no cells.
 			o, retries = trial.Options{}, retries+1
 		case p == replaying && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFired():
@@ -123,7 +123,7 @@ func needsFullAckWait(t triage.Trial) bool {
 		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult
 	})
 	return open && len(t.Scenario.Segments) == 0 && slices.ContainsFunc(t.History, func(e properties.Event) bool {
-		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.PatienceMost
+		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.MaxRedeliveryWait
 	})
 }
 

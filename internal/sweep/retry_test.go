@@ -105,7 +105,7 @@ func runWithEnoughLosses(t *testing.T) (*Run, *fakeJob) {
 	t.Helper()
 	r, job := newFakeRun(t, inOrder(loss("o1")))
 	r.Options.Replays = 1
-	visit(t, r, plan.Alone(killCells(t, "a", "b", "c", "d", "e")...))
+	visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c", "d", "e")...))
 	return r, job
 }
 

@@ -96,7 +96,7 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 	case r.Options.StopAtFirst && confirmed:
 		// The run ends as soon as that violation is shrunk.
 	case r.Findings.AlreadyFailsAt(c.Scenario):
-		s.setStatus(c, report.NotApplicable, plan.ReasonConvicted)
+		s.setStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
 	default:
 		return true
 	}
@@ -114,11 +114,11 @@ func (s *scheduler) visitCell(ctx context.Context, w Worker, c plan.Cell) error 
 		r.Findings.CountUnknownTrial()
 		s.setStatus(c, report.NotReached, t.WhyNotFired())
 		return nil
-	case !failed && c.Second && !(t.AllFired() && t.HoldsReleased()):
+	case !failed && c.IsSecondFault && !(t.AllFired() && t.HoldsReleased()):
 		s.setStatus(c, report.NotApplicable, plan.ReasonRecovery)
 		return nil
 	case !failed && !t.AllFired():
-		dependsOnTiming := plan.Elsewhere(t.History, c.Fault)
+		dependsOnTiming := plan.OtherReplicaHadExchange(t.History, c.Fault)
 		if !dependsOnTiming {
 			if dependsOnTiming, err = r.Recorder.DependsOnTiming(ctx, w, c); err != nil {
 				return err
@@ -132,12 +132,12 @@ func (s *scheduler) visitCell(ctx context.Context, w Worker, c plan.Cell) error 
 	if err := w.Triage(ctx, t, c.Run); err != nil {
 		return err
 	}
-	if !c.Second {
-		s.withLock(func() { s.queueSecondFaults(2*plan.BeforeSlow, s.seconds.After(c, t)) })
+	if !c.IsSecondFault {
+		s.withLock(func() { s.queueSecondFaults(2*plan.CellsBeforeSlow, s.seconds.After(c, t)) })
 	}
 	status, reason := statusOf(t)
 	s.setStatus(c, status, reason)
-	if !c.Second || c.Fault.Later == 0 { // otherwise the kills of one scenario would pile up
+	if !c.IsSecondFault || c.Fault.Later == 0 { // otherwise the kills of one scenario would pile up
 		s.queueHazard(recordingOf(c, t), t.Judgement)
 	}
 	return r.errIfStopped()
@@ -175,7 +175,7 @@ func (s *scheduler) countDone(c plan.Cell) {
 	}
 	s.counted[c.String()] = true
 	p := &s.firstProgress
-	if c.Second {
+	if c.IsSecondFault {
 		p = &s.secondProgress
 	}
 	if p.Done++; s.firstProgress.Done < s.firstProgress.Total {

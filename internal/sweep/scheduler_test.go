@@ -12,7 +12,7 @@ import (
 func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {
 	answers := map[string]answer{"lost": loss("o1"), "missed": notFired(), "open": unknown("so"), "broken": {err: errServer}}
 	r, job := newFakeRun(t, func(c call) answer { return answers[labelsOf(c.scenario)] })
-	got := visit(t, r, plan.Alone(killCells(t, "fine", "lost", "missed", "open", "broken")...))
+	got := visit(t, r, plan.WithoutChains(killCells(t, "fine", "lost", "missed", "open", "broken")...))
 	wantEqual(t, "statuses", got, report.Exercised, report.Violated, report.NotReached, report.Exercised, report.NotReached)
 	wantEqual(t, "trials", slices.Compact(job.executed()), "fine", "lost", "missed", "open", "broken", "")
 	if violations, unknownTrials := r.Findings.Counts(); violations != 1 || unknownTrials != 3 {
@@ -22,7 +22,7 @@ func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {
 
 func TestAPointThatAlreadyFailsIsNotVisitedForAnotherOrder(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(loss("o1")))
-	cells := plan.Alone(killCells(t, "commit", "commit")...)
+	cells := plan.WithoutChains(killCells(t, "commit", "commit")...)
 	cells[1].Fault.At.N = 2
 	wantEqual(t, "statuses", visit(t, r, cells), report.Violated, report.NotApplicable)
 	wantEqual(t, "trials", job.executed(), "commit")
@@ -31,14 +31,14 @@ func TestAPointThatAlreadyFailsIsNotVisitedForAnotherOrder(t *testing.T) {
 func TestStopAtFirstLeavesTheOtherCellsUntried(t *testing.T) {
 	r, _ := newFakeRun(t, inOrder(answer{}, loss("o1")))
 	r.Options.StopAtFirst = true
-	wantEqual(t, "statuses", visit(t, r, plan.Alone(killCells(t, "a", "b", "c")...)), report.Exercised, report.Violated, report.NotTried)
+	wantEqual(t, "statuses", visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...)), report.Exercised, report.Violated, report.NotTried)
 	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonStopped, Cells: 1})
 }
 
 func TestASecondFaultThatDoesNotFireIsNotApplicable(t *testing.T) {
 	r, _ := newFakeRun(t, inOrder(notFired()))
-	cells := plan.Alone(killCells(t, "a")...)
-	cells[0].Second = true
+	cells := plan.WithoutChains(killCells(t, "a")...)
+	cells[0].IsSecondFault = true
 	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
 }
 

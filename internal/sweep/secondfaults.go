@@ -35,14 +35,14 @@ type SecondFaults struct {
 
 // NewSecondFaults chooses the cells whose recovery gets second faults, by the depth of the run.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
-	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.Parallel)
-	twice := func(rec plan.Recording) []plan.Cell { return plan.Twice(rec, inParallel) }
-	s := &SecondFaults{firsts: map[string]bool{}, allPairs: r.Options.Depth == DepthPairs, onceRules: []func(plan.Recording) []plan.Cell{plan.Unheard, twice}}
+	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.ConsumerIsConcurrent)
+	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
+	s := &SecondFaults{firsts: map[string]bool{}, allPairs: r.Options.Depth == DepthPairs, onceRules: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
 	var firsts []plan.Cell
 	if s.allPairs {
-		firsts = plan.Firsts(cells)
+		firsts = plan.AllFirstFaults(cells)
 	} else if r.Options.Depth == DepthLikely && r.Options.Points == "" {
-		firsts = plan.Likely(cells)
+		firsts = plan.DefaultFirstFaults(cells)
 	}
 	for _, c := range firsts {
 		s.firsts[c.String()] = true
@@ -61,8 +61,8 @@ func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
 	}
 	rec := recordingOf(c, t)
 	if s.IsFirst(c) {
-		if cells = plan.Recovery(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.allPairs {
-			cells = plan.Repeated(cells, c.Fault)
+		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.allPairs {
+			cells = plan.SameKillAgain(cells, c.Fault)
 		}
 	}
 	s.onceRules = slices.DeleteFunc(s.onceRules, func(rule func(plan.Recording) []plan.Cell) bool {
@@ -91,9 +91,9 @@ func recordingOf(c plan.Cell, t triage.Trial) plan.Recording {
 // queueSecondFaults adds cells of second faults to the coverage, and to the queue at a position.
 // The caller holds the lock.
 func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
-	cells = plan.Alone(cells...)
+	cells = plan.WithoutChains(cells...)
 	for i := range cells {
-		cells[i].Second = true
+		cells[i].IsSecondFault = true
 	}
 	s.run.coverage.addPlanned(cells...)
 	s.secondProgress.Total += len(cells)
@@ -115,7 +115,7 @@ func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool
 		return false
 	}
 	var cells []plan.Cell
-	for _, c := range plan.Hazard(rec, hazard.EventID) {
+	for _, c := range plan.HazardCells(rec, hazard.EventID) {
 		if r.coverage.cells[c.String()] == nil {
 			r.coverage.addPlanned(c)
 			cells = append(cells, c)

@@ -50,7 +50,7 @@ func (r *Run) firstLook(ctx context.Context) error {
 		return err
 	}
 	cells := r.ownShard(all)
-	cells = plan.Alone(cells[:min(len(cells), plan.FirstLook)]...)
+	cells = plan.WithoutChains(cells[:min(len(cells), plan.CellsInFirstLook)]...)
 	if err := r.Visit(ctx, "first look", cells); err != nil || r.Stopped() {
 		return err
 	}
@@ -96,8 +96,8 @@ func (r *Run) planCells() plan.Plan {
 		leases[targets.RoleConsumer] += r.Recorder.ackWait
 	}
 	return plan.New(r.Recorder.Recordings, plan.Options{
-		Faults: r.Options.Faults, Points: r.Options.Points, Alone: r.Options.Orders == 1, Chained: r.Options.Chain > 1,
-		CommitEvery: r.Servers.AutoCommitInterval, Leases: leases, PlayedApp: len(r.Target.App.SQL) > 0,
+		Faults: r.Options.Faults, Points: r.Options.Points, SingleOrder: r.Options.Orders == 1, Chained: r.Options.Chain > 1,
+		AutoCommitInterval: r.Servers.AutoCommitInterval, Leases: leases, HarnessPlaysApp: len(r.Target.App.SQL) > 0,
 	})
 }
 
@@ -117,7 +117,7 @@ func (r *Run) ownShard(all []plan.Cell) []plan.Cell {
 	if r.Options.Shard.Of == 0 {
 		return all
 	}
-	own := plan.Part(all, r.Options.Shard.Index, r.Options.Shard.Of)
+	own := plan.CellsOfShard(all, r.Options.Shard.Index, r.Options.Shard.Of)
 	for _, c := range all {
 		r.coverage.set(c, report.NotTried, report.ReasonShard)
 	}

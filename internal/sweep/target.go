@@ -13,7 +13,7 @@ import (
 func Shape(t targets.Target, orders int) plan.Shape {
 	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
 	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1
-	return plan.Shape{Target: t.Ref, Orders: orders, Aborts: canAbort(t), Overlaps: overlaps, Together: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
+	return plan.Shape{Target: t.Ref, Orders: orders, CanAbort: canAbort(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
 }
 
 // canAbort reports whether the app can be asked to roll an order back. The harness's own app always can.

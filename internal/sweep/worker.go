@@ -60,7 +60,7 @@ func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options,
 	if errors.Is(err, trial.ErrGivenUp) {
 		return triage.Trial{}, err
 	}
-	w.run.progress.countTrial(story.Time(out.History), o.Recheck)
+	w.run.progress.countTrial(story.TimeSpent(out.History), o.Recheck)
 	t := triage.Trial{Outcome: out, Scenario: s, Judgement: w.run.judge(out.History)}
 	if o.WantSegment != nil && out.History != nil {
 		t.Scenario = out.Played
@@ -70,7 +70,7 @@ func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options,
 	case err == nil:
 	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0:
 		if isTargetErr {
-			targetErr.Mend = symptom.Failure(targetErr, out.History).Mend // the same advice that the doctor gives
+			targetErr.Mend = symptom.Failure(targetErr, out.History).Fix // the same advice that the doctor gives
 		}
 		return triage.Trial{}, err
 	case isTargetErr:
@@ -128,9 +128,9 @@ func (w Worker) Command(s scenario.Scenario) string {
 			continue
 		}
 		if len(s.Faults) == 0 {
-			return report.Command("run", target, "--orders", orders)
+			return report.ShellCommand("run", target, "--orders", orders)
 		}
-		return report.Command("replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders)
+		return report.ShellCommand("replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders)
 	}
 	return ""
 }

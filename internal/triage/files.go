@@ -92,7 +92,7 @@ func (tr *Triager) reservePath(property string) (string, error) {
 
 // scenarioHeader returns the comment lines at the top of a finding's scenario file.
 func scenarioHeader(x *finding, violation properties.Violation) []string {
-	return []string{x.property + ": " + violation.Summary, "replay it: outboxtest replay " + report.Path(x.basePath+scenarioExt)}
+	return []string{x.property + ": " + violation.Summary, "replay it: outboxtest replay " + report.DisplayPath(x.basePath+scenarioExt)}
 }
 
 // writeFiles saves a trial. Each file is written completely or not at all.
@@ -161,7 +161,7 @@ func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violatio
 		if !saved.scenario || !written {
 			return ""
 		}
-		return report.Path(x.basePath + ext)
+		return report.DisplayPath(x.basePath + ext)
 	}
 	explanation := story.Tell(t.History, x.property, violation)
 	text, _ := scenario.Format(t.Scenario) // saved.err already has any error of Format

@@ -14,7 +14,7 @@ func TestAPathIsShownInItsShorterForm(t *testing.T) {
 		filepath.Join("out", "x.yaml"):                      filepath.Join("out", "x.yaml"),
 		filepath.Join("..", "out", "x.yaml"):                filepath.Join("..", "out", "x.yaml"),
 	} {
-		if got := report.Path(path); got != want {
+		if got := report.DisplayPath(path); got != want {
 			t.Errorf("%s is told as %s", path, got)
 		}
 	}

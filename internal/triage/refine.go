@@ -108,7 +108,7 @@ func (tr *Triager) keepsRecordedRun(t Trial) bool {
 func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
 	deadline := time.Now().Add(holdSearchTimeout)
-	proposals := shrink.Holds(t.History, t.Scenario)
+	proposals := shrink.ProposeHolds(t.History, t.Scenario)
 	if tr.Findings.hasReliable(x.property) {
 		proposals = proposals[:min(len(proposals), maxHoldProposals)]
 	}

@@ -33,7 +33,7 @@ func shortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	}
 	var atFirstOccurrence []faults.Fault
 	for _, f := range s.Faults {
-		atFirstOccurrence = append(atFirstOccurrence, shrink.AtFirst(f))
+		atFirstOccurrence = append(atFirstOccurrence, shrink.AtFirstOccurrence(f))
 	}
 	add := func(step scenario.Step, with ...faults.Fault) {
 		smaller := s

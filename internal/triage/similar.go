@@ -49,7 +49,7 @@ func kindOfPoint(s scenario.Scenario) string {
 			continue
 		}
 		f.Drop = nil
-		kinds = append(kinds, shrink.AtFirst(f).String())
+		kinds = append(kinds, shrink.AtFirstOccurrence(f).String())
 	}
 	return cmp.Or(strings.Join(kinds, " and "), noFault)
 }
@@ -146,7 +146,7 @@ func (f *Findings) ExplainsChain(chain Trial) bool {
 		if len(p.Violations) == 0 {
 			return false
 		}
-		first := report.Sight(chain.faultsNear(p.Violations[0].Order), "")
+		first := report.NewSighting(chain.faultsNear(p.Violations[0].Order), "")
 		return !slices.ContainsFunc(f.sightings[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
 	})
 }

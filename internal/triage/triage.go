@@ -66,7 +66,7 @@ func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
 	for _, p := range t.Judgement.Results {
 		for i, violation := range p.Violations {
 			sighting := newSighting(t, p.Property, violation)
-			f.withLock(func() { f.sightings[p.Property] = report.See(f.sightings[p.Property], sighting) })
+			f.withLock(func() { f.sightings[p.Property] = report.AddSighting(f.sightings[p.Property], sighting) })
 			if i > 0 {
 				continue // a cell counts once, even if it affects several orders
 			}
@@ -89,7 +89,7 @@ func newSighting(t Trial, property string, violation properties.Violation) repor
 	if s := story.Tell(t.History, property, violation); s != nil && s.Cause != nil {
 		cause = s.Cause.Name
 	}
-	return report.Sight(t.faultsNear(violation.Order), cause)
+	return report.NewSighting(t.faultsNear(violation.Order), cause)
 }
 
 // recordIfNew returns an empty record for a violation that needs triage. It counts any other

@@ -95,7 +95,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		out.MissedOverlap = out.MissedOverlap && err == nil
 	}()
 	servers := j.launcher.Stack
-	if t.db, err = servers.Postgres.Database(ctx); err != nil {
+	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return out, fmt.Errorf("make the trial's database: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.db.Drop(context.WithoutCancel(ctx))) }()
@@ -103,7 +103,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	if err = t.commits.Start(ctx); err != nil {
 		return out, err
 	}
-	if t.stream, err = servers.Broker.Stream(ctx, j.launcher.Layout()); err != nil {
+	if t.stream, err = servers.Broker.NewStream(ctx, j.launcher.Layout()); err != nil {
 		return out, fmt.Errorf("make the trial's stream: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()

@@ -37,7 +37,7 @@ func (t *trial) createParts(ctx context.Context, j *Job) (err error) {
 	if t.policy.DryRun || j.unreadable != nil && !t.policy.HasFaults {
 		t.notes = &notes.Collector{DryRun: t.policy.DryRun}
 	}
-	t.orders = manifest.FindOrders(slices.Concat(t.scenario.Orders()))
+	t.orders = manifest.NewOrderFinder(slices.Concat(t.scenario.Orders()))
 	t.rec = recorder.New(j.events, t.orders, l.Publisher(), time.Now)
 	consumers, _ := l.Consumers()
 	t.commits = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.rec}

@@ -116,7 +116,7 @@ func (t *trial) playAndDrain(ctx context.Context) error {
 		}
 	}
 	if slices.Contains(claims, properties.WALIsBounded) {
-		return t.drain.AwaitSlots(ctx, t.db, t.launcher.Stack.Postgres.Elsewhere)
+		return t.drain.AwaitSlots(ctx, t.db, t.launcher.Stack.Postgres.AdvanceWAL)
 	}
 	return nil
 }

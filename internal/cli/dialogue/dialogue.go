@@ -93,7 +93,7 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 	return nil
 }
 
-func (d dialogue) print(text string) { output.PrintLines(d.out, report.Fold("     ", text)) }
+func (d dialogue) print(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
 
 // needsNoAnswer reports whether the service's folder or an earlier answer has made a part unnecessary.
 func (d dialogue) needsNoAnswer(part propose.Part) bool {

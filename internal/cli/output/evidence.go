@@ -40,10 +40,10 @@ func (e *Evidence) trim(r report.Result) report.Result {
 	if e.full {
 		return r
 	}
-	return report.Brief(r)
+	return report.WithoutWireLog(r)
 }
 
 // PrintJudgement prints the verdict of each property on one history.
 func (e *Evidence) PrintJudgement(w io.Writer, j properties.Judgement, history []properties.Event) {
-	PrintLines(w, report.Judgement(j, history, !e.full))
+	PrintLines(w, report.JudgementLines(j, history, !e.full))
 }

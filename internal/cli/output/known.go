@@ -60,9 +60,9 @@ func (k *KnownFailures) apply(r *report.Result) (lines []string, err error) {
 			if err := k.list.Save(k.File); err != nil {
 				return nil, fmt.Errorf("write the known failures: %w", err)
 			}
-			lines = append(lines, fmt.Sprintf("accepted into %s: %d new, %d in all", report.Path(k.File), n, len(k.list.Known)))
+			lines = append(lines, fmt.Sprintf("accepted into %s: %d new, %d in all", report.DisplayPath(k.File), n, len(k.list.Known)))
 		}
 	}
 	k.list.Mark(r)
-	return append(lines, report.Known(*r)...), nil
+	return append(lines, report.KnownFailureLines(*r)...), nil
 }

@@ -35,11 +35,11 @@ func (o Output) WriteResult(dir string, result report.Result) (properties.Verdic
 		coverageErr, resultErr = saveResult(dir, result)
 	}
 	if len(result.Matrix) > 0 && dir != "" && coverageErr == nil {
-		lastLines = append([]string{"cell by cell: " + report.Path(filepath.Join(dir, report.CoverageFile))}, lastLines...)
+		lastLines = append([]string{"cell by cell: " + report.DisplayPath(filepath.Join(dir, report.CoverageFile))}, lastLines...)
 	}
-	withoutKnown := report.Excuse(result)
+	withoutKnown := report.WithoutKnownFailures(result)
 	if o.flags.partialOK && withoutKnown.Verdict == properties.UnknownResult {
-		lastLines = append(lastLines, report.Partial(withoutKnown))
+		lastLines = append(lastLines, report.PartialOKLine(withoutKnown))
 	}
 	printErr := report.Write(o.Text, o.flags.Evidence.trim(result), o.Text.Color)
 	if len(lastLines) > 0 && printErr == nil {
@@ -97,8 +97,8 @@ func (o Output) WriteReports(r report.Result) error {
 // writeToGitHub shows each violation as an annotation on the manifest, and adds the result to the job's summary.
 func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
 	lines := report.Annotations(r, github.PathInRepository(r.Target))
-	if withoutKnown := report.Excuse(r); o.exitVerdict(withoutKnown) == properties.UnknownResult {
-		lines = append(lines, report.Annotation("", "no verdict", strings.Join(report.Reasons(withoutKnown), "\n")))
+	if withoutKnown := report.WithoutKnownFailures(r); o.exitVerdict(withoutKnown) == properties.UnknownResult {
+		lines = append(lines, report.Annotation("", "no verdict", strings.Join(report.UnknownReasons(withoutKnown), "\n")))
 	}
 	if err := log.WriteCommands(lines...); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
 	return github.AppendSummary(func(w io.Writer) error {
 		err := report.WriteMarkdown(w, o.flags.Evidence.trim(r))
 		if err == nil && o.flags.partialOK && r.Verdict == properties.UnknownResult {
-			_, err = fmt.Fprintf(w, "The result %s.\n\n", report.Partial(r))
+			_, err = fmt.Fprintf(w, "The result %s.\n\n", report.PartialOKLine(r))
 		}
 		return err
 	})

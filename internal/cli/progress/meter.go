@@ -115,7 +115,7 @@ func formatProgress(target string, p harness.Progress, trials int, elapsed time.
 		fmt.Fprintf(&b, ", %d without a verdict", p.Undecided)
 	}
 	if elapsed >= time.Second && trials > 0 {
-		b.WriteString(", " + report.Pace(float64(trials)/elapsed.Seconds()))
+		b.WriteString(", " + report.FormatTrialRate(float64(trials)/elapsed.Seconds()))
 	}
 	return b.String()
 }

@@ -27,7 +27,7 @@ func facts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
 // FinalFacts returns what a finished fault-free trial has shown beside its history.
 func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
 	f := facts(m, seen)
-	f.Logs, f.Whole = logTails(logDir), true
+	f.Logs, f.Ended = logTails(logDir), true
 	return f
 }
 
@@ -35,14 +35,14 @@ func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diag
 // whether some step is wrong and will stay wrong. See [trial.Config].
 func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
 	return func(events []properties.Event, seen trial.Observations) bool {
-		_, certain := diagnosis.Certain(events, facts(m, seen))
+		_, certain := diagnosis.CertainlyWrongStep(events, facts(m, seen))
 		return certain
 	}
 }
 
 // Failure assigns an error of the target to a step, and adds advice if the error has none.
 func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure {
-	f := diagnosis.Failure{Step: string(e.Stage), What: e.What, Mend: e.Mend} // most stages have the name of their step
+	f := diagnosis.Failure{Step: string(e.Stage), What: e.What, Fix: e.Mend} // most stages have the name of their step
 	if e.Instance != "" {
 		f.What = e.Instance + " " + e.What
 	}
@@ -52,11 +52,11 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	switch e.Stage {
 	case trial.StageStart, trial.StageReady, trial.StageExit:
 		f.Step = stepOfProcess(e, history.NewView(events))
-		f.Mend = cmp.Or(f.Mend, diagnosis.MendOwnStream(events), "check the process's log for why it ended; a role must run until it is killed")
+		f.Fix = cmp.Or(f.Fix, diagnosis.StreamOverlapFix(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
 	}
-	f.Mend = cmp.Or(f.Mend, map[string]string{
+	f.Fix = cmp.Or(f.Fix, map[string]string{
 		diagnosis.Build:     "run that command by hand in the same folder: it must succeed",
 		diagnosis.Schema:    "run that by hand on an empty database: it must succeed",
 		diagnosis.Committed: "run the committed query by hand: it must return the order's token, and optionally the row's own id",

@@ -38,7 +38,7 @@ func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, 
 
 // apply records the broker's message number and writes the effect in one transaction.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, number, eventID, order string) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 
 	tx, err := conn.Begin(ctx)

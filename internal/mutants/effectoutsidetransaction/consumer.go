@@ -32,7 +32,7 @@ func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, 
 
 // apply commits the record of the event first, and then writes the effect in a second transaction.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 
 	tx, err := conn.Begin(ctx)

@@ -25,7 +25,7 @@ type relay struct {
 
 // poll marks one batch of rows, commits, and only then publishes them. It reports whether there were any rows.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 
 	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {

@@ -26,9 +26,9 @@ type relay struct {
 // poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
 // other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
-	stopPublishingAt := time.Now().Add(parts.Patience / 2) // leaves time to mark and commit
+	stopPublishingAt := time.Now().Add(parts.BatchTimeout / 2) // leaves time to mark and commit
 
 	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err

@@ -92,9 +92,9 @@ func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, 
 	case err != nil:
 		return slot, err
 	case slot.Backfilled:
-		return slot, slot.Make(ctx, conn)
+		return slot, slot.Recreate(ctx, conn)
 	}
-	if err := slot.Make(ctx, conn); err != nil {
+	if err := slot.Recreate(ctx, conn); err != nil {
 		return slot, err
 	}
 	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {

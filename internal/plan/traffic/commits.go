@@ -63,7 +63,7 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 // committingExchanges returns the exchanges that committed work according to the server's log,
 // whatever their replies say. A poll that only writes a heartbeat does not count: it names no
 // order, and it occurs more often than orders do.
-func committingExchanges(v *history.View) map[history.Key]bool {
+func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
 	replies := map[[2]string]int{} // by link and label
 	for _, e := range v.Events {
 		if w := e.Wire; w != nil && w.What == history.WireReply {
@@ -71,7 +71,7 @@ func committingExchanges(v *history.View) map[history.Key]bool {
 		}
 	}
 	appNeverPolls := v.Publisher() == faults.Relay
-	found := map[history.Key]bool{}
+	found := map[history.ExchangeKey]bool{}
 	for _, tx := range v.Commits() {
 		if tx.By.Answer == nil {
 			continue

@@ -20,13 +20,13 @@ type sharedNumber struct {
 //   - A begin frees its number if its transaction did nothing.
 type numbering struct {
 	used    map[Series][]bool
-	numbers map[history.Key]sharedNumber
+	numbers map[history.ExchangeKey]sharedNumber
 	emptyTx map[int]sharedNumber // by connection: the begin of a transaction that has done nothing yet
 }
 
 // sharedNumbers returns the final number of each exchange within its series.
-func sharedNumbers(h []history.Event) map[history.Key]sharedNumber {
-	c := &numbering{used: map[Series][]bool{}, numbers: map[history.Key]sharedNumber{}, emptyTx: map[int]sharedNumber{}}
+func sharedNumbers(h []history.Event) map[history.ExchangeKey]sharedNumber {
+	c := &numbering{used: map[Series][]bool{}, numbers: map[history.ExchangeKey]sharedNumber{}, emptyTx: map[int]sharedNumber{}}
 	for _, e := range h {
 		if w := e.Wire; w != nil && w.Exchange != 0 && w.Label != "" && w.N != 0 {
 			c.add(w)
@@ -38,7 +38,7 @@ func sharedNumbers(h []history.Event) map[history.Key]sharedNumber {
 // add applies the rules to the next event of the wire.
 func (c *numbering) add(w *history.Wire) {
 	key, l := history.KeyOf(w), label.Of(w.Label)
-	series := Series{history.TypedRoleOf(w.Link), history.TypedServerOf(w.Link), l}
+	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
 	switch old, known := c.numbers[key]; {
 	case !known && l == label.Begin:
 		c.freeBegin(w.Conn)

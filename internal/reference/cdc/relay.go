@@ -92,13 +92,13 @@ func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, 
 	switch {
 	case err != nil:
 		return slot, err
-	case slot.There && slot.Backfilled:
+	case slot.Exists && slot.Backfilled:
 		return slot, nil
 	case slot.Backfilled:
 		// Someone dropped the slot, and its pending events with it. A new slot would hide that loss.
 		return slot, fmt.Errorf("the slot %s is gone: delete its row of relay_slots to publish the whole table again", slot.Name)
 	}
-	if err := slot.Make(ctx, conn); err != nil {
+	if err := slot.Recreate(ctx, conn); err != nil {
 		return slot, err
 	}
 	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {

@@ -30,7 +30,7 @@ func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, 
 // apply records the event and writes its effect in one transaction. A duplicate finds the record and changes
 // nothing.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 
 	tx, err := conn.Begin(ctx)

@@ -53,7 +53,7 @@ func InOrderRelay(ctx context.Context) error {
 // waitForLockedRows returns when no unpublished row is locked. With a single relay, no other process locks a row
 // after that.
 func waitForLockedRows(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	const wait = `SELECT id FROM outbox WHERE published_at IS NULL ORDER BY id FOR UPDATE`
 	if _, err := conn.Exec(ctx, wait); err != nil {

@@ -38,8 +38,8 @@ func (b *Base) Version() string { return b.ServerVersion }
 
 // UnproxiedConnections implements [Broker] by looking at the sockets of this machine, so it does not need the ids
 // of the proxied connections.
-func (b *Base) Strangers(context.Context, []uint64) ([]string, error) {
-	if !b.Own() {
+func (b *Base) UnproxiedConnections(context.Context, []uint64) ([]string, error) {
+	if !b.IsManaged() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
 	}
 	return server.UnproxiedConnections(b.Addr())

@@ -24,13 +24,13 @@ type Broker interface {
 	// URL returns the URL for a direct connection, with credentials.
 	URL() string
 	// IsManaged reports whether the harness started the server. Kill and Restart work only then.
-	Own() bool
+	IsManaged() bool
 	// NewStream creates the stream that a trial publishes to. The caller drops it.
-	Stream(ctx context.Context, l Layout) (Stream, error)
+	NewStream(ctx context.Context, l Layout) (Stream, error)
 	// UnproxiedConnections describes each client connection that comes neither from the harness nor from a trial's
 	// proxy, as "a connection to the broker by ...". proxiedIDs are the ids that the server gave to the proxied
 	// connections. The error wraps server.ErrUnknown if the connections cannot be listed.
-	Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error)
+	UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([]string, error)
 	// Kill sends SIGKILL to a managed server and waits until it is dead. For an external server the error wraps
 	// server.ErrNotManaged.
 	Kill() error
@@ -80,30 +80,30 @@ type Stream interface {
 	Consumers(ctx context.Context) ([]Consumer, error)
 	// ForceRedelivery makes the broker redeliver unacknowledged messages within the given time, even if their
 	// consumers asked for a longer wait.
-	Hasten(ctx context.Context, within time.Duration) error
+	ForceRedelivery(ctx context.Context, within time.Duration) error
 	// RemoveMembers removes dead members from their consumer groups, as the broker would do after their session
 	// timeout. The members must really be dead. A broker without consumer groups does nothing.
-	Expel(ctx context.Context, dead []Member) error
+	RemoveMembers(ctx context.Context, dead []Member) error
 	// Drop removes the stream with its consumers. A second call does nothing.
 	Drop(ctx context.Context) error
 }
 
 // PublishObserver is a [Stream] whose broker reports what was published, but not whether a queue accepted it. The
 // proxies see that on the clients' connections and pass it on.
-type Watched interface {
+type PublishObserver interface {
 	// ObservePublish is called before a message goes to the broker. inTransaction means that the message waits
 	// there for a commit. The caller calls resolve when the connection shows whether a queue accepted the message.
 	// If a transaction never commits, resolve may never be called.
-	Sent(m Message, inTransaction bool) (resolve func(accepted bool))
+	ObservePublish(m Message, inTransaction bool) (resolve func(accepted bool))
 }
 
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a
 // topic need not be part of the log. The proxies learn the retry topics from the clients' connections.
-type Parking interface {
+type RetryTopicObserver interface {
 	// ObserveRetryTopics receives the topics that consumers have published to. A topic maps to true if a client
 	// has fetched from it or is looking for it. From then on, messages that wait there for a reader count as
 	// pending.
-	Parked(fetched map[string]bool)
+	ObserveRetryTopics(fetched map[string]bool)
 }
 
 // Address holds what a client needs to connect to a broker.
@@ -125,9 +125,9 @@ type Message struct {
 	// stream is ordered.
 	Partition string
 	// BrokerID is the id that the broker gave in its acknowledgement, if that id is not the sequence.
-	Stored string
-	Header map[string][]string
-	Data   []byte
+	BrokerID string
+	Header   map[string][]string
+	Data     []byte
 	// Time is when the broker stored the message. It is zero if the broker does not report it.
 	Time time.Time
 }
@@ -140,10 +140,10 @@ type Log struct {
 	Last uint64
 	// Missing lists positions that the broker assigned but no longer holds. The broker lost those messages after
 	// acknowledging them, or a client deleted them.
-	Gone []uint64
+	Missing []uint64
 	// Incomplete means that there may be hidden messages after Last. They become visible when a client's
 	// transaction ends, or when the broker confirms or refuses them.
-	Open bool
+	Incomplete bool
 	// Unroutable are messages that the broker acknowledged although it had no queue for them.
 	Unroutable []Message
 }
@@ -164,14 +164,14 @@ type Consumer struct {
 	Backoff time.Duration
 	// WithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
 	// After a restart, the consumer's own settings decide whether it reads them.
-	Unmarked []Place
+	WithoutOffset []RecordPosition
 	// Durable means that the consumer survives without clients. HasReader means that a client is waiting for the
 	// next message.
-	Durable, Attended bool
+	Durable, HasReader bool
 }
 
 // RecordPosition locates a message on a broker that has partitions.
-type Place struct {
+type RecordPosition struct {
 	Topic     string
 	Partition int32
 	Offset    int64

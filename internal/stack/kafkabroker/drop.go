@@ -52,11 +52,11 @@ func (s *Stream) drop(ctx context.Context) error {
 	}
 	var toDelete []string
 	for name, t := range existing {
-		if s.Matches(name) || s.broker.Own() && !s.preexisting[t.ID] {
+		if s.Matches(name) || s.broker.IsManaged() && !s.preexisting[t.ID] {
 			toDelete = append(toDelete, name)
 		}
 	}
-	if s.broker.Own() {
+	if s.broker.IsManaged() {
 		if err := dropGroups(ctx, s.broker.client.Load()); err != nil {
 			return err
 		}

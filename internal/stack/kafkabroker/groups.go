@@ -69,7 +69,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committed))
 		if pending, withoutOffset, reads := s.countPending(*g, topics); reads {
-			list = append(list, broker.Consumer{Name: g.name, Pending: pending, Unmarked: withoutOffset, Durable: true, Attended: len(g.members) > 0})
+			list = append(list, broker.Consumer{Name: g.name, Pending: pending, WithoutOffset: withoutOffset, Durable: true, HasReader: len(g.members) > 0})
 		}
 	}
 	return s.addRetryTopics(ctx, admin, list, groups, topics)
@@ -78,8 +78,8 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 // countPending counts the records that a group has not committed. It also lists those in partitions without any
 // committed offset, and reports whether the group reads any of the topics. A group that is still forming does not
 // show its topics yet. On a managed broker such a group counts as reading all topics.
-func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, withoutOffset []broker.Place, reads bool) {
-	forming := len(g.topics) == 0 && len(g.members) > 0 && s.broker.Own()
+func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, withoutOffset []broker.RecordPosition, reads bool) {
+	forming := len(g.topics) == 0 && len(g.members) > 0 && s.broker.IsManaged()
 	committed := map[partition]int64{}
 	offsetless := map[partition]string{} // topic names of the partitions without a committed offset
 	for _, t := range topics {
@@ -101,7 +101,7 @@ func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, wi
 		}
 		count++
 		if topic, ok := offsetless[at.partition]; ok {
-			withoutOffset = append(withoutOffset, broker.Place{Topic: topic, Partition: at.number, Offset: at.offset})
+			withoutOffset = append(withoutOffset, broker.RecordPosition{Topic: topic, Partition: at.number, Offset: at.offset})
 		}
 	}
 	return count, withoutOffset, reads
@@ -165,11 +165,11 @@ func (g *group) describeKIP848(ctx context.Context, admin *kadm.Client) error {
 // ForceRedelivery does nothing. A killed member keeps its partitions until its session times out. To remove it
 // sooner, the caller must know that it is dead. The broker reports only a member's id, client id and host, and not
 // its connection or its last heartbeat.
-func (s *Stream) Hasten(context.Context, time.Duration) error { return nil }
+func (s *Stream) ForceRedelivery(context.Context, time.Duration) error { return nil }
 
 // RemoveMembers removes dead members from their groups, so that their partitions go to the remaining members. It
 // is not an error if the broker has removed a member already.
-func (s *Stream) Expel(ctx context.Context, dead []broker.Member) error {
+func (s *Stream) RemoveMembers(ctx context.Context, dead []broker.Member) error {
 	if len(dead) == 0 {
 		return nil
 	}

@@ -42,25 +42,25 @@ func testGroups(t *testing.T, k *Kafka) {
 	}
 	c := member()
 	first := take(t, c, 1)
-	var withoutOffset []broker.Place
+	var withoutOffset []broker.RecordPosition
 	for offset := range int64(3) {
-		withoutOffset = append(withoutOffset, broker.Place{Topic: s.Topic(), Partition: first[0].Partition, Offset: offset})
+		withoutOffset = append(withoutOffset, broker.RecordPosition{Topic: s.Topic(), Partition: first[0].Partition, Offset: offset})
 	}
-	expect(broker.Consumer{Name: "kitchen", Pending: 3, Unmarked: withoutOffset, Durable: true, Attended: true})
+	expect(broker.Consumer{Name: "kitchen", Pending: 3, WithoutOffset: withoutOffset, Durable: true, HasReader: true})
 	if err := c.CommitRecords(t.Context(), first...); err != nil {
 		t.Fatal(err)
 	}
-	expect(broker.Consumer{Name: "kitchen", Pending: 2, Durable: true, Attended: true})
+	expect(broker.Consumer{Name: "kitchen", Pending: 2, Durable: true, HasReader: true})
 	if err := c.CommitRecords(t.Context(), take(t, c, 2)...); err != nil {
 		t.Fatal(err)
 	}
-	expect(broker.Consumer{Name: "kitchen", Durable: true, Attended: true})
+	expect(broker.Consumer{Name: "kitchen", Durable: true, HasReader: true})
 
 	// A member that was killed is in its group for minutes, and does not stand in the way
 	// of the next trial's.
 	c.CloseAllowingRebalance()
 	abandon(t, connect(t, k.Addr()))
-	expect(broker.Consumer{Name: "kitchen", Durable: true, Attended: true})
+	expect(broker.Consumer{Name: "kitchen", Durable: true, HasReader: true})
 	if err := s.Drop(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -124,7 +124,7 @@ func (k *Kafka) awaitNodeID(ctx context.Context, client *kgo.Client) (node int32
 			return nodes[0].NodeID, nil
 		case err == nil && len(nodes) > 1:
 			return 0, fmt.Errorf("the cluster has %d brokers: give the URL of a cluster with a single broker", len(nodes))
-		case !k.Own() && err != nil:
+		case !k.IsManaged() && err != nil:
 			return 0, err
 		}
 		select {

@@ -106,7 +106,7 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 	}
 	s.numberNewRecords(parts)
 	log = s.logFrom(from, parts)
-	log.Open = open
+	log.Incomplete = open
 	return log, nil
 }
 
@@ -194,7 +194,7 @@ func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 		if m, found := bySequence[sequence]; found {
 			log.Messages = append(log.Messages, m)
 		} else {
-			log.Gone = append(log.Gone, sequence)
+			log.Missing = append(log.Missing, sequence)
 		}
 	}
 	return log
@@ -202,7 +202,7 @@ func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 
 func messageOf(sequence uint64, r *kgo.Record) broker.Message {
 	m := broker.Message{Sequence: sequence, Topic: r.Topic, Partition: fmt.Sprintf("%s-%d", r.Topic, r.Partition), Key: string(r.Key), Data: r.Value, Time: r.Timestamp, Header: map[string][]string{}}
-	m.Stored = fmt.Sprintf("%s@%d", m.Partition, r.Offset)
+	m.BrokerID = fmt.Sprintf("%s@%d", m.Partition, r.Offset)
 	for _, h := range r.Headers {
 		m.Header[h.Key] = append(m.Header[h.Key], string(h.Value))
 	}

@@ -63,11 +63,11 @@ func testLog(t *testing.T, k *Kafka) {
 		t.Fatal(err, dropped.Error())
 	}
 	log = expectLog(t, s, 1, "2 b", "3 c", "5 e", "6 f", "8 h")
-	if !slices.Equal(log.Gone, []uint64{1, 4, 7}) || log.Last != 8 {
-		t.Errorf("gone are %v, the last is %d", log.Gone, log.Last)
+	if !slices.Equal(log.Missing, []uint64{1, 4, 7}) || log.Last != 8 {
+		t.Errorf("gone are %v, the last is %d", log.Missing, log.Last)
 	}
-	if log = expectLog(t, s, 8, "8 h"); len(log.Gone) > 0 {
-		t.Errorf("gone are %v", log.Gone)
+	if log = expectLog(t, s, 8, "8 h"); len(log.Missing) > 0 {
+		t.Errorf("gone are %v", log.Missing)
 	}
 }
 
@@ -83,16 +83,16 @@ func testTransactions(t *testing.T, k *Kafka) {
 			t.Fatal(err)
 		}
 		publish(t, c, kgo.StringRecord(end.text))
-		if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) > 0 || !log.Open {
-			t.Errorf("in the transaction the log is %q, open: %t, %v", texts(log), log.Open, err)
+		if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) > 0 || !log.Incomplete {
+			t.Errorf("in the transaction the log is %q, open: %t, %v", texts(log), log.Incomplete, err)
 		}
 		if err := c.EndTransaction(t.Context(), end.how); err != nil {
 			t.Fatal(err)
 		}
 	}
 	publish(t, connect(t, k.Addr(), kgo.RecordPartitioner(kgo.ManualPartitioner())), &kgo.Record{Topic: s.Topic(), Value: []byte("plain")})
-	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.Gone) > 0 || log.Last != 2 || log.Open {
-		t.Errorf("gone are %v, the last is %d, open: %t", log.Gone, log.Last, log.Open)
+	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.Missing) > 0 || log.Last != 2 || log.Incomplete {
+		t.Errorf("gone are %v, the last is %d, open: %t", log.Missing, log.Last, log.Incomplete)
 	}
 }
 

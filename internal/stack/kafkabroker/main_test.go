@@ -60,7 +60,7 @@ func TestKafka(t *testing.T) {
 
 func freshStream(t *testing.T, k *Kafka, topics ...string) *Stream {
 	t.Helper()
-	s, err := k.Stream(t.Context(), broker.Layout{Topics: topics})
+	s, err := k.NewStream(t.Context(), broker.Layout{Topics: topics})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func testGiven(t *testing.T, k *Kafka) {
 			t.Error(err)
 		}
 	})
-	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
+	if _, err := given.NewStream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a stream on another's topic: %v", err)
 	}
 	s := freshStream(t, given)
@@ -154,7 +154,7 @@ func testGiven(t *testing.T, k *Kafka) {
 	if existing, err := admin.ListTopics(t.Context()); err != nil || !existing.Has("theirs") || existing.Has(s.Name()) {
 		t.Errorf("there are %v, %v", existing.Names(), err)
 	}
-	_, strangers := given.Strangers(t.Context(), nil)
+	_, strangers := given.UnproxiedConnections(t.Context(), nil)
 	if !errors.Is(given.Kill(), server.ErrNotManaged) || !errors.Is(given.Restart(t.Context()), server.ErrNotManaged) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
 		t.Error("a given broker is treated as ours")
 	}

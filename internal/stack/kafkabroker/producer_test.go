@@ -81,7 +81,7 @@ func testSequences(t *testing.T, k *Kafka) {
 		}
 	}
 	m := expectLog(t, s, 1, "1 a", "2 b", "3 e").Messages
-	if t.Failed() || !slices.Equal(stored(), []string{m[0].Stored, m[1].Stored, m[0].Stored, m[1].Stored, s.Topic() + "-1@2"}) {
+	if t.Failed() || !slices.Equal(stored(), []string{m[0].BrokerID, m[1].BrokerID, m[0].BrokerID, m[1].BrokerID, s.Topic() + "-1@2"}) {
 		t.Errorf("acknowledged as %q, and the log is %+v", stored(), m)
 	}
 }

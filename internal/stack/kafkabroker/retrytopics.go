@@ -15,10 +15,10 @@ import (
 // about the consumer's real timer.
 const retryDelay = 5 * time.Minute
 
-var _ broker.Parking = (*Stream)(nil)
+var _ broker.RetryTopicObserver = (*Stream)(nil)
 
 // ObserveRetryTopics implements [broker.RetryTopicObserver].
-func (s *Stream) Parked(fetched map[string]bool) {
+func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fetched = fetched; s.retryTopics == nil {
@@ -48,12 +48,12 @@ func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []
 			at := slices.IndexFunc(list, func(c broker.Consumer) bool { return c.Name == g.name })
 			added := at < 0
 			if added {
-				at, list = len(list), append(list, broker.Consumer{Name: g.name, Durable: true, Attended: len(g.members) > 0})
+				at, list = len(list), append(list, broker.Consumer{Name: g.name, Durable: true, HasReader: len(g.members) > 0})
 			}
 			c := &list[at]
 			pending, withoutOffset, _ := s.retryTopics.countPending(g, []kadm.TopicDetail{t})
 			if added || !counted {
-				c.Pending, c.Unmarked = c.Pending+pending, append(c.Unmarked, withoutOffset...)
+				c.Pending, c.WithoutOffset = c.Pending+pending, append(c.WithoutOffset, withoutOffset...)
 			}
 			if pending > 0 {
 				c.Delay = retryDelay

@@ -14,7 +14,7 @@ func testParked(t *testing.T, k *Kafka) {
 			s := freshStream(t, k, topics...)
 			expect := func(fetched bool, want string) {
 				t.Helper()
-				s.Parked(map[string]bool{"again": fetched, "dead": false})
+				s.ObserveRetryTopics(map[string]bool{"again": fetched, "dead": false})
 				list, err := s.Consumers(t.Context())
 				got := ""
 				for _, c := range list {

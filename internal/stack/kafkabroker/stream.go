@@ -37,7 +37,7 @@ type Stream struct {
 
 // NewStream creates the layout's topics, or one topic with a generated name. On a managed broker it first deletes
 // existing topics with those names, because a client of the previous trial may have recreated them.
-func (k *Kafka) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+func (k *Kafka) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	s := &Stream{broker: k, Names: l.Topics, namedByLayout: len(l.Topics) > 0, preexisting: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
 	if !s.namedByLayout {
 		name, release, err := k.ReserveStream(k.URL())
@@ -66,7 +66,7 @@ func (s *Stream) create(ctx context.Context) error {
 			s.preexisting[t.ID] = true
 			continue
 		}
-		if !s.broker.Own() {
+		if !s.broker.IsManaged() {
 			return fmt.Errorf("the topic %s already exists on the broker that was given by URL", name)
 		}
 		stale = append(stale, name)
@@ -85,7 +85,7 @@ func (s *Stream) currentTopics(ctx context.Context, admin *kadm.Client) ([]kadm.
 	}
 	var found []kadm.TopicDetail
 	for _, t := range existing.Sorted() {
-		own := s.broker.Own() && !s.namedByLayout && !s.preexisting[t.ID]
+		own := s.broker.IsManaged() && !s.namedByLayout && !s.preexisting[t.ID]
 		if t.Err == nil && (own || s.Matches(t.Topic)) {
 			found = append(found, t)
 		}

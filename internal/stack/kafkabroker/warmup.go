@@ -16,7 +16,7 @@ import (
 // broker refuses clients for a second or more. That is too long for a relay that holds locks, and it delays a
 // consumer's first message.
 func (k *Kafka) warmUp(ctx context.Context) error {
-	if !k.Own() {
+	if !k.IsManaged() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)

@@ -34,7 +34,7 @@ func testBackoff(t *testing.T, n *NATS) {
 		if err != nil || len(list) != 1 || list[0].AckWait != time.Hour || list[0].Backoff != want {
 			t.Fatalf("got %+v, %v; want a backoff of %v", list, err, want)
 		}
-		if err := s.Hasten(t.Context(), time.Millisecond); err != nil {
+		if err := s.ForceRedelivery(t.Context(), time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
 		taken(t, c, 1, 30*time.Second)

@@ -33,7 +33,7 @@ const connectionsPageSize = 1024
 // Connections lists the clients of all accounts on a managed broker. For an external server the error wraps
 // server.ErrUnknown, because only its operators may see that list.
 func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
-	if !n.Own() {
+	if !n.IsManaged() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", n.Addr(), server.ErrUnknown)
 	}
 	_, _, system := n.clients()
@@ -90,7 +90,7 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 
 // UnproxiedConnections implements [broker.Broker] by comparing the server's client ids with those that the proxies
 // have seen.
-func (n *NATS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
+func (n *NATS) UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
 	clients, err := n.Connections(ctx)
 	if err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func TestContainerNATS(t *testing.T) {
 	t.Run("streams", func(t *testing.T) { testStreams(t, n) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, n) })
 	t.Run("hasten", func(t *testing.T) { testHasten(t, n) })
-	if list, err := n.Strangers(t.Context(), nil); err != nil || len(list) > 0 {
+	if list, err := n.UnproxiedConnections(t.Context(), nil); err != nil || len(list) > 0 {
 		t.Errorf("got %q, %v", list, err)
 	}
 	if err := n.Close(); err != nil {

@@ -78,7 +78,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 		log.Messages = append(log.Messages, batch...)
 		next = batch[len(batch)-1].Sequence + 1
 	}
-	log.Gone = missingSequences(log.Messages, from, state.LastSeq)
+	log.Missing = missingSequences(log.Messages, from, state.LastSeq)
 	return log, nil
 }
 

@@ -71,7 +71,7 @@ func TestNATS(t *testing.T) {
 
 func freshStream(t *testing.T, n *NATS, subjects ...string) *Stream {
 	t.Helper()
-	s, err := n.Stream(t.Context(), broker.Layout{Topics: subjects})
+	s, err := n.NewStream(t.Context(), broker.Layout{Topics: subjects})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -88,7 +88,7 @@ func (n *NATS) connect(ctx context.Context) error {
 		return fmt.Errorf("the broker at %s has no JetStream for this user: %w", n.Addr(), err)
 	}
 	var system *nats.Conn
-	if n.Own() {
+	if n.IsManaged() {
 		address := *n.address
 		address.User = n.systemLogin
 		if system, err = dial(ctx, &address); err != nil {
@@ -132,7 +132,7 @@ func (n *NATS) clients() (conn *nats.Conn, js jetstream.JetStream, system *nats.
 // Codec implements [broker.Broker]. On a managed server the codec logs in for clients that
 // send no credentials.
 func (n *NATS) Codec() func() frame.Conversation {
-	if !n.Own() {
+	if !n.IsManaged() {
 		return func() frame.Conversation { return natswire.New() }
 	}
 	login := broker.AddressOf(n.address)

@@ -66,10 +66,10 @@ func testStreams(t *testing.T, n *NATS) {
 		}
 	}
 	log, err := s.Log(t.Context(), 0)
-	if err != nil || len(log.Messages) != count-4 || log.Last != count || !slices.Equal(log.Gone, []uint64{1, 2, count - 1, count}) {
-		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.Last, log.Gone, err)
+	if err != nil || len(log.Messages) != count-4 || log.Last != count || !slices.Equal(log.Missing, []uint64{1, 2, count - 1, count}) {
+		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.Last, log.Missing, err)
 	}
-	if log, err = s.Log(t.Context(), count-3); err != nil || len(log.Messages) != 2 || !slices.Equal(log.Gone, []uint64{count - 1, count}) {
+	if log, err = s.Log(t.Context(), count-3); err != nil || len(log.Messages) != 2 || !slices.Equal(log.Missing, []uint64{count - 1, count}) {
 		t.Errorf("from the end: %+v, %v", log, err)
 	}
 	// One by one, as servers before 2.11 are read.
@@ -79,7 +79,7 @@ func testStreams(t *testing.T, n *NATS) {
 	if log, err = s.Log(t.Context(), count-5); err != nil || len(log.Messages) != 4 || nats.Header(log.Messages[0].Header).Get("Event-Id") == "" {
 		t.Errorf("from an older server: %+v, %v", log, err)
 	}
-	if _, err := n.Stream(t.Context(), broker.Layout{Topics: []string{"orders.>"}}); err == nil || !strings.Contains(err.Error(), "orders.>") {
+	if _, err := n.NewStream(t.Context(), broker.Layout{Topics: []string{"orders.>"}}); err == nil || !strings.Contains(err.Error(), "orders.>") {
 		t.Errorf("a stream that takes another's subjects: %v", err)
 	}
 	if err := s.Drop(t.Context()); err != nil {
@@ -96,7 +96,7 @@ func testStreams(t *testing.T, n *NATS) {
 
 // testTheirs reads a stream that somebody else makes, with the defaults of a client.
 func testTheirs(t *testing.T, n *NATS) {
-	made, err := n.Stream(t.Context(), broker.Layout{Stream: "ORDERS", Topics: []string{"shop.*"}})
+	made, err := n.NewStream(t.Context(), broker.Layout{Stream: "ORDERS", Topics: []string{"shop.*"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func testTheirs(t *testing.T, n *NATS) {
 	if list, err := s.Consumers(t.Context()); err != nil || list != nil {
 		t.Errorf("before it is made it has the consumers %v, %v", list, err)
 	}
-	if err != nil || log.Last != 0 || s.Hasten(t.Context(), time.Second) != nil {
+	if err != nil || log.Last != 0 || s.ForceRedelivery(t.Context(), time.Second) != nil {
 		t.Errorf("before it is made it holds %+v, %v", log, err)
 	}
 	_, js, _ := n.clients()
@@ -193,11 +193,11 @@ func testClients(t *testing.T, n *NATS) {
 		t.Fatal(err)
 	}
 	others := slices.DeleteFunc(slices.Clone(list), func(c Client) bool { return c.FromHarness })
-	strangers, err := n.Strangers(t.Context(), nil)
+	strangers, err := n.UnproxiedConnections(t.Context(), nil)
 	if err != nil || !slices.Equal(strangers, []string{`a connection to the broker by "relay"`}) {
 		t.Errorf("the strangers are %q, %v", strangers, err)
 	}
-	if strangers, err = n.Strangers(t.Context(), []uint64{id}); err != nil || len(strangers) > 0 {
+	if strangers, err = n.UnproxiedConnections(t.Context(), []uint64{id}); err != nil || len(strangers) > 0 {
 		t.Errorf("a connection that a proxy carries is a stranger: %q, %v", strangers, err)
 	}
 	if len(list) != 3 || len(others) != 1 || others[0].ID != id || others[0].Name != "relay" || !strings.HasPrefix(others[0].Addr, "127.0.0.1:") {

@@ -19,7 +19,7 @@ const flushTimeout = 10 * time.Second
 // stream sequence in the subject, and ignores messages that are not outstanding. It accepts any consumer sequence
 // that it has already assigned (nats-server, server/consumer.go, processNak). The subject and the delay follow
 // ADR-15 and the nats.go client.
-func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
+func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) error {
 	conn, _, _ := s.broker.clients()
 	infos, err := s.consumerInfos(ctx)
 	if err != nil {
@@ -53,4 +53,4 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 }
 
 // RemoveMembers does nothing, because NATS has no consumer groups.
-func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }
+func (s *Stream) RemoveMembers(context.Context, []broker.Member) error { return nil }

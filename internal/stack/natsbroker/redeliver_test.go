@@ -34,7 +34,7 @@ func testHasten(t *testing.T, n *NATS) {
 			if err := first[0].DoubleAck(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if err := s.Hasten(t.Context(), within); err != nil {
+			if err := s.ForceRedelivery(t.Context(), within); err != nil {
 				t.Fatal(err)
 			}
 			if c, err = handle.CreateConsumer(t.Context(), config); err != nil {
@@ -60,7 +60,7 @@ func testHasten(t *testing.T, n *NATS) {
 			t.Fatal(err)
 		}
 		messages := taken(t, c, 3, time.Minute)
-		if err := s.Hasten(t.Context(), time.Minute); err != nil {
+		if err := s.ForceRedelivery(t.Context(), time.Minute); err != nil {
 			t.Fatal(err)
 		}
 		for _, m := range messages {

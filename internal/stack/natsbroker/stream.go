@@ -29,9 +29,9 @@ var errTargetStreamOnExternal = errors.New("the target creates its own stream, w
 // NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
 // gets a generated one. Two streams cannot share a subject, so the previous trial's stream must be dropped first.
 // The caller drops the stream.
-func (n *NATS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	if l.Stream != "" {
-		if !n.Own() {
+		if !n.IsManaged() {
 			return nil, fmt.Errorf("the stream %s: %w", l.Stream, errTargetStreamOnExternal)
 		}
 		return &Stream{name: l.Stream, subjects: l.Topics, broker: n, release: func() {}, createdByTarget: true}, nil
@@ -107,7 +107,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		list = append(list, broker.Consumer{
 			Name: info.Name, Pending: int(info.NumPending), AckPending: info.NumAckPending, Redelivered: info.NumRedelivered,
-			AckWait: info.Config.AckWait, Backoff: backoff, Durable: info.Config.Durable != "", Attended: info.PushBound || info.NumWaiting > 0,
+			AckWait: info.Config.AckWait, Backoff: backoff, Durable: info.Config.Durable != "", HasReader: info.PushBound || info.NumWaiting > 0,
 		})
 	}
 	return list, nil

@@ -99,7 +99,7 @@ func (d *Database) FlushCommits(ctx context.Context) error {
 // offset.
 func (d *Database) clockOffset(ctx context.Context) (offset time.Duration, err error) {
 	const trips = 8
-	if d.server.Own() && d.server.Image() == "" {
+	if d.server.IsManaged() && d.server.Image() == "" {
 		return 0, nil
 	}
 	var lower, upper []time.Duration
@@ -144,7 +144,7 @@ const tableFamilySQL = `WITH RECURSIVE family (oid) AS (
 
 // TableFamily returns the names under which the log records a table's rows: the table itself, its partitions and
 // its inheriting tables.
-func (d *Database) Family(ctx context.Context, table string) (names []string, err error) {
+func (d *Database) TableFamily(ctx context.Context, table string) (names []string, err error) {
 	if err := d.Conn().QueryRow(ctx, tableFamilySQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
 	}

@@ -125,7 +125,7 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 // IsBlockedBy reports whether one of the waiters waits, directly or through other sessions, for a lock that one of
 // the holders has. Sessions are named by their process ids. A prepared transaction has no process, and always
 // counts as a holder.
-func (d *Database) Waits(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
+func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
 	err = d.server.monitorConn.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
 			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking

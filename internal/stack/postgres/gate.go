@@ -68,7 +68,7 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 }
 
 // HasDeferredTriggers reports whether the target has a trigger that may write during a commit.
-func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) {
+func (d *Database) HasDeferredTriggers(ctx context.Context) (defers bool, err error) {
 	if err := d.Conn().QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_trigger
 		WHERE tgdeferrable AND NOT tgisinternal AND tgname <> 'outboxtest_gate')`).Scan(&defers); err != nil {
 		return false, fmt.Errorf("look for deferred triggers: %w", err)
@@ -77,7 +77,7 @@ func (d *Database) DefersTriggers(ctx context.Context) (defers bool, err error) 
 }
 
 // WaitingBackends returns the process ids of the backends that have reached the gate.
-func (g *Gate) Waiting(ctx context.Context) (pids []uint64, err error) {
+func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
 	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
 		return nil, fmt.Errorf("list the commits that are held back: %w", err)
 	}

@@ -68,7 +68,7 @@ func startServer(t *testing.T, o Options) *Server {
 			t.Error(err)
 		}
 	})
-	if err := p.Template(t.Context(), schema); err != nil {
+	if err := p.SetTemplate(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -106,7 +106,7 @@ func schema(ctx context.Context, conn *pgx.Conn) error {
 
 func freshDatabase(t *testing.T, p *Server) *Database {
 	t.Helper()
-	db, err := p.Database(t.Context())
+	db, err := p.NewDatabase(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

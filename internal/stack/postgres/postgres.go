@@ -212,15 +212,15 @@ func (p *Server) Credentials() (user, password string) { return p.config.User, p
 func (p *Server) Image() string { return p.image }
 
 // LogPath returns the path of a managed server's log. It is empty for an external server.
-func (p *Server) Log() string { return p.logFile }
+func (p *Server) LogPath() string { return p.logFile }
 
 // Close stops a managed server. On an external server it drops the remaining databases of this run.
 func (p *Server) Close() error {
 	if t := p.template.Swap(nil); t != nil {
-		t.close(!p.Own())
+		t.close(!p.IsManaged())
 	}
-	p.closeScratch(!p.Own())
-	err := p.dropper.close(!p.Own())
+	p.closeScratch(!p.IsManaged())
+	err := p.dropper.close(!p.IsManaged())
 	for _, a := range []*adminConn{p.monitorConn, p.createConn, p.dropConn} {
 		a.close()
 	}

@@ -165,7 +165,7 @@ func testLeftovers(t *testing.T, p *Server) {
 
 func testTemplateAnew(t *testing.T, p *Server) {
 	before := p.template.Load().Name
-	if err := p.Template(t.Context(), func(ctx context.Context, conn *pgx.Conn) error { return errors.New("no schema") }); err == nil || !strings.Contains(err.Error(), "no schema") {
+	if err := p.SetTemplate(t.Context(), func(ctx context.Context, conn *pgx.Conn) error { return errors.New("no schema") }); err == nil || !strings.Contains(err.Error(), "no schema") {
 		t.Errorf("got %v", err)
 	}
 	if p.template.Load().Name != before {
@@ -175,7 +175,7 @@ func testTemplateAnew(t *testing.T, p *Server) {
 		_, err := conn.Exec(ctx, "CREATE TABLE orders (ref text); CREATE TABLE other (id int)")
 		return err
 	}
-	if err := p.Template(t.Context(), other); err != nil {
+	if err := p.SetTemplate(t.Context(), other); err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {
@@ -194,7 +194,7 @@ func testTemplateAnew(t *testing.T, p *Server) {
 }
 
 func TestNoTemplate(t *testing.T) {
-	if _, err := (&Server{}).Database(t.Context()); err == nil {
+	if _, err := (&Server{}).NewDatabase(t.Context()); err == nil {
 		t.Error("a database out of nothing")
 	}
 }

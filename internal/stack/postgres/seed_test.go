@@ -37,7 +37,7 @@ func TestServersOfOneSeed(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(s.Options.Dir, "initdb.log")); err == nil {
 			made++
 		}
-		if err := s.Template(t.Context(), schema); err != nil {
+		if err := s.SetTemplate(t.Context(), schema); err != nil {
 			t.Errorf("its own template: %v", err)
 		}
 		freshDatabase(t, s)

@@ -35,7 +35,7 @@ type scratchDatabase struct {
 // AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the position after that
 // write. A slot's reader that has read all flushed records is past that position. The extra database stays empty
 // and is dropped on Close.
-func (p *Server) Elsewhere(ctx context.Context) (position int64, err error) {
+func (p *Server) AdvanceWAL(ctx context.Context) (position int64, err error) {
 	const messageSize = 64 << 10 // bytes
 	e := &p.scratch
 	e.mu.Lock()

@@ -19,7 +19,7 @@ func testSlots(t *testing.T, p *Server) {
 	other := freshDatabase(t, p)
 	write(t, other, "SELECT pg_create_logical_replication_slot('another', 'pgoutput')")
 	before := databases(t, p)
-	first, err := p.Elsewhere(t.Context())
+	first, err := p.AdvanceWAL(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func testSlots(t *testing.T, p *Server) {
 	if slices.Contains(before, name) || !slices.Contains(databases(t, p), name) {
 		t.Errorf("it wrote to the database %s; before there were %v", name, before)
 	}
-	second, err := p.Elsewhere(t.Context())
+	second, err := p.AdvanceWAL(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ type copyResult struct {
 
 // SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
 // function apply creates the schema in the empty database, and must not keep the connection.
-func (p *Server) Template(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
+func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
 	db, err := p.reserveDatabase()
 	t := &template{Database: db, ready: make(chan copyResult, 1)}
 	if err == nil {
@@ -102,7 +102,7 @@ func (t *template) copy(ctx context.Context) (*Database, error) {
 }
 
 // NewDatabase returns a fresh copy of the template, which is usually ready in advance. The caller drops it.
-func (p *Server) Database(ctx context.Context) (*Database, error) {
+func (p *Server) NewDatabase(ctx context.Context) (*Database, error) {
 	t := p.template.Load()
 	if t == nil {
 		return nil, errors.New("make a database: there is no template yet")

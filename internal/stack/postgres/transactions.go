@@ -9,7 +9,7 @@ import (
 
 // OpenTransaction is an open transaction that has an id, because it wrote or locked a row. Once it appears in the
 // write-ahead log, every logical slot on the server retains the log from that point until the transaction ends.
-type Holder struct {
+type OpenTransaction struct {
 	ID string
 	// Foreign means that the transaction belongs to another database or to the server itself.
 	Foreign bool
@@ -21,15 +21,15 @@ type Holder struct {
 }
 
 // OpenTransactions lists the open transactions of the whole server.
-func (d *Database) Holders(ctx context.Context) ([]Holder, error) {
+func (d *Database) OpenTransactions(ctx context.Context) ([]OpenTransaction, error) {
 	rows, err := d.Conn().Query(ctx, `SELECT backend_xid::text, datname IS DISTINCT FROM current_database() OR usesysid IS NULL, false,
 			(SELECT coalesce(string_agg(DISTINCT relname, ', '), '') FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
 				WHERE datname = current_database() AND l.pid = a.pid AND relkind IN ('r', 'p') AND mode <> 'AccessShareLock')
 		FROM pg_stat_activity a WHERE backend_xid IS NOT NULL
 		UNION ALL SELECT transaction::text, database <> current_database(), true, '' FROM pg_prepared_xacts ORDER BY 1`)
-	var list []Holder
+	var list []OpenTransaction
 	if err == nil {
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Holder])
+		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[OpenTransaction])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("list the open transactions beside the database %s: %w", d.Name, err)
@@ -49,5 +49,5 @@ func (d *Database) Checkpoint(ctx context.Context) (position int64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("make a checkpoint: %w", err)
 	}
-	return d.server.Elsewhere(ctx)
+	return d.server.AdvanceWAL(ctx)
 }

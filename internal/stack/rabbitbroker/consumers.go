@@ -79,7 +79,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		if down && q.Type != typeStream {
 			return nil, fmt.Errorf("the queue %s is down", q.Name)
 		}
-		c := broker.Consumer{Name: q.Name, Pending: *q.Ready, AckPending: *q.Unacked, Durable: q.Durable, Attended: readers > 0}
+		c := broker.Consumer{Name: q.Name, Pending: *q.Ready, AckPending: *q.Unacked, Durable: q.Durable, HasReader: readers > 0}
 		if q.Type != typeClassic {
 			c.Pending = max(c.Pending, ready)
 			if time.Since(last) < s.broker.maxCounterAge() {
@@ -93,7 +93,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 
 // maxCounterAge returns how old the counters of a quorum queue can be.
 func (r *RabbitMQ) maxCounterAge() time.Duration {
-	if r.Own() {
+	if r.IsManaged() {
 		return maxTicksBehind * quorumTick
 	}
 	return 2 * defaultQuorumTick

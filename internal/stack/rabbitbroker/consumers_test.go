@@ -58,11 +58,11 @@ func testConsumers(t *testing.T, r *RabbitMQ) {
 	next(t, messages)
 	next(t, messages)
 	billing := broker.Consumer{Name: "billing", Pending: 4, Durable: true}
-	want := []broker.Consumer{billing, {Name: "kitchen", Pending: 1, AckPending: 2, Durable: true, Attended: true}}
+	want := []broker.Consumer{billing, {Name: "kitchen", Pending: 1, AckPending: 2, Durable: true, HasReader: true}}
 	if got := consumersOf(t, s); !reflect.DeepEqual(got, want) || broker.LongestAckWait(got) != 0 {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if err := s.Hasten(t.Context(), time.Millisecond); err != nil {
+	if err := s.ForceRedelivery(t.Context(), time.Millisecond); err != nil {
 		t.Error(err)
 	}
 	// What is not acknowledged comes again when the channel ends.
@@ -117,7 +117,7 @@ func testReaders(t *testing.T, r *RabbitMQ) {
 		t.Fatal(err)
 	}
 	publish(t, publisher, "events", "", "m")
-	if got := consumersOf(t, s); len(got) != 1 || got[0].Name != own.Name || !got[0].Attended || got[0].Durable {
+	if got := consumersOf(t, s); len(got) != 1 || got[0].Name != own.Name || !got[0].HasReader || got[0].Durable {
 		t.Errorf("with nobody reading: %+v", got)
 	}
 	if _, ok, err := reader.Get("got", true); err != nil || !ok {
@@ -128,8 +128,8 @@ func testReaders(t *testing.T, r *RabbitMQ) {
 	got := slices.DeleteFunc(consumersOf(t, s), func(c broker.Consumer) bool { return c.Name == own.Name })
 	want := []broker.Consumer{
 		{Name: "got", Durable: true},
-		{Name: "quorum", AckPending: 1, Durable: true, Attended: true},
-		{Name: "read", AckPending: 1, Durable: true, Attended: true},
+		{Name: "quorum", AckPending: 1, Durable: true, HasReader: true},
+		{Name: "read", AckPending: 1, Durable: true, HasReader: true},
 	}
 	// The quorum queue may still tell that its message waits.
 	for i := range got {
@@ -145,7 +145,7 @@ func testReaders(t *testing.T, r *RabbitMQ) {
 		t.Fatal(err)
 	}
 	for _, c := range consumersOf(t, s) {
-		if c.Name == "read" && (c.Pending != 1 || c.Attended) {
+		if c.Name == "read" && (c.Pending != 1 || c.HasReader) {
 			t.Errorf("after its reader: %+v", c)
 		}
 	}

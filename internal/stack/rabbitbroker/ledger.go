@@ -114,9 +114,9 @@ func (l *ledger) logFrom(position uint64) broker.Log {
 	for i := max(position, 1); i <= log.Last; i++ {
 		switch e := l.entries[i-1]; {
 		case e.gap:
-			log.Gone = append(log.Gone, i)
+			log.Missing = append(log.Missing, i)
 		case e.publication.outcome == undecided:
-			log.Last, log.Open = i-1, true
+			log.Last, log.Incomplete = i-1, true
 		case e.publication.outcome == refused:
 		case e.unroutable:
 			log.Unroutable = append(log.Unroutable, e.message)

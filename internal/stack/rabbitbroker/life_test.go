@@ -45,8 +45,8 @@ func testCrash(t *testing.T, r *RabbitMQ, g *proc.Guard) {
 	}
 	publish(t, client(t, s), "events", "", "after")
 	log := logOf(t, s, 0)
-	if !slices.Equal(dataOf(log.Messages), []string{"before", "early", "after"}) || !slices.Equal(log.Gone, []uint64{2}) || r.Addr() != addr {
-		t.Errorf("after the crash: %q, gone %v, at %s", dataOf(log.Messages), log.Gone, r.Addr())
+	if !slices.Equal(dataOf(log.Messages), []string{"before", "early", "after"}) || !slices.Equal(log.Missing, []uint64{2}) || r.Addr() != addr {
+		t.Errorf("after the crash: %q, gone %v, at %s", dataOf(log.Messages), log.Missing, r.Addr())
 	}
 	if got := consumersOf(t, s); len(got) != 1 || got[0].Pending != 3 {
 		t.Errorf("the queue holds %+v", got)
@@ -137,7 +137,7 @@ func testSecrets(t *testing.T, r *RabbitMQ) {
 func testStrangers(t *testing.T, r *RabbitMQ) {
 	s := freshStream(t, r, broker.Layout{})
 	client(t, s)
-	if list, err := r.Strangers(t.Context(), nil); err != nil || len(list) > 0 {
+	if list, err := r.UnproxiedConnections(t.Context(), nil); err != nil || len(list) > 0 {
 		t.Errorf("got %q, %v", list, err)
 	}
 }
@@ -150,7 +150,7 @@ func testGiven(t *testing.T, own *RabbitMQ) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left, err := r.Stream(t.Context(), broker.Layout{})
+	left, err := r.NewStream(t.Context(), broker.Layout{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func testGiven(t *testing.T, own *RabbitMQ) {
 	if log := logOf(t, s, 0); len(log.Unroutable) != 1 {
 		t.Errorf("got %+v", log)
 	}
-	if r.Own() || r.Check() != nil || r.URL() != own.URL() || r.Version() != own.Version() {
+	if r.IsManaged() || r.Check() != nil || r.URL() != own.URL() || r.Version() != own.Version() {
 		t.Errorf("it is %s at %s", r.Version(), r.URL())
 	}
 	if err := r.Kill(); !errors.Is(err, server.ErrNotManaged) {
@@ -168,7 +168,7 @@ func testGiven(t *testing.T, own *RabbitMQ) {
 	if err := r.Restart(t.Context()); !errors.Is(err, server.ErrNotManaged) {
 		t.Errorf("restarted: %v", err)
 	}
-	if _, err := r.Strangers(t.Context(), nil); !errors.Is(err, server.ErrUnknown) {
+	if _, err := r.UnproxiedConnections(t.Context(), nil); !errors.Is(err, server.ErrUnknown) {
 		t.Errorf("strangers: %v", err)
 	}
 	if err := s.Drop(t.Context()); err != nil {

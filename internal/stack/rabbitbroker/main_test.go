@@ -71,7 +71,7 @@ func TestRabbitMQ(t *testing.T) {
 		if err := r.Close(); err != nil {
 			t.Error(err)
 		}
-		if _, err := r.Stream(context.Background(), broker.Layout{}); err == nil {
+		if _, err := r.NewStream(context.Background(), broker.Layout{}); err == nil {
 			t.Error("a closed broker gives a stream")
 		}
 	})
@@ -103,7 +103,7 @@ func TestRabbitMQ(t *testing.T) {
 
 func freshStream(t *testing.T, b broker.Broker, l broker.Layout) *Stream {
 	t.Helper()
-	s, err := b.Stream(t.Context(), l)
+	s, err := b.NewStream(t.Context(), l)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ func changedByBroker(name string) bool {
 }
 
 // ObservePublish implements [broker.PublishObserver].
-func (s *Stream) Sent(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
+func (s *Stream) ObservePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	return s.observer.ledger.observePublish(m, inTransaction)
 }
 

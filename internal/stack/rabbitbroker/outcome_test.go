@@ -18,7 +18,7 @@ func send(t *testing.T, s *Stream, ch *amqp.Channel, exchange, key, data string,
 	if exchange == "" {
 		m.Topic = key
 	}
-	resolve = s.Sent(m, inTransaction)
+	resolve = s.ObservePublish(m, inTransaction)
 	if err := ch.PublishWithContext(t.Context(), exchange, key, false, false, amqp.Publishing{Body: m.Data}); err != nil {
 		t.Fatal(err)
 	}
@@ -27,8 +27,8 @@ func send(t *testing.T, s *Stream, ch *amqp.Channel, exchange, key, data string,
 
 func wantLog(t *testing.T, s *Stream, open bool, want ...string) {
 	t.Helper()
-	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), want) || log.Open != open || len(log.Gone) > 0 {
-		t.Errorf("the log holds %q, open: %v, gone: %v; want %q, open: %v", dataOf(log.Messages), log.Open, log.Gone, want, open)
+	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), want) || log.Incomplete != open || len(log.Missing) > 0 {
+		t.Errorf("the log holds %q, open: %v, gone: %v; want %q, open: %v", dataOf(log.Messages), log.Incomplete, log.Missing, want, open)
 	}
 }
 

@@ -189,7 +189,7 @@ func (r *RabbitMQ) Close() error {
 	r.work.Wait()
 	defer r.api.close()
 	err := r.Stop()
-	if !r.Own() && spare != nil && spare.vhost != nil {
+	if !r.IsManaged() && spare != nil && spare.vhost != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 		defer cancel()
 		err = spare.vhost.drop(ctx)

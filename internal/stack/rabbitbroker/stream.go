@@ -31,7 +31,7 @@ type Stream struct {
 // NewStream returns a virtual host that contains only the layout. Each topic becomes a durable exchange, and a
 // layout without topics gets [defaultExchange]. Exchanges whose names begin with amq. exist already. Each queue is
 // durable and is bound to all the exchanges with the key #. The caller drops the stream.
-func (r *RabbitMQ) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	v, err := r.takeVhost(ctx)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (s *Stream) Address(addr string) broker.Address {
 }
 
 // ForceRedelivery does nothing. RabbitMQ redelivers a message only when the consumer's connection ends.
-func (s *Stream) Hasten(context.Context, time.Duration) error { return nil }
+func (s *Stream) ForceRedelivery(context.Context, time.Duration) error { return nil }
 
 // Drop deletes the virtual host. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
@@ -149,4 +149,4 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 }
 
 // RemoveMembers does nothing, because RabbitMQ has no consumer groups.
-func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }
+func (s *Stream) RemoveMembers(context.Context, []broker.Member) error { return nil }

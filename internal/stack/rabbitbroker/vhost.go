@@ -112,7 +112,7 @@ func (v *vhost) drop(ctx context.Context) error {
 	if !v.unregister() {
 		return nil
 	}
-	if v.broker.Own() {
+	if v.broker.IsManaged() {
 		started := v.broker.goBackground(func(ctx context.Context) {
 			v.observer.close()
 			if err := v.broker.api.dropVhost(ctx, v.name); err != nil {

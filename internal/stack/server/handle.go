@@ -41,7 +41,7 @@ func (l *Handle) NewName() string {
 // the harness dies. The caller calls release after it has dropped the resource itself.
 func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err error) {
 	name = l.NewName()
-	if l.Own() {
+	if l.IsManaged() {
 		return name, func() {}, nil // the resource goes with the server's data
 	}
 	arg, err := json.Marshal(Resource{URL: url, Name: name})
@@ -52,12 +52,12 @@ func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err
 }
 
 // IsManaged reports whether the harness started the server. Kill and Restart work only then.
-func (l *Handle) Own() bool { return l.Managed != nil }
+func (l *Handle) IsManaged() bool { return l.Managed != nil }
 
 // Kill sends SIGKILL to a managed server and waits until it is dead. For an external server it returns
 // [ErrNotManaged].
 func (l *Handle) Kill() error {
-	if !l.Own() {
+	if !l.IsManaged() {
 		return ErrNotManaged
 	}
 	return l.Managed.Kill()
@@ -73,7 +73,7 @@ func (l *Handle) Restart(ctx context.Context) error {
 
 // Check returns an error if a managed server is not running.
 func (l *Handle) Check() error {
-	if !l.Own() {
+	if !l.IsManaged() {
 		return nil
 	}
 	return l.Managed.Check()
@@ -81,7 +81,7 @@ func (l *Handle) Check() error {
 
 // Done is closed when a managed server has exited. It is nil for an external server.
 func (l *Handle) Done() <-chan struct{} {
-	if !l.Own() {
+	if !l.IsManaged() {
 		return nil
 	}
 	return l.Managed.Done()
@@ -89,7 +89,7 @@ func (l *Handle) Done() <-chan struct{} {
 
 // Stop stops a managed server for good. It does nothing for an external server.
 func (l *Handle) Stop() error {
-	if !l.Own() {
+	if !l.IsManaged() {
 		return nil
 	}
 	return l.Managed.Close()

@@ -52,7 +52,7 @@ func (s *Stream) queueStates(ctx context.Context) (map[string]queueState, error)
 	last.mu.Lock()
 	defer last.mu.Unlock()
 	changes := s.broker.gateway.changes.Load()
-	unchanged := s.broker.Own() && last.states != nil && changes == last.changes
+	unchanged := s.broker.IsManaged() && last.states != nil && changes == last.changes
 	if !unchanged {
 		existing, err := s.currentQueues(ctx)
 		if err != nil {
@@ -107,7 +107,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		list = append(list, broker.Consumer{
 			Name: name, Pending: q.Visible + q.Delayed, AckPending: q.InFlight, Redelivered: min(redelivered, q.InFlight),
-			AckWait: max(time.Duration(q.Visibility)*time.Second, l.maxVisibility[name]), Durable: true, Attended: s.broker.gateway.countReceivers(name, 0) > 0,
+			AckWait: max(time.Duration(q.Visibility)*time.Second, l.maxVisibility[name]), Durable: true, HasReader: s.broker.gateway.countReceivers(name, 0) > 0,
 		})
 	}
 	return list, nil
@@ -115,7 +115,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 
 // ForceRedelivery makes received and undeleted messages visible again within the given time. The time is rounded
 // up to whole seconds, the unit of SQS.
-func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
+func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) error {
 	existing, err := s.currentQueues(ctx)
 	if err != nil {
 		return fmt.Errorf("force redelivery for the queues of %s: %w", s.Name(), err)
@@ -137,4 +137,4 @@ func (s *Stream) Hasten(ctx context.Context, within time.Duration) error {
 }
 
 // RemoveMembers does nothing, because SQS has no consumer groups.
-func (s *Stream) Expel(context.Context, []broker.Member) error { return nil }
+func (s *Stream) RemoveMembers(context.Context, []broker.Member) error { return nil }

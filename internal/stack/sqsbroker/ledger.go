@@ -78,7 +78,7 @@ func (l *ledger) recordSend(c *call, a *answer) {
 			l.ids[id] = true
 		}
 		l.messages = append(l.messages, broker.Message{
-			Sequence: uint64(len(l.messages) + 1), Stored: id, Topic: c.queue(), Key: i.MessageGroupID, Header: i.header(), Data: []byte(i.MessageBody), Time: time.Now(),
+			Sequence: uint64(len(l.messages) + 1), BrokerID: id, Topic: c.queue(), Key: i.MessageGroupID, Header: i.header(), Data: []byte(i.MessageBody), Time: time.Now(),
 		})
 	}
 }

@@ -97,7 +97,7 @@ func testConsumers(t *testing.T, s *SQS) {
 	}
 	want.AckPending = 1
 	look()
-	if err := stream.Hasten(t.Context(), 500*time.Millisecond); err != nil {
+	if err := stream.ForceRedelivery(t.Context(), 500*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
 	again := take(t, c, queue, 2)
@@ -133,7 +133,7 @@ func testGone(t *testing.T, s *SQS) {
 }
 
 func testStrangers(t *testing.T, s *SQS) {
-	if list, err := s.Strangers(t.Context(), nil); err != nil || len(list) != 0 {
+	if list, err := s.UnproxiedConnections(t.Context(), nil); err != nil || len(list) != 0 {
 		t.Fatalf("without strangers there are %q, %v", list, err)
 	}
 	for _, addr := range []string{s.Addr(), s.client.addr} {
@@ -156,7 +156,7 @@ func testStrangers(t *testing.T, s *SQS) {
 		if _, err := out.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}
-		list, err := s.Strangers(t.Context(), nil)
+		list, err := s.UnproxiedConnections(t.Context(), nil)
 		if err != nil || !slices.Equal(list, []string{`a connection to the broker by "bash"`}) {
 			t.Errorf("at %s there are %q, %v", addr, list, err)
 		}

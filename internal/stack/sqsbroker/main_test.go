@@ -67,7 +67,7 @@ func TestSQS(t *testing.T) {
 
 func freshStream(t *testing.T, s *SQS, topics ...string) *Stream {
 	t.Helper()
-	stream, err := s.Stream(t.Context(), broker.Layout{Topics: topics})
+	stream, err := s.NewStream(t.Context(), broker.Layout{Topics: topics})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func testGiven(t *testing.T, s *SQS) {
 	if _, err := s.client.create(t.Context(), "theirs"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := given.Stream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
+	if _, err := given.NewStream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a stream on another's queue: %v", err)
 	}
 	stream := freshStream(t, given)
@@ -182,7 +182,7 @@ func testGiven(t *testing.T, s *SQS) {
 	if err != nil || existing["theirs"] == "" || existing[stream.Name()] != "" || existing[stream.Name()+"_kitchen"] != "" {
 		t.Errorf("there are %v, %v", existing, err)
 	}
-	_, strangers := given.Strangers(t.Context(), nil)
+	_, strangers := given.UnproxiedConnections(t.Context(), nil)
 	if !errors.Is(given.Kill(), server.ErrNotManaged) || !errors.Is(given.Restart(t.Context()), server.ErrNotManaged) || !errors.Is(strangers, server.ErrUnknown) || given.Check() != nil {
 		t.Error("a given broker is treated as ours")
 	}

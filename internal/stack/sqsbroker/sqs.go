@@ -139,8 +139,8 @@ func (s *SQS) URL() string { return endpoint(s.gateway.addr) }
 func endpoint(addr string) string { return "http://" + addr }
 
 // UnproxiedConnections implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
-func (s *SQS) Strangers(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
-	atGateway, err := s.Base.Strangers(ctx, proxiedIDs)
+func (s *SQS) UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([]string, error) {
+	atGateway, err := s.Base.UnproxiedConnections(ctx, proxiedIDs)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ type Stream struct {
 
 // NewStream creates the layout's queues, or one queue with a generated name. On a managed emulator it first
 // deletes existing queues with those names, because a client of the previous trial may have recreated them.
-func (s *SQS) Stream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+func (s *SQS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	stream := &Stream{broker: s, Names: l.Topics, namedByLayout: len(l.Topics) > 0, scope: l.DeduplicationScope, preexisting: map[string]bool{}, release: func() {}}
 	if !stream.namedByLayout {
 		name, release, err := s.ReserveStream(endpoint(s.client.addr))
@@ -56,7 +56,7 @@ func (s *Stream) create(ctx context.Context) error {
 		switch {
 		case !s.namedByLayout || !s.Matches(name):
 			s.preexisting[name] = true
-		case !s.broker.Own():
+		case !s.broker.IsManaged():
 			return fmt.Errorf("the queue %s already exists on the broker that was given by URL", name)
 		default:
 			if err := s.broker.client.delete(ctx, address); err != nil {
@@ -78,7 +78,7 @@ func (s *Stream) create(ctx context.Context) error {
 
 // includes reports whether a queue is part of the stream.
 func (s *Stream) includes(queue string) bool {
-	return s.Matches(queue) || !s.namedByLayout && (s.broker.Own() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
+	return s.Matches(queue) || !s.namedByLayout && (s.broker.IsManaged() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
 }
 
 // isNamedAfter reports whether a queue's name begins with base and an underscore.

@@ -123,7 +123,7 @@ func (m *Monitor) AwaitBlocked(ctx context.Context, isWaiter func(faults.Instanc
 				waiters = append(waiters, m.Backends(other.ID)...)
 			}
 		}
-		blocked, err := m.DB.Waits(ctx, waiters, m.Backends(holder))
+		blocked, err := m.DB.IsBlockedBy(ctx, waiters, m.Backends(holder))
 		if err != nil && ctx.Err() == nil {
 			m.Log.Debug("PostgreSQL did not say which backends wait for locks", "error", err)
 		}
@@ -164,7 +164,7 @@ func (m *Monitor) findBypasses(ctx context.Context) (list []string, err error) {
 			list = append(list, fmt.Sprintf("a connection to Postgres by %q", b.ApplicationName))
 		}
 	}
-	atBroker, err := m.Broker.Strangers(ctx, proxied[faults.Broker])
+	atBroker, err := m.Broker.UnproxiedConnections(ctx, proxied[faults.Broker])
 	if err != nil && !errors.Is(err, server.ErrUnknown) {
 		return nil, err
 	}

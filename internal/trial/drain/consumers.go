@@ -77,7 +77,7 @@ func (w *Wait) noteConsumersAvailable() {
 	if c.availableSince.Before(w.clock.HealthySince) {
 		c.availableSince = time.Time{}
 	}
-	if c.availableSince.IsZero() && (w.consumersConnected() || w.clock.HealthyTime() > history.AbsentMost) {
+	if c.availableSince.IsZero() && (w.consumersConnected() || w.clock.HealthyTime() > history.MaxAbsence) {
 		c.availableSince = w.clock.Now
 	}
 }

@@ -23,7 +23,7 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 	}{
 		{"there", 0, wait.DeadlineFactor * promise},
 		{"slow to start", 20 * time.Second, 20*time.Second + wait.DeadlineFactor*promise},
-		{"never there", time.Hour, history.AbsentMost + wait.DeadlineFactor*promise},
+		{"never there", time.Hour, history.MaxAbsence + wait.DeadlineFactor*promise},
 	} {
 		runInFakeTime(t, test.name, func(t *testing.T) {
 			for _, held := range []bool{false, true} {

@@ -86,10 +86,10 @@ func (w *Wait) budget() time.Duration {
 func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
 	elapsed, stuckSince := w.clock.Elapsed(), w.consumers.stuckSince
 	switch {
-	case !out.Healthy && out.Time > max(history.SilentLeast, w.Policy.LossTimeout()) && !w.Recorder.Activity.Tally().Seen:
+	case !out.Healthy && out.Time > max(history.MinSilence, w.Policy.LossTimeout()) && !w.Recorder.Activity.Tally().Seen:
 		out.Why = "no relay has talked to Postgres or to the broker through its proxy: the relay is not running correctly, or it does not use the addresses that the harness gave it" + w.Instances.DescribeProblems()
 	case w.clock.TooManyStalls():
-		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.StallLeast)
+		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.MinStall)
 	// The time until a consumer counts as stuck restarts with each effect, and at the end of a fault.
 	case elapsed > budget && (stuckSince.IsZero() || w.clock.Since(stuckSince) > budget || elapsed > 2*budget):
 		out.Why = fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and no evidence shows why", budget, missing, unapplied) + w.Instances.DescribeProblems()
@@ -109,9 +109,9 @@ func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, una
 // forever, or a request is never answered, the delivery deadline ends the wait.
 func (w *Wait) isSettled(out properties.Drain) bool {
 	tally, deadline, pending := w.Recorder.Activity.Tally(), w.Policy.Deadline, w.Ledgers.Last.Pending
-	silence, minSilence := w.clock.Since(tally.LastExchange), max(history.SilentLeast, deadline.Time)
+	silence, minSilence := w.clock.Since(tally.LastExchange), max(history.MinSilence, deadline.Time)
 	// If the relay shows no polls, only time can tell. A slow machine needs extra time, for the start too.
-	long := max(history.SilentLeast, 3*deadline.Time)
+	long := max(history.MinSilence, 3*deadline.Time)
 	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
 		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
 	idle := w.relays.inFlight() == 0 && (tally.IdlePollsSinceWork > 0 || silence > quietTime)
@@ -192,7 +192,7 @@ func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis
 func (w *Wait) outlook(out properties.Drain) history.Outlook {
 	return history.Outlook{
 		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
-		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.StallLeast,
+		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.MinStall,
 	}
 }
 
@@ -219,7 +219,7 @@ func (w *Wait) republishing() (endless string, checkAgainIn time.Duration) {
 	}
 	deadline, timeout := w.Policy.Deadline.Time, w.Policy.Scale(max(minDuration, w.Policy.LossTimeout()))
 	streaks, duplicates, unmarked := w.Recorder.Activity.PublishStreaks()
-	most := history.VainLeast - 1
+	most := history.MinUselessTries - 1
 	for _, s := range streaks {
 		// An unmarked row is published again when its lease expires, which is within the delivery deadline.
 		due := s.WasInLog && unmarked

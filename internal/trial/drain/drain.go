@@ -111,7 +111,7 @@ func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller fu
 	const maxCopies = 10
 	deadline, last := d.Policy.Deadline, &d.Ledgers.Last
 	begin, pollsBefore := time.Now(), d.Recorder.Activity.Tally().IdlePolls
-	timeout := max(history.SilentLeast, d.Policy.LossTimeout())
+	timeout := max(history.MinSilence, d.Policy.LossTimeout())
 	return d.Recorder.Until(ctx, func() (bool, error) {
 		if err := d.Ledgers.Refresh(ctx); err != nil {
 			return false, err

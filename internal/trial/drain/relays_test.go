@@ -60,8 +60,8 @@ func TestSilenceTakesItsTimeToTell(t *testing.T) {
 		if err := conclude(t.Context(), d); err != nil {
 			t.Fatal(err)
 		}
-		if drained, _ := recordedResult(t, d.Recorder); drained.Basis != properties.BasisComplete || drained.Time < history.SilentLeast {
-			t.Errorf("it ended on %s after %v; want %s after %v", drained.Basis, drained.Time, properties.BasisComplete, history.SilentLeast)
+		if drained, _ := recordedResult(t, d.Recorder); drained.Basis != properties.BasisComplete || drained.Time < history.MinSilence {
+			t.Errorf("it ended on %s after %v; want %s after %v", drained.Basis, drained.Time, properties.BasisComplete, history.MinSilence)
 		}
 	})
 }
@@ -80,9 +80,9 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 		least, most time.Duration
 	}{
 		{"it connects", false, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never does", false, 0, history.AbsentMost + wait.DeadlineFactor*promise, history.AbsentMost + 2*wait.DeadlineFactor*promise},
+		{"it never does", false, 0, history.MaxAbsence + wait.DeadlineFactor*promise, history.MaxAbsence + 2*wait.DeadlineFactor*promise},
 		{"it is answered again", true, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never is", true, 0, history.AbsentMost + wait.DeadlineFactor*promise, history.AbsentMost + 2*wait.DeadlineFactor*promise},
+		{"it never is", true, 0, history.MaxAbsence + wait.DeadlineFactor*promise, history.MaxAbsence + 2*wait.DeadlineFactor*promise},
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
@@ -119,7 +119,7 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 // The checker measures a silence by the relay's own pauses, so the wait must do the same.
 func TestASilenceIsMeasuredByTheRelaysPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.SilentLeast, 500 * time.Millisecond: 15 * time.Second} {
+		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.MinSilence, 500 * time.Millisecond: 15 * time.Second} {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
 			d := newTestWait(t, now, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 0.2})
 			for range 2 {

@@ -35,7 +35,7 @@ func (d *Drain) AwaitSlots(ctx context.Context, db *postgres.Database, writeElse
 
 // awaitCondition waits until the condition is true, or until the target has been healthy for ten delivery deadlines.
 func (d *Drain) awaitCondition(ctx context.Context, condition func() bool) error {
-	timeout, clock := max(history.SilentLeast, d.Policy.LossTimeout()), d.Recorder.NewStopwatch()
+	timeout, clock := max(history.MinSilence, d.Policy.LossTimeout()), d.Recorder.NewStopwatch()
 	return d.Recorder.Until(ctx, func() (bool, error) {
 		lastUnhealthy, healthy, failure := d.Health.Status()
 		clock.BeginRound(lastUnhealthy, healthy)
@@ -57,7 +57,7 @@ type slotWait struct {
 	slots   []postgres.Slot
 	// own are the trial's transactions that have been open since the wait began. foreign are the transactions of
 	// other trials that may have pinned the slots too.
-	own, foreign []postgres.Holder
+	own, foreign []postgres.OpenTransaction
 	checkpointed bool
 }
 
@@ -68,7 +68,7 @@ func (s *slotWait) run(ctx context.Context, writeElsewhere func(context.Context)
 	if s.written, err = writeElsewhere(ctx); err != nil {
 		return slotQueryError{err}
 	}
-	if s.own, err = s.holders(ctx, func(h postgres.Holder) bool { return !h.Foreign }); err != nil {
+	if s.own, err = s.holders(ctx, func(h postgres.OpenTransaction) bool { return !h.Foreign }); err != nil {
 		return err
 	}
 	if err := s.read(ctx); err != nil {
@@ -85,7 +85,7 @@ func (s *slotWait) run(ctx context.Context, writeElsewhere func(context.Context)
 // pin a slot. A transaction that has an id and wrote nothing does not pin one.
 func (s *slotWait) awaitTransactions(ctx context.Context) (err error) {
 	_, checkpointErr := s.db.Checkpoint(ctx) // this error does not matter if the transactions end
-	if s.foreign, err = s.holders(ctx, func(h postgres.Holder) bool { return h.Foreign }); err != nil {
+	if s.foreign, err = s.holders(ctx, func(h postgres.OpenTransaction) bool { return h.Foreign }); err != nil {
 		return err
 	}
 	if err := s.await(ctx, s.unpinned); err != nil || s.unpinned() {
@@ -132,20 +132,20 @@ func (s *slotWait) read(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *slotWait) holders(ctx context.Context, wanted func(postgres.Holder) bool) ([]postgres.Holder, error) {
-	list, err := s.db.Holders(ctx)
+func (s *slotWait) holders(ctx context.Context, wanted func(postgres.OpenTransaction) bool) ([]postgres.OpenTransaction, error) {
+	list, err := s.db.OpenTransactions(ctx)
 	if err != nil {
 		return nil, slotQueryError{err}
 	}
-	return slices.DeleteFunc(list, func(h postgres.Holder) bool { return !wanted(h) }), nil
+	return slices.DeleteFunc(list, func(h postgres.OpenTransaction) bool { return !wanted(h) }), nil
 }
 
-func (s *slotWait) stillOpen(ctx context.Context, before []postgres.Holder) ([]postgres.Holder, error) {
+func (s *slotWait) stillOpen(ctx context.Context, before []postgres.OpenTransaction) ([]postgres.OpenTransaction, error) {
 	if len(before) == 0 {
 		return nil, nil
 	}
-	return s.holders(ctx, func(h postgres.Holder) bool {
-		return slices.ContainsFunc(before, func(b postgres.Holder) bool { return b.ID == h.ID })
+	return s.holders(ctx, func(h postgres.OpenTransaction) bool {
+		return slices.ContainsFunc(before, func(b postgres.OpenTransaction) bool { return b.ID == h.ID })
 	})
 }
 

@@ -19,7 +19,7 @@ func (w *Wait) isUnreadable(healthy bool) bool {
 	if w.drain.Unreadable || w.IsUnreadable == nil || min(w.clock.Elapsed(), w.clock.Now.Sub(check.at)) < minInterval {
 		return w.drain.Unreadable
 	}
-	idle, resting := healthy && w.relaysFinished(), w.relays.restingTime() >= max(history.SilentLeast, w.Policy.Deadline.Time)
+	idle, resting := healthy && w.relaysFinished(), w.relays.restingTime() >= max(history.MinSilence, w.Policy.Deadline.Time)
 	suspected := w.IsUnreadable(w.Ledgers.HistoryWithTokens(), idle, resting)
 	// Two checks in a row must agree. The ledgers are read one after another, so an entry that one of them
 	// lacked may be in the next reading.

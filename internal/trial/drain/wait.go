@@ -55,7 +55,7 @@ type Wait struct {
 func (d *Drain) newWait(o occasion) *Wait {
 	return &Wait{
 		Config: d.Config, drain: d, relays: d.relays, occasion: o, clock: d.Recorder.NewStopwatch(), refresh: d.Ledgers.Refresh,
-		redeliver: func(ctx context.Context, within time.Duration) error { return d.Stream.Hasten(ctx, within) },
+		redeliver: func(ctx context.Context, within time.Duration) error { return d.Stream.ForceRedelivery(ctx, within) },
 		consumersConnected: func() bool {
 			return !d.Instances.Any(faults.Consumer, func(in *target.Instance) bool { return !in.IsConnected(faults.Broker) })
 		},
@@ -80,7 +80,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		// In production the broker removes a dead member when its session times out. With the clients' defaults
 		// that takes most of a minute, and waiting for it would show nothing new.
 		if dead := w.Recorder.Deliveries.TakeDeadMembers(); len(dead) > 0 {
-			if err := w.Stream.Expel(ctx, dead); err != nil {
+			if err := w.Stream.RemoveMembers(ctx, dead); err != nil {
 				return properties.Drain{}, false, err
 			}
 		}

@@ -64,7 +64,7 @@ func newTestWait(t *testing.T, c *clock, reading ledger.Reading, deadline target
 		t.Fatal(err)
 	}
 	rec := recorder.New(events, nil, faults.Relay, c.read)
-	ledgers := ledger.NewReader(ledger.Config{Orders: manifest.FindOrders([]string{"o1"}), Consumers: []string{roles.ConsumerName}})
+	ledgers := ledger.NewReader(ledger.Config{Orders: manifest.NewOrderFinder([]string{"o1"}), Consumers: []string{roles.ConsumerName}})
 	ledgers.Last = reading
 	health := nemesis.NewHealth(rec, group, func(err error) error { return err })
 	rec.Observe(wire.Observation{Link: faults.Relay.Instance(0).To(faults.Postgres), What: properties.WireReply, Event: frame.Event{Idle: true}})
@@ -108,7 +108,7 @@ func recordedResult(t *testing.T, rec *recorder.Recorder) (drained *properties.D
 	if drained == nil {
 		t.Fatal("the wait did not end")
 	}
-	return drained, min(drained.Time, history.Waited(stalls, at-drained.Time, at))
+	return drained, min(drained.Time, history.CountedTime(stalls, at-drained.Time, at))
 }
 
 // A missing event is lost after ten delivery deadlines without a stall, wherever in the wait the harness stalls.
@@ -124,7 +124,7 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 		again   bool // the trial is a recheck
 	}{
 		{"by the promise", ledger.Reading{Committed: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
-		{"by the silence of the relay", ledger.Reading{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.SilentLeast, false},
+		{"by the silence of the relay", ledger.Reading{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.MinSilence, false},
 		{"by pending", ledger.Reading{Committed: row, Pending: &zero}, targets.Drain{Seconds: 1.5 * wait.RecheckDivisor}, properties.BasisPendingZero, 1500 * time.Millisecond, true},
 		{"by pending the first time", ledger.Reading{Committed: row, Pending: &zero}, targets.Drain{Polls: 1 << 20, Seconds: 0.3}, properties.BasisPendingZero, 3 * time.Second, false},
 		{"the grace of the consumers", ledger.Reading{
@@ -204,10 +204,10 @@ func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 			return nil
 		}
 		drained, _, err := d.Run(t.Context())
-		c.at = c.at.Add(history.StallLeast / 2)
+		c.at = c.at.Add(history.MinStall / 2)
 		h := d.Recorder.History()
 		end := c.at.Sub(d.Recorder.Start)
-		if rounds := history.Rounds(h, faults.Relay, end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < wait.DeadlineFactor {
+		if rounds := history.CountPolls(h, faults.Relay, end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < wait.DeadlineFactor {
 			t.Errorf("the wait ended on %q, and the rules count %d rounds: %v", drained.Basis, rounds, err)
 		}
 	})

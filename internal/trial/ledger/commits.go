@@ -38,7 +38,7 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := c.DB.Family(ctx, c.OrderTable)
+	partitions, err := c.DB.TableFamily(ctx, c.OrderTable)
 	if err != nil {
 		return nil, err
 	}

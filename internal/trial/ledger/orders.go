@@ -83,7 +83,7 @@ func (o *orderIndex) resolve(value string, ids rowIDs) (string, error) {
 // logEntry converts an event in the broker's log. The entry is marked as unread if one of the manifest's rules
 // fails on the event.
 func (r *Reader) logEntry(from broker.Message, part int, e manifest.EventReading) properties.Message {
-	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.Stored}
+	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.BrokerID}
 	if e.Err == nil {
 		_, err := r.orders.find(e.Order)
 		e.Err = explainAmbiguity(err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestOrderOfAnEvent(t *testing.T) {
-	o := newOrderIndex(manifest.FindOrders([]string{"o1", "o2", "7"}))
+	o := newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2", "7"}))
 	ids := rowIDs{}
 	for _, row := range [][2]string{{"17", "o1"}, {"18", "o2"}, {"9", "o1"}, {"9", "o2"}, {"", "o1"}, {"o2", "somebody else's"}, {"7", "o1"}, {"21", "foreign"}} {
 		ids.add(row[0], row[1])
@@ -37,7 +37,7 @@ func TestOrderOfAnEvent(t *testing.T) {
 
 // Events get their orders' tokens anywhere in a history. An event that names several orders is marked as unread.
 func TestEventsGetTheirTokens(t *testing.T) {
-	l := &Reader{orders: newOrderIndex(manifest.FindOrders([]string{"o1", "o2"})), rowIDs: rowIDs{"17": "o1"}}
+	l := &Reader{orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2"})), rowIDs: rowIDs{"17": "o1"}}
 	w := properties.Event{Wire: &properties.Wire{Order: "17", EventID: "e1", More: []properties.Carried{{Order: manifest.UUID("o2"), EventID: "e2"}}}}
 	log := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{
 		l.logEntry(broker.Message{Sequence: 3}, 0, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "17", ID: "e1", Key: "k", Sequence: "4"}}),

@@ -188,8 +188,8 @@ func (r *Reader) readLog(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the broker's log: %w", err)
 	}
-	l.lastPosition, l.OpenTransaction = log.Last, log.Open
-	l.lostByBroker += len(log.Gone)
+	l.lastPosition, l.OpenTransaction = log.Last, log.Incomplete
+	l.lostByBroker += len(log.Missing)
 	for _, m := range log.Messages {
 		r.Notes.AddStored(m)
 		events := r.eventsIn(m)
@@ -245,8 +245,8 @@ func (r *Reader) readPending(ctx context.Context) (*int64, error) {
 
 func (r *Reader) readBacklog(ctx context.Context) error {
 	l, deliveries := &r.Last, r.Recorder.Deliveries
-	if stream, ok := r.Stream.(broker.Parking); ok {
-		stream.Parked(deliveries.ConsumerTopics())
+	if stream, ok := r.Stream.(broker.RetryTopicObserver); ok {
+		stream.ObserveRetryTopics(deliveries.ConsumerTopics())
 	}
 	consumers, err := r.Stream.Consumers(ctx)
 	if err != nil {

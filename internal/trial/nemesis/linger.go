@@ -64,15 +64,15 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 // awaitRedelivery waits until a consumer again receives an event that was delivered before the fault. Only then
 // does the consumer run into the locks. Meanwhile the drain may force the redelivery.
 func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
-	firstDelivery, _ := history.GivenAgain(n.Recorder.History(), f.Index)
+	firstDelivery, _ := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
 	timeout := nextOrderTimeout + startupFactor*firstDelivery
 	if n.Policy.FullAckWait {
-		timeout += history.PatienceMost
+		timeout += history.MaxRedeliveryWait
 	}
 	n.Health.AwaitingRedelivery.Store(true)
 	defer n.Health.AwaitingRedelivery.Store(false)
 	return n.await(ctx, timeout, func() bool {
-		_, redelivered := history.GivenAgain(n.Recorder.History(), f.Index)
+		_, redelivered := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
 		return redelivered
 	})
 }

@@ -28,13 +28,13 @@ const (
 type Observations struct {
 	// Published are the first messages that the target sent to the broker. Stored are the first
 	// messages in the broker's log.
-	Published, Stored []history.Sighting
+	Published, Stored []history.RawMessage
 	// Subjects are the subjects of the trial's stream, on a broker that stores no others.
 	Subjects []string
 	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if there was none.
 	AckWait time.Duration
-	// Wrong are the errors of the target that did not end a dry run.
-	Wrong []*target.TargetError
+	// Errors are the errors of the target that did not end a dry run.
+	Errors []*target.TargetError
 	// Idle is true if the relays have finished all the work that they found. Resting is true if they have
 	// not connected to PostgreSQL, and have used almost no processor time for a whole delivery deadline.
 	Idle, Resting bool
@@ -77,7 +77,7 @@ func (c *Collector) AddAckWait(timeout time.Duration) {
 func (c *Collector) AddPublished(o wire.Observation) {
 	c.locked(func() {
 		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.seen.Published) < maxSamples {
-			c.seen.Published = append(c.seen.Published, history.Sighting{
+			c.seen.Published = append(c.seen.Published, history.RawMessage{
 				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: bodyStart(m.Data),
 			})
 		}
@@ -87,9 +87,9 @@ func (c *Collector) AddPublished(o wire.Observation) {
 // AddStored notes a message of the broker's log. A message that is read twice is noted once.
 func (c *Collector) AddStored(m broker.Message) {
 	c.locked(func() {
-		known := slices.ContainsFunc(c.seen.Stored, func(s history.Sighting) bool { return s.Position == m.Sequence })
+		known := slices.ContainsFunc(c.seen.Stored, func(s history.RawMessage) bool { return s.Position == m.Sequence })
 		if !known && len(c.seen.Stored) < maxSamples {
-			c.seen.Stored = append(c.seen.Stored, history.Sighting{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
+			c.seen.Stored = append(c.seen.Stored, history.RawMessage{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
 		}
 	})
 }
@@ -105,8 +105,8 @@ func (c *Collector) Postpone(err error) error {
 		return err
 	}
 	c.locked(func() {
-		if !slices.ContainsFunc(c.seen.Wrong, func(known *target.TargetError) bool { return known.Stage == e.Stage && known.Instance == e.Instance }) {
-			c.seen.Wrong = append(c.seen.Wrong, e)
+		if !slices.ContainsFunc(c.seen.Errors, func(known *target.TargetError) bool { return known.Stage == e.Stage && known.Instance == e.Instance }) {
+			c.seen.Errors = append(c.seen.Errors, e)
 		}
 	})
 	return nil

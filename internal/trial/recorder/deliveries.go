@@ -92,7 +92,7 @@ func (d *Deliveries) LastDelivery() time.Time {
 // if c is not durable, no client waits on it, its process has died, and the restarted process has created
 // another consumer that is not durable.
 func (d *Deliveries) IsAbandoned(c broker.Consumer, all []broker.Consumer) bool {
-	if c.Durable || c.Attended {
+	if c.Durable || c.HasReader {
 		return false
 	}
 	d.mu.Lock()
@@ -124,7 +124,7 @@ func (d *Deliveries) TakeDeadMembers() (dead []broker.Member) {
 func (d *Deliveries) CountSkipped(c broker.Consumer) (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, at := range c.Unmarked {
+	for _, at := range c.WithoutOffset {
 		var deadBeganBefore, aliveBeganBefore, aliveBeganAfter bool
 		for by, first := range d.firstOffsets[consumedPartition{c.Name, at.Topic, at.Partition}] {
 			switch alive := by == d.currentLife(by.instance); {

@@ -59,7 +59,7 @@ func TestAConsumerOfADeadProcessIsAbandoned(t *testing.T) {
 		{"it never delivered", []step{started, started, deliver("young")}, old, young, false},
 		{"it is durable", []step{started, deliver("old"), started, deliver("young")}, durable(old), young, false},
 		{"the next life has a durable one", []step{started, deliver("old"), started, deliver("young")}, old, durable(young), false},
-		{"somebody waits for it", []step{started, deliver("old"), started, deliver("young")}, broker.Consumer{Name: "old", Attended: true}, young, false},
+		{"somebody waits for it", []step{started, deliver("old"), started, deliver("young")}, broker.Consumer{Name: "old", HasReader: true}, young, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := recorderAfter(c.what...).Deliveries.IsAbandoned(c.old, []broker.Consumer{c.old, c.young}); got != c.want {
@@ -114,7 +114,7 @@ func TestWhatAGroupPassesOver(t *testing.T) {
 		{"nobody knows whose fetch it is", []step{one, fetch(0, "", 0), one, fetch(0, "", 3)}, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			group := broker.Consumer{Name: "kitchen", Pending: 3, Unmarked: []broker.Place{{Topic: "orders"}, {Topic: "orders", Offset: 1}, {Topic: "orders", Offset: 2}}}
+			group := broker.Consumer{Name: "kitchen", Pending: 3, WithoutOffset: []broker.RecordPosition{{Topic: "orders"}, {Topic: "orders", Offset: 1}, {Topic: "orders", Offset: 2}}}
 			if got := recorderAfter(c.what...).Deliveries.CountSkipped(group); got != c.want {
 				t.Errorf("%d passed over, want %d", got, c.want)
 			}

@@ -11,7 +11,7 @@ import (
 // publishResults tells a stream what the clients' connections show about each message that was sent to it. A
 // broker that only traces incoming messages does not say whether a queue accepted them.
 type publishResults struct {
-	stream broker.Watched // nil if the broker's own log shows what it accepted
+	stream broker.PublishObserver // nil if the broker's own log shows what it accepted
 	// unconfirmed holds the publishes that the broker has yet to confirm, by connection and exchange. transactions
 	// holds the open transactions, by connection and name.
 	unconfirmed  map[int]map[uint64]func(taken bool)
@@ -25,7 +25,7 @@ type transaction struct {
 }
 
 func newPublishResults(stream broker.Stream) publishResults {
-	watched, _ := stream.(broker.Watched)
+	watched, _ := stream.(broker.PublishObserver)
 	return publishResults{stream: watched, unconfirmed: map[int]map[uint64]func(bool){}, transactions: map[int]map[string]*transaction{}}
 }
 
@@ -57,7 +57,7 @@ func (p publishResults) observe(o wire.Observation) {
 
 func (p publishResults) notePublish(o wire.Observation, m *frame.Message) {
 	name := o.Event.Transaction
-	report := p.stream.Sent(broker.Message{Topic: m.Subject, Key: m.Key, Header: m.Header, Data: m.Data}, name != "")
+	report := p.stream.ObservePublish(broker.Message{Topic: m.Subject, Key: m.Key, Header: m.Header, Data: m.Data}, name != "")
 	switch {
 	case name != "":
 		if innerMap(p.transactions, o.Conn)[name] == nil {

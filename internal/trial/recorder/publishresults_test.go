@@ -16,7 +16,7 @@ type watchedStream struct {
 	heard []string
 }
 
-func (e *watchedStream) Sent(m broker.Message, _ bool) func(bool) {
+func (e *watchedStream) ObservePublish(m broker.Message, _ bool) func(bool) {
 	return func(taken bool) { e.heard = append(e.heard, fmt.Sprintf("%s: %v", m.Data, taken)) }
 }
 

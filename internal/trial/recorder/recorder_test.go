@@ -26,7 +26,7 @@ func TestWhatAStreamSays(t *testing.T) {
 		{"nothing", "", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := New(nil, manifest.FindOrders([]string{"o1", "o2"}), faults.Relay, time.Now)
+			r := New(nil, manifest.NewOrderFinder([]string{"o1", "o2"}), faults.Relay, time.Now)
 			r.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: wire.Push, Label: "xlogdata",
 				Event: frame.Event{Kind: frame.Push, Label: "xlogdata", Replication: &frame.Replication{Position: 70, Text: c.text}}})
 			events := r.History()

@@ -22,7 +22,7 @@ type Stopwatch struct {
 	Stalls       []properties.Stall
 
 	rec         *Recorder
-	rounds      history.Turns
+	rounds      history.StallDetector
 	begin       time.Time
 	pollsBefore int // idle polls before HealthySince
 }
@@ -44,7 +44,7 @@ func (s *Stopwatch) ResetHealthy() {
 // Tick begins a round, and reports whether the harness stalled before it.
 func (s *Stopwatch) Tick() (stalled bool) {
 	s.Now = s.rec.Now()
-	stall, stalled := s.rounds.Turn(s.Now.Sub(s.rec.Start))
+	stall, stalled := s.rounds.Tick(s.Now.Sub(s.rec.Start))
 	if stalled {
 		s.Stalls = append(s.Stalls, stall)
 		s.rec.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
@@ -61,7 +61,7 @@ func (s *Stopwatch) BeginRound(lastUnhealthy time.Time, healthy bool) {
 
 // StalledInRound reports whether the harness has stalled in the current round, which makes its result stale.
 func (s *Stopwatch) StalledInRound() bool {
-	return !s.TooManyStalls() && s.rec.Now().Sub(s.Now) > history.StallLeast
+	return !s.TooManyStalls() && s.rec.Now().Sub(s.Now) > history.MinStall
 }
 
 // TooManyStalls reports whether the harness stalls so often that the wait should end.
@@ -69,7 +69,7 @@ func (s *Stopwatch) TooManyStalls() bool { return len(s.Stalls) > maxStalls }
 
 // Since returns the time from then to the start of the current round, without stalls.
 func (s *Stopwatch) Since(then time.Time) time.Duration {
-	return history.Waited(s.Stalls, then.Sub(s.rec.Start), s.Now.Sub(s.rec.Start))
+	return history.CountedTime(s.Stalls, then.Sub(s.rec.Start), s.Now.Sub(s.rec.Start))
 }
 
 // HealthyTime returns how long the target has been healthy.

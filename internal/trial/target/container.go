@@ -92,7 +92,7 @@ func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 		}
 		c.created = started
 	} else {
-		if err := c.created.PutAll(ctx, files); err != nil {
+		if err := c.created.WriteFiles(ctx, files); err != nil {
 			return nil, err
 		}
 		if err := c.created.Restart(ctx); err != nil {

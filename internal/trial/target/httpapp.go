@@ -25,7 +25,7 @@ type httpApp struct {
 // httpRequest is a request of the manifest, with the reader for the values that it saves.
 type httpRequest struct {
 	targets.Request
-	reader *manifest.AnswerReader
+	reader *manifest.ResponseReader
 	// accepts reports whether a status means success.
 	accepts func(status int) bool
 }

@@ -41,7 +41,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := l.Stack.Postgres.Template(ctx, l.createSchema); err != nil {
+	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
 	return nil

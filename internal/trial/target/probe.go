@@ -192,7 +192,7 @@ func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Du
 	ticker := time.NewTicker(readyTick)
 	defer ticker.Stop()
 	begin := time.Now()
-	var turns history.Turns
+	var turns history.StallDetector
 	var counted, previous time.Duration
 	nextCheck := timeout
 	for {
@@ -206,7 +206,7 @@ func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Du
 		case <-ticker.C:
 		}
 		now := time.Since(begin)
-		if _, stalled := turns.Turn(now); !stalled {
+		if _, stalled := turns.Tick(now); !stalled {
 			counted += now - previous
 		}
 		previous = now

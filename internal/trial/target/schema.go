@@ -87,7 +87,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 // createSchemaByApp starts the app, waits until it is ready, and stops it. Anything that the app publishes
 // meanwhile goes to a stream that no trial reads.
 func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string) (err error) {
-	stream, err := l.Stack.Broker.Stream(ctx, l.Layout())
+	stream, err := l.Stack.Broker.NewStream(ctx, l.Layout())
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
 	}

@@ -66,7 +66,7 @@ func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
 		l.runSelf(s, builtin)
 		s.Env = append(s.Env, roles.SettingsVariable+"="+string(text))
 	case l.Target.Go[in.ID.Role] != nil:
-		l.runSelf(s, roles.Target(l.Target.Name, in.ID.Role))
+		l.runSelf(s, roles.TargetRole(l.Target.Name, in.ID.Role))
 	default:
 		command = p.Start
 	}

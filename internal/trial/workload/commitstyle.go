@@ -65,7 +65,7 @@ func (h *commitHolder) eventTransaction(view *history.View, commits []history.Tr
 		}
 	}
 	at, _, sure := tables.OutboxRow(own)
-	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.OfOrders) }); !sure && placed >= 0 {
+	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }); !sure && placed >= 0 {
 		at = placed
 	} else if at < 0 {
 		at = slices.IndexFunc(own, func(c properties.Commit) bool { return c.Names(order) })

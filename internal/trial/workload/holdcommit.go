@@ -59,7 +59,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 	serverCanHold := label.Of(style.label) == label.Commit && style.table != ""
 	inServer := serverCanHold && style.confirmed && style.racy
 	if serverCanHold && crossed && !inServer {
-		if inServer, err = h.DB.DefersTriggers(ctx); err != nil {
+		if inServer, err = h.DB.HasDeferredTriggers(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -104,7 +104,7 @@ func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app
 	var kept uint64
 	defer func() { h.gatedBackend.CompareAndSwap(kept, 0) }()
 	for wait.Sleep(ctx, pollInterval) == nil {
-		waiting, err := gate.Waiting(ctx)
+		waiting, err := gate.WaitingBackends(ctx)
 		if err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faul
 			return ctx.Err()
 		case <-poll.C:
 		}
-		blocked, err := w.DB.Waits(ctx, w.Connections.Backends(passing), w.Connections.Backends(held))
+		blocked, err := w.DB.IsBlockedBy(ctx, w.Connections.Backends(passing), w.Connections.Backends(held))
 		if err != nil {
 			return err
 		}

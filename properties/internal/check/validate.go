@@ -18,7 +18,7 @@ func Validate(h []history.Event) []string {
 		if e.Seq != i+1 {
 			return []string{fmt.Sprintf("event %d has the number %d: the order of the history is lost", i+1, e.Seq)}
 		}
-		if err := history.Shape(e); err != nil {
+		if err := history.CheckPayload(e); err != nil {
 			return []string{fmt.Sprintf("event %d: %v", i+1, err)}
 		}
 	}
@@ -104,7 +104,7 @@ func validateCalls(h []history.Event) (list reasons) {
 
 func validateWire(h []history.Event) (list reasons) {
 	links := map[int]string{}
-	requests, replies := map[history.Key]bool{}, map[history.Key]bool{}
+	requests, replies := map[history.ExchangeKey]bool{}, map[history.ExchangeKey]bool{}
 	for _, e := range h {
 		if e.Kind != history.KindWire {
 			continue

@@ -57,7 +57,7 @@ func Describe(x *facts.Exchange) string {
 func details(x *facts.Exchange, w *history.Wire) (list []string) {
 	switch {
 	case w.Position == 0:
-	case x.TypedServer() == faults.Postgres:
+	case x.Server() == faults.Postgres:
 		list = append(list, "position "+LSN(w.Position))
 	default:
 		list = append(list, fmt.Sprintf("position %d", w.Position))

@@ -39,7 +39,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 		lines.addExchanges(aroundFault(f, fault))
 	}
 	for _, x := range f.Traffic.Exchanges {
-		if lines[x.First.Seq] != "" && x.TypedRole() == faults.App {
+		if lines[x.First.Seq] != "" && x.Role() == faults.App {
 			lines.addCall(callBehind(f, x))
 		}
 	}

@@ -34,12 +34,12 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 		}
 		switch {
 		case x.On(faults.App, faults.Postgres) && window.Spans(x) && (x.CommitsOrder || !x.Label.Idle()),
-			x.TypedServer() == faults.Broker && carries,
+			x.Server() == faults.Broker && carries,
 			x.On(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
 			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // a recovery comes long after its fault
 			list = append(list, x)
 		}
-		if x.Push != nil && x.TypedRole() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
+		if x.Push != nil && x.Role() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
 			list = append(list, statementsAfter(f, x)...)
 		}
 	}
@@ -74,7 +74,7 @@ func statementsAfter(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange
 		}
 	}
 	return f.Traffic.Where(func(x *facts.Exchange) bool {
-		return x.First.Seq > from && x.First.Seq < until && x.Instance() == delivery.Instance() && x.TypedServer() == faults.Postgres
+		return x.First.Seq > from && x.First.Seq < until && x.Instance() == delivery.Instance() && x.Server() == faults.Postgres
 	})
 }
 
@@ -126,8 +126,8 @@ func RacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
 	groups := map[group][]*facts.Exchange{}
 	for _, x := range f.Traffic.Exchanges {
 		switch {
-		case x.TypedServer() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.From:
-		case x.Instance() == window.Instance || x.TypedRole() == faults.Consumer || x.TypedRole() == faults.App && f.History.HasRole(faults.Relay):
+		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.From:
+		case x.Instance() == window.Instance || x.Role() == faults.Consumer || x.Role() == faults.App && f.History.HasRole(faults.Relay):
 		case x.Label.Verb() == label.Truncate && x.Label.Object() != "":
 			list = append(list, x)
 		default:

@@ -18,7 +18,7 @@ type Deliveries struct {
 
 // MayGoTo reports whether the exchange is a delivery that may have gone to the consumer.
 func (d Deliveries) MayGoTo(x *Exchange, consumer string) bool {
-	return x.Push != nil && x.TypedRole() == faults.Consumer && d.mayMean(x.Push.Wire.Consumer, consumer)
+	return x.Push != nil && x.Role() == faults.Consumer && d.mayMean(x.Push.Wire.Consumer, consumer)
 }
 
 // mayMean reports whether a name at the broker may mean the consumer. The broker's names need not
@@ -54,7 +54,7 @@ func (d Deliveries) Stuck(consumer string) bool {
 	}
 	givenBack, deliveries, healthySince := map[uint64]bool{}, map[uint64]int{}, d.health.LastDisturbance()
 	for _, x := range d.traffic.Exchanges {
-		if x.TypedRole() != faults.Consumer || x.Position == 0 || !d.mayMean(x.First.Wire.Consumer, consumer) {
+		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayMean(x.First.Wire.Consumer, consumer) {
 			continue
 		}
 		givenBack[x.Position] = x.Label == label.Nak
@@ -63,7 +63,7 @@ func (d Deliveries) Stuck(consumer string) bool {
 		}
 	}
 	for position, waits := range givenBack {
-		if waits && deliveries[position] < history.VainLeast {
+		if waits && deliveries[position] < history.MinUselessTries {
 			return false
 		}
 	}
@@ -83,7 +83,7 @@ func (d Deliveries) MayHaveHiddenEffects() bool {
 		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
 		case history.Joins(w.Link, faults.Consumer, faults.Broker):
 			delivered = delivered || w.What == history.WirePush || len(w.Carried()) > 0
-		case delivered && history.TypedServerOf(w.Link) == faults.Postgres && history.TypedRoleOf(w.Link) != faults.Relay: // the app may write for a consumer
+		case delivered && history.ServerOf(w.Link) == faults.Postgres && history.RoleOf(w.Link) != faults.Relay: // the app may write for a consumer
 			if wrote[w.Conn] = wrote[w.Conn] || w.Write; wrote[w.Conn] && w.Ended == history.EndedCommit {
 				return true
 			}
@@ -104,7 +104,7 @@ func (d Deliveries) longestWriteAfterAck() (longest time.Duration) {
 	allAcked := map[int]bool{}                // by connection: nothing was unacknowledged at its last request
 	for _, e := range d.view.Events {
 		w := e.Wire
-		if w == nil || history.TypedRoleOf(w.Link) != faults.Consumer {
+		if w == nil || history.RoleOf(w.Link) != faults.Consumer {
 			continue
 		}
 		instance, message := history.InstanceOf(w.Link), delivery{w.Consumer, w.Position, w.Tag}
@@ -117,7 +117,7 @@ func (d Deliveries) longestWriteAfterAck() (longest time.Duration) {
 		case w.What == history.WireOneWay && unacked[instance][message]:
 			delete(unacked[instance], message)
 			lastAck[instance] = e.At
-		case w.What == history.WireRequest && history.TypedServerOf(w.Link) == faults.Postgres:
+		case w.What == history.WireRequest && history.ServerOf(w.Link) == faults.Postgres:
 			allAcked[w.Conn] = len(unacked[instance]) == 0 && lastAck[instance] > 0
 		case w.What == history.WireReply && w.Write && w.Rows > 0 && allAcked[w.Conn]:
 			longest = max(longest, e.At-lastAck[instance])

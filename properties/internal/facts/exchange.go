@@ -58,7 +58,7 @@ func (x *Exchange) Committed() bool {
 
 // IsPublish reports whether the exchange is a client's publish to the broker.
 func (x *Exchange) IsPublish() bool {
-	return x.Label.Verb() == label.Publish && x.Push == nil && x.TypedServer() == faults.Broker
+	return x.Label.Verb() == label.Publish && x.Push == nil && x.Server() == faults.Broker
 }
 
 // Acknowledged reports whether the broker's answer to this very publish says that it is stored for good.

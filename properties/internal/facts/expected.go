@@ -60,12 +60,12 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 		}
 		for _, r := range tx.Changes() {
 			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the log has only the key of a deleted row
-			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.By.TypedRole() != publisher || added[r.Table] > 0) {
+			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.By.Role() != publisher || added[r.Table] > 0) {
 				byTable[r.Table] = 0
 			}
 		}
 		for table, n := range added {
-			if row := (history.Changed{Table: table}); tables.AskedFor(row) && !tables.OfOrders(row) {
+			if row := (history.Changed{Table: table}); tables.UsedByPublisher(row) && !tables.InOrdersTable(row) {
 				byTable[table] += n
 			}
 		}
@@ -79,7 +79,7 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 // appDied reports whether an app died, and so may have left part of its work undone.
 func (e Expected) appDied() bool {
 	return slices.ContainsFunc(e.view.Processes, func(change *history.Event) bool {
-		return history.TypedRoleOf(change.Process.Instance) == faults.App && change.Process.Ended() && !After(change, e.view.Drain)
+		return history.RoleOf(change.Process.Instance) == faults.App && change.Process.Ended() && !After(change, e.view.Drain)
 	})
 }
 
@@ -115,7 +115,7 @@ func (f *Facts) Baseline() *history.Baseline {
 func oneCommitPerOrder(commits []history.Transaction, orderTable string, publisher faults.Role, orders []string) bool {
 	placed, writtenWithOrder := map[string]bool{}, map[string]bool{} // by order, and by table
 	for _, tx := range commits {
-		rows, role := tx.Changes(), tx.By.TypedRole()
+		rows, role := tx.Changes(), tx.By.Role()
 		newOrders := filter(orders, func(order string) bool { return writesRow(tx.Commit, orderTable, order) })
 		for _, order := range newOrders {
 			if placed[order] || slices.ContainsFunc(tx.Rows, func(r history.Changed) bool { return r.Kind == history.ChangeUpdate }) {

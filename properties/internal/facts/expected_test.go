@@ -24,7 +24,7 @@ func parseCommits(text string) (commits []history.Transaction) {
 
 func TestOutboxRows(t *testing.T) {
 	const one = "app: insert orders, insert outbox; "
-	tables := history.Tables{Committed: "orders", Asked: "select outbox select orders select lines"}
+	tables := history.Tables{OrdersText: "orders", PublisherText: "select outbox select orders select lines"}
 	for _, c := range []struct {
 		name, publisher, commits string
 		rows                     int // -1 where the log does not tell

@@ -29,7 +29,7 @@ func (h Health) WhyUnsettled(role faults.Role) string {
 	}
 	running := map[string]bool{}
 	for _, e := range h.view.Processes {
-		if e.Seq < drain.Seq && history.TypedRoleOf(e.Process.Instance) == role {
+		if e.Seq < drain.Seq && history.RoleOf(e.Process.Instance) == role {
 			running[e.Process.Instance] = !e.Process.Ended()
 		}
 	}
@@ -101,7 +101,7 @@ func (h Health) ServerFailed() bool {
 // Waited returns how much of the final wait counts against the target. The history must have a drain.
 func (h Health) Waited() time.Duration {
 	drain := h.view.Drain
-	return min(drain.Drain.Time, history.Waited(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
+	return min(drain.Drain.Time, history.CountedTime(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
 }
 
 // StalledNearEnd reports whether the harness stalled less than one delivery deadline before the
@@ -115,11 +115,11 @@ func (h Health) StalledNearEnd() bool {
 // and the process must have exited again and again for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
-	if drain == nil || history.TypedRoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.Fired) == 0 {
+	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.Fired) == 0 {
 		return loop, false
 	}
 	loop = history.CrashLoopOf(h.view.Events[:drain.Seq-1], drain.Drain.Looping)
-	return loop, deadline > 0 && loop.Exits >= history.VainLeast && loop.Time/10 >= deadline
+	return loop, deadline > 0 && loop.Exits >= history.MinUselessTries && loop.Time/10 >= deadline
 }
 
 // CrashLoopNotes describe the role's crash loop, if one is proven.

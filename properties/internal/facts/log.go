@@ -210,7 +210,7 @@ func (l *Log) inferOrders() {
 // orderBeingPlaced returns the candidate that the app was placing when it published an event with
 // the unknown name. It returns "" unless there is exactly one.
 func (l *Log) orderBeingPlaced(name string, candidates []string) string {
-	publishes := filter(l.traffic.PublishesOf(name), func(x *Exchange) bool { return x.TypedRole() == faults.App })
+	publishes := filter(l.traffic.PublishesOf(name), func(x *Exchange) bool { return x.Role() == faults.App })
 	matches := filter(candidates, func(order string) bool { return slices.ContainsFunc(publishes, l.orders.Window(order).HasRequest) })
 	if len(matches) != 1 {
 		return ""

@@ -44,7 +44,7 @@ func (t *Traffic) Replication() *Replication {
 	slots := map[int]string{} // by connection
 	var recreatedSeqs []int
 	for _, x := range t.Exchanges {
-		if x.TypedServer() != faults.Postgres {
+		if x.Server() != faults.Postgres {
 			continue
 		}
 		for _, e := range x.Events {

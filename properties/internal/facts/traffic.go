@@ -18,12 +18,12 @@ type Traffic struct {
 	// Bypassed are the connections to a server that did not go through a proxy.
 	Bypassed []string
 
-	byKey      map[history.Key]*Exchange
+	byKey      map[history.ExchangeKey]*Exchange
 	unreadable map[string]string // by link: why the codec could not read it to its end
 }
 
 func newTraffic(view *history.View) *Traffic {
-	t := &Traffic{byKey: map[history.Key]*Exchange{}, unreadable: map[string]string{}}
+	t := &Traffic{byKey: map[history.ExchangeKey]*Exchange{}, unreadable: map[string]string{}}
 	for _, plain := range view.Exchanges() {
 		x := &Exchange{Exchange: plain, Label: label.Of(plain.Label)}
 		t.Exchanges, t.byKey[history.KeyOf(x.First.Wire)] = append(t.Exchanges, x), x
@@ -97,7 +97,7 @@ func (t *Traffic) Seen(role faults.Role, server faults.Server) bool {
 func (t *Traffic) WhyUnreadable(role faults.Role, server faults.Server) string {
 	var reasons []string
 	for _, link := range slices.Sorted(maps.Keys(t.unreadable)) {
-		if role != "" && history.TypedRoleOf(link) != role || server != "" && history.TypedServerOf(link) != server {
+		if role != "" && history.RoleOf(link) != role || server != "" && history.ServerOf(link) != server {
 			continue
 		}
 		reason := link + " could not be read"

@@ -21,7 +21,7 @@ type application struct {
 
 // effectsOf counts how often a consumer has applied the event in the end.
 func (a application) effectsOf(consumer string) int {
-	return history.Effects(a.f.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
+	return history.CountEffects(a.f.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
 }
 
 // whyMayStillApply says why a missing effect may still come.
@@ -36,7 +36,7 @@ func (a application) whyMayStillApply() string {
 	switch why := f.Health.WhyUnsettled(faults.Consumer); {
 	case why != "":
 		return why
-	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.VainLeast || f.Deliveries.Stuck(a.consumer):
+	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.MinUselessTries || f.Deliveries.Stuck(a.consumer):
 		return ""
 	case !drain.Drain.Consumers:
 		return facts.Because("the consumer has not had enough time", drain.Drain.Grace)
@@ -117,7 +117,7 @@ func (a application) notes() []string {
 	if n > 0 {
 		return notes
 	}
-	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.VainLeast {
+	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.MinUselessTries {
 		notes = append(notes, fmt.Sprintf("%s has received the event %d times since everything became healthy", a.consumer, times))
 	}
 	notes = slices.Concat(notes, a.stuckNotes(), f.Health.CrashLoopNotes(faults.Consumer))

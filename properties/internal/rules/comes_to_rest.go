@@ -29,7 +29,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstRead.Seq)
 	})
 	why := f.Health.WhyUnsettled(f.History.Publisher())
-	if why == "" && len(duplicates) < history.VainLeast {
+	if why == "" && len(duplicates) < history.MinUselessTries {
 		why = "it was published only a few times after it reached the broker's log and everything was healthy"
 	}
 	if why != "" {

@@ -118,7 +118,7 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 			return "the wait for the outbox ended because nothing was pending, although the target has no pending query"
 		case pending != nil && *pending.Pending != 0:
 			return "the wait for the outbox ended because nothing was pending, although the pending query does not return 0 at the end"
-		case outlook.Arrived() < deadline.Time:
+		case outlook.TimeAtWork() < deadline.Time:
 			return "the delivery deadline had not passed " + sinceStart
 		}
 	case history.BasisPromise:
@@ -160,7 +160,7 @@ func whyCommittedTooLate(f *facts.Facts, order string) string {
 	}
 	drain := f.History.Drain
 	for _, e := range proofs {
-		longAgo := history.Waited(f.History.Stalls, e.At, drain.At)/10 >= f.Trial.Promise.Time
+		longAgo := history.CountedTime(f.History.Stalls, e.At, drain.At)/10 >= f.Trial.Promise.Time
 		if e.Seq <= drain.Seq && (drain.Drain.Basis == history.BasisPendingZero || longAgo) {
 			return ""
 		}

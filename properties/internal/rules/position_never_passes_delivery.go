@@ -115,7 +115,7 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 func eventsDueFromSlot(f *facts.Facts, publish *facts.Exchange, order string, rowSeq int) int {
 	hadOtherSource := slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
 		input := x.Reply
-		if x.TypedServer() == faults.Broker {
+		if x.Server() == faults.Broker {
 			input = x.Push
 		}
 		return input != nil && input.Seq > rowSeq && input.Seq < publish.First.Seq && x.Instance() == publish.Instance() &&

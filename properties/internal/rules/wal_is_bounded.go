@@ -80,13 +80,13 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 
 // whySlotsHadNoTime says why the time between the two readings of the slots proves nothing.
 func whySlotsHadNoTime(f *facts.Facts, first, last *history.Event) string {
-	deadline, waited := f.Trial.Promise.Time, history.Waited(f.History.Stalls, first.At, last.At)
+	deadline, waited := f.Trial.Promise.Time, history.CountedTime(f.History.Stalls, first.At, last.At)
 	switch why := f.Health.WhyUnsettled(f.History.Publisher()); {
 	case why != "":
 		return why
 	case deadline <= 0:
 		return noDeadline
-	case waited/10 < deadline || waited < history.SilentLeast:
+	case waited/10 < deadline || waited < history.MinSilence:
 		return waitTooShort
 	}
 	return ""

@@ -70,8 +70,8 @@ func hadOtherReasonToRefuse(f *facts.Facts, call, answer *history.Event) bool {
 		return true
 	}
 	return f.Health.DeathAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
-		firedOnApp := facts.After(answer, fault.Fired) && history.TypedRoleOf(fault.On) == faults.App
-		return firedOnApp && (fault.Kind == faults.Kill || history.TypedServerOf(fault.On) != faults.Broker)
+		firedOnApp := facts.After(answer, fault.Fired) && history.RoleOf(fault.On) == faults.App
+		return firedOnApp && (fault.Kind == faults.Kill || history.ServerOf(fault.On) != faults.Broker)
 	})
 }
 

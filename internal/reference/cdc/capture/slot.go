@@ -23,30 +23,30 @@ const reportInterval = 10 * time.Second
 // databases of a server.
 type Slot struct {
 	Name string
-	// There is true if the slot exists. Backfilled is true if the rows that are older than the slot have been
+	// Exists is true if the slot exists. Backfilled is true if the rows that are older than the slot have been
 	// published.
-	There, Backfilled bool
+	Exists, Backfilled bool
 }
 
 // FindSlot looks for the slot of the database.
 func FindSlot(ctx context.Context, conn *pgx.Conn) (s Slot, err error) {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	err = conn.QueryRow(ctx, `WITH relay AS (SELECT ('relay_' || current_database())::name AS slot)
 		SELECT slot, EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot), EXISTS (SELECT FROM relay_slots WHERE slot_name = slot)
-		FROM relay`).Scan(&s.Name, &s.There, &s.Backfilled)
+		FROM relay`).Scan(&s.Name, &s.Exists, &s.Backfilled)
 	if err != nil {
 		return s, fmt.Errorf("look for the slot: %w", err)
 	}
 	return s, nil
 }
 
-// Make drops the slot if it exists, and creates a new one. The new slot does not see earlier changes.
-func (s Slot) Make(ctx context.Context, conn *pgx.Conn) error {
+// Recreate drops the slot if it exists, and creates a new one. The new slot does not see earlier changes.
+func (s Slot) Recreate(ctx context.Context, conn *pgx.Conn) error {
 	// Creating a slot waits for all open transactions, so the timeout is long.
-	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, 10*parts.BatchTimeout)
 	defer cancel()
-	if s.There {
+	if s.Exists {
 		if _, err := conn.Exec(ctx, `SELECT pg_drop_replication_slot($1)`, s.Name); err != nil {
 			return fmt.Errorf("drop the slot: %w", err)
 		}
@@ -59,7 +59,7 @@ func (s Slot) Make(ctx context.Context, conn *pgx.Conn) error {
 
 // MarkBackfilled records that the rows that are older than the slot have been published.
 func (s Slot) MarkBackfilled(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	if _, err := conn.Exec(ctx, `INSERT INTO relay_slots (slot_name) VALUES ($1)`, s.Name); err != nil {
 		return fmt.Errorf("mark the slot as backfilled: %w", err)
@@ -82,7 +82,7 @@ func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
 }
 
 func (s Slot) report(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	var lag, retained int64
 	err := conn.QueryRow(ctx, `SELECT (pg_current_wal_lsn() - confirmed_flush_lsn)::bigint, (pg_current_wal_lsn() - restart_lsn)::bigint

@@ -42,7 +42,7 @@ func Orders() Source {
 // PublishAll publishes every row of the table. Rows that are newer than the slot also arrive through the slot,
 // with the same event ids.
 func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, 10*parts.BatchTimeout)
 	defer cancel()
 	rows, err := s.Rows(ctx, conn)
 	for _, row := range rows {

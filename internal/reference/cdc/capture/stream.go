@@ -35,7 +35,7 @@ type Stream struct {
 
 // Open starts streaming at the slot's last confirmed position. The caller must close the stream.
 func Open(ctx context.Context, slot string) (*Stream, error) {
-	ctx, cancel := context.WithTimeout(ctx, parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	config, err := pgconn.ParseConfig(os.Getenv(targets.EnvPostgresURL))
 	if err != nil {

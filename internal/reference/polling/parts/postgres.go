@@ -11,13 +11,13 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Patience is the timeout for each batch of work on PostgreSQL. It also detects a connection that died without an
+// BatchTimeout is the timeout for each batch of work on PostgreSQL. It also detects a connection that died without an
 // error.
-const Patience = time.Second
+const BatchTimeout = time.Second
 
 // idleTransactionTimeout limits how long a transaction may be idle. It frees the rows of a relay that froze with
 // its connection open. It is longer than the longest batch.
-const idleTransactionTimeout = Patience + Patience/2
+const idleTransactionTimeout = BatchTimeout + BatchTimeout/2
 
 // connect opens a connection, which the caller must close. Set locksRows if its transactions lock rows that other
 // processes wait for.
@@ -30,7 +30,7 @@ func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", targets.EnvPostgresURL, err)
 	}
-	config.ConnectTimeout = Patience
+	config.ConnectTimeout = BatchTimeout
 	config.RuntimeParams["application_name"] = instanceName()
 	if locksRows {
 		config.RuntimeParams["idle_in_transaction_session_timeout"] = strconv.FormatInt(idleTransactionTimeout.Milliseconds(), 10)

@@ -27,7 +27,7 @@ type relay struct {
 // poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
 // other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*parts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*parts.BatchTimeout)
 	defer cancel()
 
 	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
