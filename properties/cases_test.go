@@ -535,7 +535,7 @@ func cases() []judgedCase {
 			b.place("o1").publish("app.0/broker", "o1")
 			b.call("o2").sql(app, "begin", work).publish("app.0/broker", "o2").sql(app, "rollback").answer("o2", OK)
 			return ghostEnd(b)
-		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
 		{name: "ghost by an id that never committed", history: func() []Event {
 			return ghostEnd(nameOrderByRowID(ghostKilled()))
 		}, verdict: Fail, ghost: Fail, summary: "the broker's log holds an event of o2, which never committed"},
@@ -545,7 +545,7 @@ func cases() []judgedCase {
 			b.place("o1").publish("app.0/broker", "o1")
 			b.call("o2").sql(app, "begin", work).publish("app.0/broker", "o2").sql(app, "rollback").answer("o2", OK)
 			return ghostEnd(nameOrderByRowID(b))
-		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
 		{name: "event of something that the fault-free run had not either", history: func() []Event {
 			b := nameOrderByRowID(ghostKilled())
 			b.trial.Baseline = nil
@@ -639,7 +639,7 @@ func cases() []judgedCase {
 		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},
 		{name: "event of an abort in a transaction of its own", history: func() []Event {
 			return eventApart("o1", "begin", "insert outbox", "commit")
-		}, verdict: Fail, ghost: Fail, summary: "which the app rolled back"},
+		}, verdict: Fail, ghost: Fail, summary: "which the business rolled back"},
 		{name: "event of an abort beside a call of who knows what", history: func() []Event {
 			return eventApart("o1", "begin", "select record()", "commit")
 		}, verdict: u, ghost: u, why: "or the transaction wrote something else"},

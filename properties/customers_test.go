@@ -18,7 +18,7 @@ func customers() []judgedCase {
 			return claimingOrder("o1", "o2").place("o1", "o2").relay("o1", "o2").apply("o1", "o2").drain(BasisComplete).end()
 		}, verdict: Pass},
 		{name: "order turned", history: func() []Event { return turned(claimingOrder("o1", "o2").place("o1", "o2")) },
-			verdict: Fail, customer: Fail, summary: "the event of o2 came before that of o1, which the same customer had placed earlier"},
+			verdict: Fail, customer: Fail, summary: "the event of o2 came before that of o1, which the same customer had placed before"},
 		{name: "order turned and not claimed", history: func() []Event {
 			b := begin("o1", "o2")
 			b.trial.OrderTable = "orders"

@@ -44,7 +44,7 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		default:
 			summary := "the broker's log holds an event of " + order + ", which never committed"
 			if f.History.Call(order).Call.Op == history.OpAbort {
-				summary = "the broker's log holds an event of " + order + ", which the app rolled back"
+				summary = "the broker's log holds an event of " + order + ", which the business rolled back"
 			}
 			r.fail(Violation{Summary: summary, Order: order, EventID: f.Log.ByOrder[order][0].EventID, Evidence: evidence.Lines(f, order, "", ghostNotes(f, order))})
 		}

@@ -51,7 +51,7 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 			summary = fmt.Sprintf("%s and %s belong to one customer, but their events are in different partitions: nothing keeps them in order", p.first, p.second)
 			note = fmt.Sprintf("the first event of %s is in partition %s with the key %q, and the first event of %s is in partition %s with the key %q", p.first, a.Partition, a.Key, p.second, b.Partition, b.Key)
 		case a.Position > b.Position:
-			summary = fmt.Sprintf("the event of %s came before that of %s, which the same customer had placed earlier", p.second, p.first)
+			summary = fmt.Sprintf("the event of %s came before that of %s, which the same customer had placed before", p.second, p.first)
 			note = fmt.Sprintf("the first event of %s is at position %d, and the first event of %s is at position %d", p.first, a.Position, p.second, b.Position)
 		default:
 			continue
