@@ -15,8 +15,8 @@ var (
 	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// Every link of a page within the repository leads to a file that is there, and to a heading in it.
-func TestLinksOfThePages(t *testing.T) {
+// Every relative link in a Markdown page points to an existing file and heading.
+func TestMarkdownLinksResolve(t *testing.T) {
 	dependOnAllFolders(t)
 	links := 0
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
@@ -38,7 +38,7 @@ func TestLinksOfThePages(t *testing.T) {
 				to = path
 			}
 			if _, err := os.Stat(to); err != nil {
-				t.Errorf("%s links to %s, which is not there", path, link[1])
+				t.Errorf("%s links to %s, which does not exist", path, link[1])
 			} else if anchor != "" && !anchors(t, to)[anchor] {
 				t.Errorf("%s links to %s, and %s has no such heading", path, link[1], to)
 			}
@@ -46,11 +46,11 @@ func TestLinksOfThePages(t *testing.T) {
 		return nil
 	})
 	if err != nil || links < 50 {
-		t.Errorf("%d links were looked at: %v", links, err)
+		t.Errorf("%d links were checked: %v", links, err)
 	}
 }
 
-// anchors are the names of a page's headings as GitHub makes them.
+// anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(t *testing.T, path string) map[string]bool {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -11,17 +11,16 @@ import (
 	"testing"
 )
 
-// machine is a made-up one, on which the script .ci/needs is tried: programs that are
-// stand-ins, and a folder in place of /.
+// machine is a fake machine for testing the script .ci/needs. It has stub programs, and a folder in place of /.
 type machine struct{ path, hidden, root string }
 
-// all is what the tests need, as stand-ins that say what the script reads.
-var all = map[string]string{
+// requiredPrograms maps each program that the tests need to a stub, which prints what the script reads.
+var requiredPrograms = map[string]string{
 	"go": "echo cc", "make": "", "git": "", "cc": "", "initdb": "", "rabbitmq-server": "",
 	"java": `echo 'openjdk version "17.0.15" 2025-04-15' >&2`, "mvn": "", "python3": "",
 }
 
-// Who the user is, and what installs: apt-get and brew bring back what was hidden.
+// These are stubs for id, sudo and the package managers. An install moves the hidden programs back onto the PATH.
 const (
 	root     = `echo 0`
 	someone  = `echo 1000`
@@ -44,19 +43,19 @@ func newMachine(t *testing.T, programs map[string]string, lacks []string) machin
 			t.Fatal(err)
 		}
 	}
-	for _, list := range []map[string]string{all, programs} {
+	for _, list := range []map[string]string{requiredPrograms, programs} {
 		for name, does := range list {
 			dir := m.path
 			if slices.Contains(lacks, name) && programs[name] == "" {
 				dir = m.hidden
 			}
-			standIn(t, filepath.Join(dir, name), does)
+			writeStub(t, filepath.Join(dir, name), does)
 		}
 	}
 	return m
 }
 
-func standIn(t *testing.T, path, does string) {
+func writeStub(t *testing.T, path, does string) {
 	t.Helper()
 	err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte("#!/usr/bin/env bash\n"+does+"\n"), 0o755))
 	if err != nil {
@@ -64,11 +63,11 @@ func standIn(t *testing.T, path, does string) {
 	}
 }
 
-// needs runs the script, and returns its exit status and all that it said.
+// needs runs the script, and returns its exit status and its output.
 func (m machine) needs(t *testing.T, env ...string) (status int, said string) {
 	t.Helper()
 	const script = ".ci/needs"
-	// With this go test knows that its result depends on the script.
+	// This call tells go test's cache that the result depends on the script.
 	if _, err := os.Stat(script); err != nil {
 		t.Fatal(err)
 	}
@@ -81,15 +80,15 @@ func (m machine) needs(t *testing.T, env ...string) (status int, said string) {
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-func TestWhatTheTestsNeed(t *testing.T) {
-	everything := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return name == "go" })
+func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
+	everything := slices.DeleteFunc(slices.Sorted(maps.Keys(requiredPrograms)), func(name string) bool { return name == "go" })
 	const debian = "make git gcc libc6-dev postgresql rabbitmq-server openjdk-17-jre-headless maven python3"
 	for name, c := range map[string]struct {
 		programs map[string]string
 		lacks    []string
 		env      string
 		status   int
-		says     string // among the rest; nothing at all if empty
+		says     string // part of the output; if empty, there must be no output
 		never    string
 	}{
 		"nothing is missing": {
@@ -148,20 +147,21 @@ func TestWhatTheTestsNeed(t *testing.T) {
 	}
 }
 
-// Packages put neither PostgreSQL's server nor, for everybody, RabbitMQ's on the PATH.
+// Packages do not put PostgreSQL's server on the PATH, and put RabbitMQ's there only for some users.
 func TestServersThatAreNotOnThePath(t *testing.T) {
 	m := newMachine(t, map[string]string{"id": root}, []string{"initdb", "rabbitmq-server"})
 	if status, said := m.needs(t); status != 4 {
 		t.Fatalf("without the servers: exit status %d, want 4:\n%s", status, said)
 	}
-	standIn(t, filepath.Join(m.root, "usr/lib/postgresql/15/bin/initdb"), "")
-	standIn(t, filepath.Join(m.root, "usr/lib/rabbitmq/bin/rabbitmq-server"), "")
+	writeStub(t, filepath.Join(m.root, "usr/lib/postgresql/15/bin/initdb"), "")
+	writeStub(t, filepath.Join(m.root, "usr/lib/rabbitmq/bin/rabbitmq-server"), "")
 	if status, said := m.needs(t); status != 0 {
 		t.Errorf("with both in their packages' folders: exit status %d, want 0:\n%s", status, said)
 	}
 }
 
-// The tests start their own servers, and those of a package would listen on every network.
+// Installing a package must not start its server, which would listen on every network. The tests start their own
+// servers.
 func TestPackagesRunNoServers(t *testing.T) {
 	m := newMachine(t, map[string]string{"id": root, "apt-get": installs, "systemctl": `echo "systemctl $*"`}, []string{"initdb", "rabbitmq-server"})
 	if err := os.MkdirAll(filepath.Join(m.root, "run/systemd/system"), 0o755); err != nil {

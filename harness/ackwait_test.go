@@ -15,10 +15,11 @@ import (
 
 const claimSchema = `CREATE TABLE claims (event_id text, consumer text, until timestamptz, done bool DEFAULT false, PRIMARY KEY (event_id, consumer))`
 
-// claimThenApply claims an event for less time than the broker waits for an acknowledgement, and
-// acknowledges copies that come meanwhile: while one is at work, its own message will come again.
+// claimThenApply claims an event for less time than the broker's ack wait, and acknowledges duplicates that arrive
+// meanwhile. This is correct: if the claim's owner dies, the broker redelivers the owner's message after the claim
+// has expired.
 func claimThenApply(ctx context.Context) error {
-	return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+	return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
 		claimed, err := conn.Exec(ctx, `INSERT INTO claims VALUES ($1, $2, clock_timestamp() + interval '2 seconds')
 			ON CONFLICT (event_id, consumer) DO UPDATE SET until = EXCLUDED.until WHERE NOT claims.done AND claims.until < clock_timestamp()`, event, name)
 		if err != nil || claimed.RowsAffected() == 0 {
@@ -34,9 +35,10 @@ func claimThenApply(ctx context.Context) error {
 	})
 }
 
-// claimForEver gives back an event that another process has claimed, also where that one is dead.
+// claimForEver has a bug: its claims never expire. It rejects an event that another process has claimed, even if
+// that process is dead.
 func claimForEver(ctx context.Context) error {
-	return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+	return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
 		if _, err := conn.Exec(ctx, `INSERT INTO claims VALUES ($1, $2)`, event, name); err != nil {
 			return err
 		}
@@ -45,9 +47,9 @@ func claimForEver(ctx context.Context) error {
 	})
 }
 
-// applyEachDelivery knows no repeats.
+// applyEachDelivery has a bug: it does not detect duplicates.
 func applyEachDelivery(ctx context.Context) error {
-	return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+	return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
 		_, err := conn.Exec(ctx, `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`, event, name, order)
 		return err
 	})
@@ -55,33 +57,33 @@ func applyEachDelivery(ctx context.Context) error {
 
 const inboxSchema = `CREATE TABLE inbox (event_id text, consumer text, order_ref text, PRIMARY KEY (event_id, consumer))`
 
-// emptyInbox writes events down, and applies what it finds there twice a second. What it has
-// deleted there knows no repeats.
-func emptyInbox(ctx context.Context) error {
+// applyFromInbox stores events in an inbox table, and applies and deletes the rows twice a second. Its bug: it cannot
+// detect a duplicate of a deleted row.
+func applyFromInbox(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var applying sync.WaitGroup
 	defer applying.Wait()
 	defer cancel()
 	applying.Go(func() {
-		_ = parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) { // it ends with ctx alone
+		_ = parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) { // returns only when ctx ends
 			time.Sleep(500 * time.Millisecond)
 			_, err := conn.Exec(ctx, `WITH taken AS (DELETE FROM inbox RETURNING *)
 				INSERT INTO effects (event_id, consumer, order_ref) SELECT event_id, consumer, order_ref FROM taken`)
 			return true, err
 		})
 	})
-	return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+	return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
 		_, err := conn.Exec(ctx, `INSERT INTO inbox VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`, event, name, order)
 		return err
 	})
 }
 
-// oneByOne applies the events as they come, and acknowledges what was applied.
-func oneByOne(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn, name, event, order string) error) error {
+// consumeOneByOne applies events one at a time, and acknowledges each event after it is applied.
+func consumeOneByOne(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn, name, event, order string) error) error {
 	return eachConsumer(func(name string) error {
 		var pool parts.Pool
 		defer pool.Close()
-		return durable(ctx, name, jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy}, func(ctx context.Context, from jetstream.Consumer) {
+		return consumeDurably(ctx, name, jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy}, func(ctx context.Context, from jetstream.Consumer) {
 			batch, err := from.Fetch(1, jetstream.FetchMaxWait(300*time.Millisecond))
 			if err != nil {
 				return
@@ -103,9 +105,9 @@ func oneByOne(ctx context.Context, apply func(ctx context.Context, conn *pgx.Con
 	})
 }
 
-// A consumer may count on the time that it has the broker wait for an acknowledgement. A trial
-// that has the broker deliver sooner convicts no one by that, and acquits no one either.
-func TestTheTimeForAnAcknowledgementIsTheConsumers(t *testing.T) {
+// A consumer may rely on the ack wait that it configures. A trial that forces an earlier redelivery must neither
+// fail a correct consumer nor pass a broken one.
+func TestForcedRedeliveryRespectsTheAckWait(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		target, point string
@@ -116,27 +118,27 @@ func TestTheTimeForAnAcknowledgementIsTheConsumers(t *testing.T) {
 	} {
 		t.Run(c.target, func(t *testing.T) {
 			target := variation(t, c.target)
-			schema(claimSchema)(&target)
-			for _, v := range attempt(t, borrow(t), target, parse(t, faulted(oneOrder, at(c.point, "kill"))), replays(t, 1)) {
+			addSchema(claimSchema)(&target)
+			for _, v := range runTrials(t, borrowSession(t), target, parseScenario(t, withFaults(oneOrder, faultAt(c.point, "kill"))), replayCount(t, 1)) {
 				if v.Judgement.Verdict != c.want || !v.AllFired() {
-					t.Errorf("%s, want %s:\n%s", v.Judgement.Verdict, c.want, toldOf(v))
+					t.Errorf("%s, want %s:\n%s", v.Judgement.Verdict, c.want, judgementText(v))
 				}
 			}
 		})
 	}
 }
 
-// calmly returns a run of a variation that knows what one order shows without faults, which has
-// to be a pass.
-func calmly(t *testing.T, name, tables string) *run {
+// runWithBaseline returns a run of a variation that has learned its baseline from a fault-free trial of one order. That
+// trial must pass.
+func runWithBaseline(t *testing.T, name, tables string) *run {
 	t.Helper()
 	target := variation(t, name)
-	schema(tables)(&target)
-	r := prepared(t, borrow(t), target)
-	calm, err := r.try(t.Context(), 0, parse(t, oneOrder))
-	if err != nil || calm.Judgement.Verdict != properties.Pass {
-		t.Fatalf("without a fault it is %s: %v\n%s", calm.Judgement.Verdict, err, toldOf(calm))
+	addSchema(tables)(&target)
+	r := prepareRun(t, borrowSession(t), target)
+	faultFree, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
+	if err != nil || faultFree.Judgement.Verdict != properties.Pass {
+		t.Fatalf("without a fault it is %s: %v\n%s", faultFree.Judgement.Verdict, err, judgementText(faultFree))
 	}
-	r.Baselines.Learn(calm)
+	r.Baselines.Learn(faultFree)
 	return r
 }

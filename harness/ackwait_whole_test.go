@@ -8,22 +8,22 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A repeat that a consumer has acknowledged is not applied yet where it applies from a table of
-// its own: a trial that ends before its next look there shows nothing.
-func TestARepeatIsAppliedAfterItsAcknowledgement(t *testing.T) {
-	r := calmly(t, "consumer-empties-its-inbox", inboxSchema)
-	v, err := r.try(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/broker "ack" #1 before`, "kill"))))
+// A consumer with an inbox table acknowledges a duplicate before it applies it. The trial must wait for the
+// consumer's next poll, or it misses the bug.
+func TestADuplicateAppliedAfterItsAckIsFound(t *testing.T) {
+	r := runWithBaseline(t, "consumer-empties-its-inbox", inboxSchema)
+	v, err := r.try(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`consumer.0/broker "ack" #1 before`, "kill"))))
 	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
-		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
+		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }
 
-// What a dead process has claimed for ever goes round, and is never applied. To prove that takes
-// minutes; here it is asked whether it comes back.
-func TestAnEventThatGoesRoundIsNeverApplied(t *testing.T) {
-	r := calmly(t, "consumer-claims-for-ever", claimSchema)
-	v, err := r.tryAgain(t.Context(), 0, parse(t, faulted(oneOrder, at(`consumer.0/postgres "insert claims" #1 unanswered`, "kill"))))
+// An event that a dead process has claimed for ever is redelivered endlessly and never applied. A full proof takes
+// minutes, so the test uses the short waits of a replay.
+func TestEndlessRedeliveryFails(t *testing.T) {
+	r := runWithBaseline(t, "consumer-claims-for-ever", claimSchema)
+	v, err := r.recheck(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`consumer.0/postgres "insert claims" #1 unanswered`, "kill"))))
 	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
-		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
+		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }

@@ -23,19 +23,17 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// floor does what a scenario cannot do without, with the harness's own parts: a
-// database and a stream, the processes of the roles, the orders, the restarts,
-// and the wait until every event is applied. Between the processes and the
-// servers there is nothing, unless proxies are asked for, and nothing is
-// recorded or judged. Its roles are Go functions.
+// floor does the minimum work that a scenario needs, as a lower bound for the time of a trial. It creates a
+// database and a stream, starts the roles, places the orders, restarts killed processes, and waits until every
+// event is applied. It records and judges nothing, and has no proxies unless the field is set. The roles must be
+// Go functions.
 type floor struct {
 	run     *run
 	logs    string
 	proxies func() floorProxies // nil for none
 }
 
-// play plays a scenario on the stack of a job. Nothing of it is left when play
-// returns.
+// play executes a scenario on the servers of a job, and cleans up before it returns.
 func (f floor) play(ctx context.Context, worker int, s scenario.Scenario) (err error) {
 	st := f.run.session.servers.Stacks[worker]
 	db, err := st.Postgres.NewDatabase(ctx)
@@ -73,7 +71,7 @@ func (f floor) play(ctx context.Context, worker int, s scenario.Scenario) (err e
 	return nil
 }
 
-// instances are those that a trial of the scenario starts, in its order.
+// instances returns the instances that a trial of the scenario starts, in the same order.
 func (f floor) instances(s scenario.Scenario) (list []faults.Instance) {
 	apps := 1
 	if s.Overlaps() {
@@ -90,7 +88,7 @@ func (f floor) instances(s scenario.Scenario) (list []faults.Instance) {
 	return list
 }
 
-// floorPlay is one scenario that is played.
+// floorPlay is the state of one execution of a scenario.
 type floorPlay struct {
 	floor
 	stack   *stack.Stack
@@ -100,12 +98,11 @@ type floorPlay struct {
 	proxies floorProxies
 	logs    string
 	started map[faults.Instance]*floorProcess
-	orders  int // that were placed
+	orders  int // placed so far
 }
 
-// segment works one segment: its orders, after the first of them that the
-// instance has a part in the kills that its faults ask for, and the wait for its
-// events.
+// segment places the orders of one segment and waits for their events. Each kill of the segment happens after the
+// first order in which its instance takes part.
 func (p *floorPlay) segment(ctx context.Context, i int, s scenario.Segment, instances []faults.Instance) error {
 	held := s.Pace == scenario.Batch
 	if held && i > 0 {
@@ -122,13 +119,13 @@ func (p *floorPlay) segment(ctx context.Context, i int, s scenario.Segment, inst
 		if err := p.step(ctx, step); err != nil {
 			return err
 		}
-		if err := p.strike(ctx, &kills, func(in faults.Instance) bool {
+		if err := p.killAndRestart(ctx, &kills, func(in faults.Instance) bool {
 			return p.started[in] != nil && (in.Role != targets.RoleApp || p.started[in].asked > 0)
 		}); err != nil {
 			return err
 		}
 		if !held && n < len(s.Workload)-1 {
-			if err := p.applied(ctx); err != nil {
+			if err := p.waitUntilApplied(ctx); err != nil {
 				return err
 			}
 		}
@@ -138,10 +135,10 @@ func (p *floorPlay) segment(ctx context.Context, i int, s scenario.Segment, inst
 			return err
 		}
 	}
-	if err := p.strike(ctx, &kills, func(faults.Instance) bool { return true }); err != nil {
+	if err := p.killAndRestart(ctx, &kills, func(faults.Instance) bool { return true }); err != nil {
 		return err
 	}
-	return p.applied(ctx)
+	return p.waitUntilApplied(ctx)
 }
 
 func (p *floorPlay) step(ctx context.Context, s scenario.Step) error {
@@ -159,9 +156,9 @@ func (p *floorPlay) step(ctx context.Context, s scenario.Step) error {
 	return errors.Join(p.started[first].ask(ctx, "place", s.Overlap[0]), p.started[second].ask(ctx, "place", s.Overlap[1]))
 }
 
-// strike kills the instances that the kills are about and that match, once they
-// have begun to work, and starts them again. Those kills are done.
-func (p *floorPlay) strike(ctx context.Context, kills *[]faults.Fault, match func(faults.Instance) bool) error {
+// killAndRestart kills and restarts each matching instance that kills names, once the instance has started to work. It
+// removes those faults from kills.
+func (p *floorPlay) killAndRestart(ctx context.Context, kills *[]faults.Fault, match func(faults.Instance) bool) error {
 	var later []faults.Fault
 	for _, f := range *kills {
 		in := f.Instance()
@@ -172,7 +169,7 @@ func (p *floorPlay) strike(ctx context.Context, kills *[]faults.Fault, match fun
 			later = append(later, f)
 			continue
 		}
-		if err := p.working(ctx, in); err != nil {
+		if err := p.waitUntilWorking(ctx, in); err != nil {
 			return err
 		}
 		if err := p.started[in].process.Kill(); err != nil {
@@ -209,7 +206,7 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 	return nil
 }
 
-// addresses are those of the servers themselves, or of an instance's proxies.
+// addresses returns the addresses of the instance's proxies, or of the servers if there are no proxies.
 func (p *floorPlay) addresses(in faults.Instance) (a manifest.Addresses, err error) {
 	var postgres, broker string
 	if p.proxies != nil {
@@ -226,7 +223,8 @@ func (p *floorPlay) addresses(in faults.Instance) (a manifest.Addresses, err err
 	}, nil
 }
 
-// kill kills the processes of a role, or all, one after another as a trial does.
+// kill kills the processes of a role, or all processes if role is empty. Like a trial, it kills them one at a
+// time.
 func (p *floorPlay) kill(role string) (failed error) {
 	for in, started := range p.started {
 		if role == "" || in.Role == role {
@@ -237,27 +235,27 @@ func (p *floorPlay) kill(role string) (failed error) {
 	return failed
 }
 
-// working waits until the instance has a session of Postgres.
-func (p *floorPlay) working(ctx context.Context, in faults.Instance) error {
-	return p.until(ctx, in.String()+" has a session of Postgres", func() (there bool, err error) {
+// waitUntilWorking waits until the instance has a session of Postgres.
+func (p *floorPlay) waitUntilWorking(ctx context.Context, in faults.Instance) error {
+	return p.waitUntil(ctx, in.String()+" has a session of Postgres", func() (there bool, err error) {
 		err = p.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND application_name = $1)`, in.String()).Scan(&there)
 		return there, err
 	})
 }
 
-// applied waits until every consumer has applied the events of all orders.
-func (p *floorPlay) applied(ctx context.Context) error {
+// waitUntilApplied waits until every consumer has applied the events of all orders.
+func (p *floorPlay) waitUntilApplied(ctx context.Context) error {
 	want := p.orders * len(p.run.Target.Consumer.Names)
 	query := `SELECT count(*) FROM (` + p.run.Target.Consumer.Applied + `) AS applied`
-	return p.until(ctx, fmt.Sprintf("%d events are applied", want), func() (bool, error) {
+	return p.waitUntil(ctx, fmt.Sprintf("%d events are applied", want), func() (bool, error) {
 		var n int
 		err := p.conn.QueryRow(ctx, query).Scan(&n)
 		return n >= want, err
 	})
 }
 
-// until asks as often as a trial at most reads its ledgers.
-func (p *floorPlay) until(ctx context.Context, what string, there func() (bool, error)) error {
+// waitUntil polls a condition at the highest rate at which a trial reads its ledgers.
+func (p *floorPlay) waitUntil(ctx context.Context, what string, there func() (bool, error)) error {
 	const pace, limit = 2 * time.Millisecond, 30 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

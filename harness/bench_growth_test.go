@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// BenchmarkGrowth tells how the time of a sweep grows with the number of orders
-// of the recorded runs: in proportion to the cells when "of-smallest", the time
-// for a cell against that of the shortest runs, stays near 1 or under it.
+// BenchmarkGrowth measures how the time of a sweep grows with the number of orders. "of-smallest" is the time per
+// cell, divided by that of the smallest sweep. The growth is linear in the cells if this ratio stays near or below
+// 1.
 func BenchmarkGrowth(b *testing.B) {
 	s := benchSession(b)
 	var table strings.Builder

@@ -17,15 +17,15 @@ import (
 
 // The phases of a trial, in their order.
 const (
-	phaseMake    = iota // the database and the stream
-	phaseStart          // the proxies and the processes, until the first order is asked for
-	phaseOrders         // an order is asked for and not answered
-	phaseDrain          // the rest, until the wait for the outbox has ended
-	phaseBypass         // the look for connections past the proxies
-	phaseStop           // every process is killed
-	phaseQuiesce        // the proxies are closed, and no backend has a transaction
-	phaseLedgers        // the last reading
-	phaseDrop           // the database and the stream
+	phaseMake    = iota // creating the database and the stream
+	phaseStart          // starting the proxies and the processes, until the first order
+	phaseOrders         // waiting for the answer to an order
+	phaseDrain          // the remaining time until the outbox has drained
+	phaseBypass         // checking for connections that bypass the proxies
+	phaseStop           // killing every process
+	phaseQuiesce        // closing the proxies, until no backend has a transaction
+	phaseLedgers        // reading the ledgers for the last time
+	phaseDrop           // dropping the database and the stream
 	phaseJudge
 	phases
 )
@@ -37,15 +37,15 @@ var phaseNames = [phases]string{
 // phaseTimes is the time of each phase.
 type phaseTimes [phases]time.Duration
 
-func (p phaseTimes) whole() (sum time.Duration) {
+func (p phaseTimes) total() (sum time.Duration) {
 	for _, d := range p {
 		sum += d
 	}
 	return sum
 }
 
-// add reads the phases off a history. Took is the time of the whole trial, and
-// judged that of its judgement.
+// add adds the phase times of one history. took is the duration of the whole trial, and judged is the time needed
+// to judge it.
 func (p *phaseTimes) add(history []properties.Event, took, judged time.Duration) error {
 	var last time.Duration
 	open, drained, ended := 0, false, false
@@ -93,13 +93,12 @@ func (p *phaseTimes) add(history []properties.Event, took, judged time.Duration)
 	return nil
 }
 
-// BenchmarkPhases tells the share of a trial's time that each phase takes, with
-// trials side by side as in a sweep. What is done in the background, the making
-// ahead of databases and their dropping, is in none of them.
+// BenchmarkPhases measures each phase's share of a trial's time, with trials in parallel as in a sweep. Databases
+// that are created or dropped in the background count in no phase.
 func BenchmarkPhases(b *testing.B) {
 	s := benchSession(b)
 	r := benchPolling(b, s, speedOrders)
-	list, _ := benchErrands(b, r)
+	list, _ := benchTrials(b, r)
 	var table strings.Builder
 	fmt.Fprintf(&table, "%-24s %8s", "share of the time", "ms/trial")
 	for _, name := range phaseNames {
@@ -108,9 +107,9 @@ func BenchmarkPhases(b *testing.B) {
 	row := func(b *testing.B, name string, scenarios []scenario.Scenario) {
 		p := r.phases(b, scenarios)
 		b.ReportMetric(0, "ns/op") // the table has the times
-		fmt.Fprintf(&table, "\n%-24s %8.0f", name, p.whole().Seconds()*1000/float64(len(scenarios)))
+		fmt.Fprintf(&table, "\n%-24s %8.0f", name, p.total().Seconds()*1000/float64(len(scenarios)))
 		for i, d := range p {
-			share := 100 * d.Seconds() / p.whole().Seconds()
+			share := 100 * d.Seconds() / p.total().Seconds()
 			fmt.Fprintf(&table, " %6.1f%%", share)
 			b.ReportMetric(share, phaseNames[i]+"-%")
 		}
@@ -119,7 +118,7 @@ func BenchmarkPhases(b *testing.B) {
 		b.Run(string(kind), func(b *testing.B) {
 			var scenarios []scenario.Scenario
 			for range speedTrials * len(r.Pool.Jobs) {
-				scenarios = append(scenarios, likeliest(b, list, kind).Scenario)
+				scenarios = append(scenarios, likeliestCell(b, list, kind).Scenario)
 			}
 			row(b, "a "+string(kind)+" of its own", scenarios)
 		})
@@ -134,12 +133,11 @@ func BenchmarkPhases(b *testing.B) {
 	fmt.Println(table.String())
 }
 
-// phases executes scenarios, side by side on all jobs, and tells where their
-// time went.
+// phases executes scenarios in parallel on all jobs, and returns the total time of each phase.
 func (r *run) phases(b *testing.B, scenarios []scenario.Scenario) (sum phaseTimes) {
 	b.Helper()
 	var mu sync.Mutex
-	sideBySide(b, r, scenarios, func(ctx context.Context, worker int, s scenario.Scenario) error {
+	timeInParallel(b, r, scenarios, func(ctx context.Context, worker int, s scenario.Scenario) error {
 		begin := time.Now()
 		out, err := r.Pool.Jobs[worker].Execute(ctx, s, r.Baselines.For(s), trial.Options{})
 		took := time.Since(begin)

@@ -15,14 +15,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
 )
 
-// floorProxies are the proxies of one play: one for each link, which stays the
-// same when the instance is started again.
+// floorProxies are the proxies of one execution. Each link has one proxy, which survives a restart of the
+// instance.
 type floorProxies interface {
 	through(link faults.Link, upstream string) (addr string, err error)
 	close() error
 }
 
-// stockProxies are those of Toxiproxy as it comes, without toxics.
+// stockProxies are unmodified Toxiproxy proxies without toxics.
 type stockProxies struct {
 	server *toxiproxy.ApiServer
 	all    map[faults.Link]*toxiproxy.Proxy
@@ -50,8 +50,8 @@ func (s *stockProxies) close() error {
 	return nil
 }
 
-// ourProxies are those of a trial: they read and observe what passes, and wait
-// for a moment that never comes.
+// ourProxies are the proxies of a trial. They decode and observe the traffic, and are armed with a fault that
+// never fires.
 type ourProxies struct {
 	board    *wire.Board
 	all      map[faults.Link]string
@@ -82,30 +82,29 @@ func (o *ourProxies) through(link faults.Link, upstream string) (addr string, er
 func (o *ourProxies) close() error {
 	err := o.board.Close()
 	if o.observed == 0 {
-		err = errors.Join(err, errors.New("nothing was observed: our proxies were not in the way"))
+		err = errors.Join(err, errors.New("nothing was observed: the traffic bypassed our proxies"))
 	}
 	return err
 }
 
-// BenchmarkProxies compares the time of a trial through our proxies with that
-// through a stock Toxiproxy: both play the floor's part, so that nothing else
-// differs. "of-stock" is our time against stock's, "of-direct" against no proxy
-// at all; they are measured in turns, and a ratio is the median of the rounds'.
+// BenchmarkProxies compares our proxies with a stock Toxiproxy. Both run under the floor, so nothing else differs.
+// "of-stock" is our time divided by Toxiproxy's, and "of-direct" is our time divided by the time without a proxy.
+// The measurements alternate, and each ratio is the median over the rounds.
 func BenchmarkProxies(b *testing.B) {
 	s := benchSession(b)
 	r := benchPolling(b, s, speedOrders)
-	list, _ := benchErrands(b, r)
+	list, _ := benchTrials(b, r)
 	logs := b.TempDir()
 	for _, kind := range []faults.Kind{faults.Kill, faults.Cut} {
 		b.Run(string(kind), func(b *testing.B) {
-			trials := make([]errand, speedTrials*len(r.Pool.Jobs))
+			trials := make([]trialCells, speedTrials*len(r.Pool.Jobs))
 			for i := range trials {
-				trials[i] = errand{likeliest(b, list, kind)}
+				trials[i] = trialCells{likeliestCell(b, list, kind)}
 			}
 			seconds := func(proxies func() floorProxies) func() float64 {
 				f := floor{run: r, logs: logs, proxies: proxies}
 				return func() float64 {
-					took := sideBySide(b, r, trials, func(ctx context.Context, worker int, e errand) error {
+					took := timeInParallel(b, r, trials, func(ctx context.Context, worker int, e trialCells) error {
 						return f.play(ctx, worker, e.scenario())
 					})
 					return took.Seconds() / float64(len(trials))
@@ -113,11 +112,11 @@ func BenchmarkProxies(b *testing.B) {
 			}
 			b.ResetTimer()
 			rounds := 3 * benchRounds(b) // the differences are small
-			times := inTurns(rounds, seconds(nil), seconds(newStockProxies), seconds(newOurProxies))
+			times := measureAlternately(rounds, seconds(nil), seconds(newStockProxies), seconds(newOurProxies))
 			b.StopTimer()
 			direct, stock, ours := times[0], times[1], times[2]
 			ofStock := quotients(ours, stock)
-			b.ReportMetric(0, "ns/op") // how long it was measured is no result
+			b.ReportMetric(0, "ns/op") // the benchmark's own duration is not a result
 			b.ReportMetric(medianOf(ours)*1000, "ms/trial")
 			b.ReportMetric(medianOf(ofStock), "of-stock")
 			b.ReportMetric(medianOf(quotients(ours, direct)), "of-direct")

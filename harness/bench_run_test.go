@@ -19,9 +19,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The benchmarks of this room print ratios of what was measured in turns in one
-// run, so that they can be compared between machines; docs/benchmarks.md says
-// what each number means. Their rounds are fixed: b.N has no say.
+// The benchmarks of this package print ratios of alternating measurements from one run, so that results from
+// different machines are comparable. docs/benchmarks.md explains each number. The number of rounds is fixed, and
+// b.N is ignored.
 
 // benchRounds is how often the benchmarks of speed measure each side.
 func benchRounds(b *testing.B) int { return benchSetting(b, "OUTBOXTEST_BENCH_ROUNDS", 3) }
@@ -40,7 +40,7 @@ func benchSetting(b *testing.B, name string, usual int) int {
 	return n
 }
 
-// benchSession is a session with as many jobs as a run begins with.
+// benchSession opens a session with as many jobs as a run starts with by default.
 func benchSession(b *testing.B) *Session {
 	b.Helper()
 	// The context of the benchmark ends before its cleanups run.
@@ -56,10 +56,10 @@ func benchSession(b *testing.B) *Session {
 	return s
 }
 
-// benchRun is a run on all jobs of a session that has executed nothing yet.
+// benchRun returns a new run that uses all jobs of a session.
 func benchRun(b *testing.B, s *Session, target targets.Target, orders int) *run {
 	b.Helper()
-	r := prepared(b, s, target)
+	r := prepareRun(b, s, target)
 	r.Options.Orders = orders
 	return r
 }
@@ -76,13 +76,13 @@ func benchPolling(b *testing.B, s *Session, orders int) *run {
 		b.Fatal(err)
 	}
 	if !r.Recorder.AllPassed {
-		b.Fatalf("the fault-free runs of polling are not earned: %v", r.Findings.Result("").Why)
+		b.Fatalf("the fault-free runs of polling do not pass: %v", r.Findings.Result("").Why)
 	}
 	return r
 }
 
-// anew is the run with the same recordings and without findings.
-func (r *run) anew() *run {
+// withoutFindings returns a copy of the run with the same recordings and no findings.
+func (r *run) withoutFindings() *run {
 	fresh := sweep.New(r.Target, r.Options, r.Servers, r.Pool, time.Now())
 	fresh.Recorder.Recordings, fresh.Baselines = r.Recorder.Recordings, r.Baselines
 	return &run{fresh, r.session}
@@ -103,9 +103,9 @@ func benchSweep(b *testing.B, r *run) (cells int, took time.Duration) {
 	return r.Result().Trials - before, took
 }
 
-// benchErrands are what the sweep of a run does, as its jobs get it, without the
-// second faults: these follow from what the first ones show.
-func benchErrands(b *testing.B, r *run) (list []errand, after *sweep.SecondFaults) {
+// benchTrials returns the trials that the sweep gives to its jobs. Second faults are left out, because they
+// depend on the results of the first faults.
+func benchTrials(b *testing.B, r *run) (list []trialCells, after *sweep.SecondFaults) {
 	b.Helper()
 	cells, err := r.Plan()
 	if err != nil {
@@ -117,11 +117,11 @@ func benchErrands(b *testing.B, r *run) (list []errand, after *sweep.SecondFault
 	return list, r.NewSecondFaults(cells)
 }
 
-// errand is the cells that share a trial.
-type errand []plan.Cell
+// trialCells holds the cells that share one trial.
+type trialCells []plan.Cell
 
-// sideBySide gives the things to the jobs of a run and returns how long all took.
-func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Context, worker int, thing T) error) time.Duration {
+// timeInParallel processes the items in parallel on the jobs of a run, and returns the total time.
+func timeInParallel[T any](b *testing.B, r *run, things []T, do func(ctx context.Context, worker int, thing T) error) time.Duration {
 	b.Helper()
 	begin := time.Now()
 	each := func(ctx context.Context, worker, i int) error { return do(ctx, worker, things[i]) }
@@ -131,25 +131,24 @@ func sideBySide[T any](b *testing.B, r *run, things []T, do func(ctx context.Con
 	return time.Since(begin)
 }
 
-// benchVisit executes a cell of a reference in a trial of its own, as a sweep
-// does: one that comes to no verdict is told, and its time counts.
+// benchVisit executes a cell of a reference in its own trial, as a sweep does. A trial without a verdict is
+// logged, and its time still counts.
 func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c plan.Cell) (triage.Trial, error) {
 	v, err := r.Worker(worker).ExecuteCell(ctx, c)
 	switch {
 	case err != nil:
 		return v, fmt.Errorf("%s: %w", c, err)
 	case v.Judgement.Verdict == properties.Fail:
-		return v, fmt.Errorf("%s: a reference fails: %s", c, toldOf(v))
+		return v, fmt.Errorf("%s: a reference fails: %s", c, judgementText(v))
 	case v.Judgement.Verdict != properties.Pass || !v.AllFired():
-		b.Logf("%s came to no verdict: %v %s", c, v.UnknownReasons(), v.WhyNotFired())
+		b.Logf("%s has no verdict: %v %s", c, v.UnknownReasons(), v.WhyNotFired())
 	}
 	return v, nil
 }
 
-// inTurns measures several ways once in each round, each round beginning with
-// another, so that what else the machine does hits all alike. It returns the
-// measurements of each way.
-func inTurns(rounds int, ways ...func() float64) [][]float64 {
+// measureAlternately calls each function once per round, and returns the measurements of each function. Each round starts
+// with a different function, so that other load on the machine affects all equally.
+func measureAlternately(rounds int, ways ...func() float64) [][]float64 {
 	all := make([][]float64, len(ways))
 	for round := range rounds {
 		for i := range ways {

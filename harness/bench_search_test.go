@@ -18,22 +18,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/triage"
 )
 
-// The ways to search that are compared.
+// The search strategies that are compared.
 const (
 	bySweep    = iota // every cell, likeliest first
 	byShuffle         // every cell, in an order that a seed gives
 	byMoment          // random moments of the stepwise run
-	byClock           // random times, as chaos tools strike
+	byClock           // random times, as chaos tools do
 	strategies        // how many there are
 )
 
 var strategyNames = [strategies]string{"sweep", "shuffled", "moments", "clock"}
 
-// BenchmarkSearch compares how many trials it takes until a mutant is convicted
-// by the property named for it: by the sweep in its default order, by the sweep
-// shuffled, by random moments and by random times of the clock. Every trial is
-// one of its own with one order, and none is repeated or replayed. A search is
-// given up after as many trials as the sweep has cells.
+// BenchmarkSearch compares how many trials each strategy needs until a mutant violates its expected property. The
+// strategies are the sweep in its default order, the shuffled sweep, random moments and random clock times. Every
+// trial has one order, and none is chained, retried or replayed. A search gives up after as many trials as the
+// sweep has cells.
 func BenchmarkSearch(b *testing.B) {
 	s := benchSession(b)
 	var table searchTable
@@ -42,10 +41,10 @@ func BenchmarkSearch(b *testing.B) {
 			continue
 		}
 		b.Run(m.Name, func(b *testing.B) {
-			h := newHunt(b, s, m)
-			row := searchRow{name: m.Name, code: m.NeutralName, calm: h.calm}
-			if h.calm == "" {
-				h.all(b, &row)
+			h := newMutantSearch(b, s, m)
+			row := searchRow{name: m.Name, code: m.NeutralName, failingRun: h.failingRun}
+			if h.failingRun == "" {
+				h.runAll(b, &row)
 			}
 			row.report(b)
 			table.set(row)
@@ -57,51 +56,51 @@ func BenchmarkSearch(b *testing.B) {
 	fmt.Println(table.String())
 }
 
-// hunt is the search for the violation of one mutant.
-type hunt struct {
+// mutantSearch holds the state of all searches for one mutant's violation.
+type mutantSearch struct {
 	run    *run
 	mutant builtin.Builtin
-	// calm is the fault-free run that convicts the mutant; empty when none does.
-	calm  string
-	cells []plan.Cell
-	space plan.Space
+	// failingRun names the fault-free run that the mutant fails. It is empty if there is none.
+	failingRun string
+	cells      []plan.Cell
+	space      plan.Space
 
 	mu     sync.Mutex
 	budget int // trials; grows when a sweep goes on to second faults
 	known  map[string]outcome
 }
 
-// outcome is what the trial of a scenario came to.
+// outcome is the result and the duration of a trial.
 type outcome struct {
 	visit triage.Trial
 	took  time.Duration
 }
 
-// newHunt records the fault-free runs.
-func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
+// newMutantSearch records the fault-free runs.
+func newMutantSearch(b *testing.B, s *Session, m builtin.Builtin) *mutantSearch {
 	b.Helper()
 	const orders = 1
-	h := &hunt{run: benchRun(b, s, m.Target, orders), mutant: m, known: map[string]outcome{}}
+	h := &mutantSearch{run: benchRun(b, s, m.Target, orders), mutant: m, known: map[string]outcome{}}
 	r := h.run
 	runs := plan.Runs(sweep.Shape(r.Target, r.Options.Orders))
 	r.Recorder.Recordings = make([]plan.Recording, len(runs))
-	convicted := make([]bool, len(runs))
+	failed := make([]bool, len(runs))
 	places := make([]int, len(runs))
 	for i := range places {
 		places[i] = i
 	}
-	sideBySide(b, r, places, func(ctx context.Context, worker, i int) error {
+	timeInParallel(b, r, places, func(ctx context.Context, worker, i int) error {
 		v, err := r.try(ctx, worker, runs[i].Scenario)
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
 		r.Baselines.Learn(v)
 		r.Recorder.Recordings[i] = plan.Recording{Run: runs[i], History: v.History}
-		convicted[i] = triage.Violates(v.Judgement, m.Expected)
+		failed[i] = triage.Violates(v.Judgement, m.Expected)
 		return nil
 	})
-	if i := slices.Index(convicted, true); i >= 0 {
-		h.calm = runs[i].Name
+	if i := slices.Index(failed, true); i >= 0 {
+		h.failingRun = runs[i].Name
 		return h
 	}
 	var err error
@@ -113,45 +112,45 @@ func newHunt(b *testing.B, s *Session, m builtin.Builtin) *hunt {
 	return h
 }
 
-// spent is what one search took.
-type spent struct {
+// searchResult is the cost and the result of one search.
+type searchResult struct {
 	strategy int
 	seed     uint64 // none for the sweep
 	trials   int
 	took     time.Duration
 	found    bool
-	unfired  int // trials whose fault found nothing to strike
+	unfired  int // trials whose fault did not fire
 }
 
-// all does the searches, the sweeps first: these tell the budget of the others.
-// The sweep depends on no seed and is done once for each job.
-func (h *hunt) all(b *testing.B, row *searchRow) {
+// runAll runs the searches. The sweeps run first, because they set the budget of the others. The sweep has no seed,
+// and runs once for each job.
+func (h *mutantSearch) runAll(b *testing.B, row *searchRow) {
 	b.Helper()
-	var sweeps, others []spent
+	var sweeps, others []searchResult
 	for range h.run.Pool.Jobs {
-		sweeps = append(sweeps, spent{strategy: bySweep})
+		sweeps = append(sweeps, searchResult{strategy: bySweep})
 	}
 	for seed := range benchSetting(b, "OUTBOXTEST_BENCH_SEEDS", 20) {
 		for _, strategy := range []int{byClock, byMoment, byShuffle} {
-			others = append(others, spent{strategy: strategy, seed: uint64(seed + 1)})
+			others = append(others, searchResult{strategy: strategy, seed: uint64(seed + 1)})
 		}
 	}
-	for _, list := range [][]spent{sweeps, others} {
-		sideBySide(b, h.run, list, func(ctx context.Context, worker int, s spent) error {
+	for _, list := range [][]searchResult{sweeps, others} {
+		timeInParallel(b, h.run, list, func(ctx context.Context, worker int, s searchResult) error {
 			if err := h.search(ctx, worker, &s); err != nil {
 				return fmt.Errorf("%s: %w", s, err)
 			}
 			h.mu.Lock()
 			defer h.mu.Unlock()
-			row.spent = append(row.spent, s)
+			row.results = append(row.results, s)
 			row.budget = h.budget
-			fmt.Fprintf(os.Stderr, "%s: %d of %d searches done; %s\n", h.mutant.NeutralName, len(row.spent), len(sweeps)+len(others), s)
+			fmt.Fprintf(os.Stderr, "%s: %d of %d searches done; %s\n", h.mutant.NeutralName, len(row.results), len(sweeps)+len(others), s)
 			return nil
 		})
 	}
 }
 
-func (s spent) String() string {
+func (s searchResult) String() string {
 	what := "nothing found"
 	if s.found {
 		what = "found"
@@ -159,7 +158,7 @@ func (s spent) String() string {
 	return fmt.Sprintf("%s, seed %d: %s, %d trials, %.1f s", strategyNames[s.strategy], s.seed, what, s.trials, s.took.Seconds())
 }
 
-func (h *hunt) search(ctx context.Context, worker int, s *spent) error {
+func (h *mutantSearch) search(ctx context.Context, worker int, s *searchResult) error {
 	switch s.strategy {
 	case bySweep:
 		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell {
@@ -176,10 +175,10 @@ func (h *hunt) search(ctx context.Context, worker int, s *spent) error {
 	}
 }
 
-// randomClock draws random times from twice as many as a search may try, in an order
-// that the seed gives. No trial depends on another, so one that was executed serves
-// every seed that comes to it: the searches for a rare bug would take hours otherwise.
-func (h *hunt) randomClock() func(seed uint64, i int) scenario.Scenario {
+// randomClock draws from a fixed set of random times, twice as large as the budget, in an order that depends on
+// the seed. Trials are independent, so all seeds share the result of a trial. Otherwise the searches for a rare
+// bug would take hours.
+func (h *mutantSearch) randomClock() func(seed uint64, i int) scenario.Scenario {
 	h.mu.Lock()
 	times := 2 * h.budget
 	h.mu.Unlock()
@@ -189,9 +188,8 @@ func (h *hunt) randomClock() func(seed uint64, i int) scenario.Scenario {
 	}
 }
 
-// sweep visits the cells in an order, and then, in the same way, those of the
-// second faults.
-func (h *hunt) sweep(ctx context.Context, worker int, s *spent, order func([]plan.Cell) []plan.Cell) error {
+// sweep visits the cells in the given order, and then does the same for the cells of the second faults.
+func (h *mutantSearch) sweep(ctx context.Context, worker int, s *searchResult, order func([]plan.Cell) []plan.Cell) error {
 	after := h.run.NewSecondFaults(h.cells)
 	var seconds []plan.Cell
 	visit := func(list []plan.Cell) error {
@@ -214,7 +212,7 @@ func (h *hunt) sweep(ctx context.Context, worker int, s *spent, order func([]pla
 }
 
 // draw tries one random scenario after the other.
-func (h *hunt) draw(ctx context.Context, worker int, s *spent, scenario func(seed uint64, i int) scenario.Scenario) error {
+func (h *mutantSearch) draw(ctx context.Context, worker int, s *searchResult, scenario func(seed uint64, i int) scenario.Scenario) error {
 	h.mu.Lock()
 	budget := h.budget
 	h.mu.Unlock()
@@ -226,7 +224,7 @@ func (h *hunt) draw(ctx context.Context, worker int, s *spent, scenario func(see
 	return nil
 }
 
-func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenario) (triage.Trial, error) {
+func (h *mutantSearch) try(ctx context.Context, worker int, s *searchResult, sc scenario.Scenario) (triage.Trial, error) {
 	out, err := h.outcome(ctx, worker, sc)
 	if err != nil {
 		return out.visit, err
@@ -240,9 +238,8 @@ func (h *hunt) try(ctx context.Context, worker int, s *spent, sc scenario.Scenar
 	return out.visit, nil
 }
 
-// outcome executes a scenario, once for all searches: another that comes to it takes
-// what it came to, and what it took.
-func (h *hunt) outcome(ctx context.Context, worker int, sc scenario.Scenario) (outcome, error) {
+// outcome executes a scenario only once. Later searches reuse its result and its duration.
+func (h *mutantSearch) outcome(ctx context.Context, worker int, sc scenario.Scenario) (outcome, error) {
 	text, err := scenario.Format(sc)
 	if err != nil {
 		return outcome{}, err
@@ -264,11 +261,10 @@ func (h *hunt) outcome(ctx context.Context, worker int, sc scenario.Scenario) (o
 	return out, err
 }
 
-// middle is the median of the searches of a strategy by what by tells. The ones
-// that found nothing are more than all others: when the median is one of those,
-// it is only known to be more than the budget.
-func middle(list []spent, by func(spent) float64) (median float64, known bool) {
-	sorted := slices.SortedFunc(slices.Values(list), func(a, b spent) int {
+// medianSearch returns the median of the searches, measured with by. Searches that found nothing sort last. If the
+// median is such a search, known is false: the true median is above the budget.
+func medianSearch(list []searchResult, by func(searchResult) float64) (median float64, known bool) {
+	sorted := slices.SortedFunc(slices.Values(list), func(a, b searchResult) int {
 		if a.found != b.found {
 			if a.found {
 				return -1

@@ -13,32 +13,30 @@ import (
 )
 
 const (
-	// speedOrders is the number of orders of the runs that are measured, that of
-	// outboxtest run.
+	// speedOrders is the number of orders in the measured runs, the same as in outboxtest run.
 	speedOrders = 3
 	// speedTrials is how many trials each job executes in a round.
 	speedTrials = 8
 )
 
-// BenchmarkFloor compares the trials of the harness with the floor: the same
-// databases, streams, processes, orders and restarts, as many side by side, and
-// nothing else. "of-floor" is what the harness keeps of the floor's rate. The
-// two are measured in turns, and a ratio is the median of the rounds' ratios.
+// BenchmarkFloor compares the harness with the floor, which has the same databases, streams, processes, orders,
+// restarts and parallelism, and nothing else. "of-floor" is the harness's rate divided by the floor's. The
+// measurements alternate, and the ratio is the median over the rounds.
 func BenchmarkFloor(b *testing.B) {
 	s := benchSession(b)
 	r := benchPolling(b, s, speedOrders)
 	f := floor{run: r, logs: b.TempDir()}
-	list, after := benchErrands(b, r)
-	b.Run("kill", func(b *testing.B) { f.compareCell(b, likeliest(b, list, faults.Kill)) })
-	b.Run("cut", func(b *testing.B) { f.compareCell(b, likeliest(b, list, faults.Cut)) })
+	list, after := benchTrials(b, r)
+	b.Run("kill", func(b *testing.B) { f.compareCell(b, likeliestCell(b, list, faults.Kill)) })
+	b.Run("cut", func(b *testing.B) { f.compareCell(b, likeliestCell(b, list, faults.Cut)) })
 	b.Run("chain", func(b *testing.B) { f.compareChains(b, list) })
 	b.Run("sweep", func(b *testing.B) { f.compareSweep(b, list, after) })
 }
 
-// likeliest is the likeliest cell of a kind that strikes a relay, and that does so at once.
-func likeliest(b *testing.B, list []errand, kind faults.Kind) plan.Cell {
+// likeliestCell returns the highest-ranked cell that injects the kind of fault into a relay without a delay.
+func likeliestCell(b *testing.B, list []trialCells, kind faults.Kind) plan.Cell {
 	b.Helper()
-	at := slices.IndexFunc(list, func(e errand) bool {
+	at := slices.IndexFunc(list, func(e trialCells) bool {
 		return len(e) == 1 && e[0].Fault.Do == kind && e[0].Fault.Later == 0 && e[0].Fault.For == 0 && e[0].Fault.At.Link.Role == "relay"
 	})
 	if at < 0 {
@@ -49,19 +47,19 @@ func likeliest(b *testing.B, list []errand, kind faults.Kind) plan.Cell {
 
 // compareCell compares trials of one cell.
 func (f floor) compareCell(b *testing.B, c plan.Cell) {
-	r := f.run.anew()
+	r := f.run.withoutFindings()
 	trials := make([]plan.Cell, speedTrials*len(r.Pool.Jobs))
 	for i := range trials {
 		trials[i] = c
 	}
 	b.Logf("%d times %s", len(trials), c)
 	f.compare(b, func() float64 {
-		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
+		took := timeInParallel(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
 			return f.play(ctx, worker, c.Scenario)
 		})
 		return float64(len(trials)) / took.Seconds()
 	}, func() float64 {
-		took := sideBySide(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
+		took := timeInParallel(b, r, trials, func(ctx context.Context, worker int, c plan.Cell) error {
 			_, err := benchVisit(ctx, b, r, worker, c)
 			return err
 		})
@@ -69,11 +67,10 @@ func (f floor) compareCell(b *testing.B, c plan.Cell) {
 	})
 }
 
-// compareChains compares one chain of the sweep for each job, or as many as it
-// has.
-func (f floor) compareChains(b *testing.B, list []errand) {
-	r := f.run.anew()
-	var chains []errand
+// compareChains compares one chain of the sweep for each job, or fewer if the sweep has fewer chains.
+func (f floor) compareChains(b *testing.B, list []trialCells) {
+	r := f.run.withoutFindings()
+	var chains []trialCells
 	cells := 0
 	for _, e := range list {
 		if len(e) > 1 && len(chains) < len(r.Pool.Jobs) {
@@ -86,12 +83,12 @@ func (f floor) compareChains(b *testing.B, list []errand) {
 	}
 	b.Logf("%d chains of %d cells", len(chains), cells)
 	f.compare(b, func() float64 {
-		took := sideBySide(b, r, chains, func(ctx context.Context, worker int, e errand) error {
+		took := timeInParallel(b, r, chains, func(ctx context.Context, worker int, e trialCells) error {
 			return f.play(ctx, worker, e.scenario())
 		})
 		return float64(cells) / took.Seconds()
 	}, func() float64 {
-		took := sideBySide(b, r, chains, func(ctx context.Context, worker int, e errand) error {
+		took := timeInParallel(b, r, chains, func(ctx context.Context, worker int, e trialCells) error {
 			_, err := r.try(ctx, worker, e.scenario())
 			return err
 		})
@@ -100,10 +97,10 @@ func (f floor) compareChains(b *testing.B, list []errand) {
 }
 
 // compareSweep compares the whole sweep, second faults included.
-func (f floor) compareSweep(b *testing.B, list []errand, after *sweep.SecondFaults) {
+func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.SecondFaults) {
 	var scenarios []scenario.Scenario
 	cells, restarts := 0, 0
-	add := func(e errand) {
+	add := func(e trialCells) {
 		s := e.scenario()
 		scenarios = append(scenarios, s)
 		cells += len(e)
@@ -116,24 +113,24 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *sweep.SecondFaul
 	for _, e := range list {
 		add(e)
 	}
-	// What the second faults are is known when the first ones have been visited.
-	first := f.run.anew()
-	firsts := slices.DeleteFunc(slices.Clone(list), func(e errand) bool { return len(e) > 1 || !after.IsFirst(e[0]) })
+	// The second faults are known only after the first faults have been tried.
+	first := f.run.withoutFindings()
+	firsts := slices.DeleteFunc(slices.Clone(list), func(e trialCells) bool { return len(e) > 1 || !after.IsFirst(e[0]) })
 	var mu sync.Mutex
-	sideBySide(b, first, firsts, func(ctx context.Context, worker int, e errand) error {
+	timeInParallel(b, first, firsts, func(ctx context.Context, worker int, e trialCells) error {
 		v, err := benchVisit(ctx, b, first, worker, e[0])
 		mu.Lock()
 		defer mu.Unlock()
 		for _, second := range after.After(e[0], v) {
-			add(errand{second})
+			add(trialCells{second})
 		}
 		return err
 	})
 	b.Logf("the floor of %d cells: %d databases, %d restarts", cells, len(scenarios), restarts)
 	f.compare(b, func() float64 {
-		return float64(cells) / sideBySide(b, f.run, scenarios, f.play).Seconds()
+		return float64(cells) / timeInParallel(b, f.run, scenarios, f.play).Seconds()
 	}, func() float64 {
-		n, took := benchSweep(b, f.run.anew())
+		n, took := benchSweep(b, f.run.withoutFindings())
 		if n != cells {
 			b.Logf("the sweep visited %d cells", n)
 		}
@@ -141,22 +138,22 @@ func (f floor) compareSweep(b *testing.B, list []errand, after *sweep.SecondFaul
 	})
 }
 
-// scenario is what an errand's trial executes.
-func (e errand) scenario() scenario.Scenario {
+// scenario returns the scenario that the trial executes.
+func (e trialCells) scenario() scenario.Scenario {
 	if len(e) > 1 {
 		return plan.NewChain(e).Scenario
 	}
 	return e[0].Scenario
 }
 
-// compare measures both sides in turns.
+// compare measures the floor and the harness alternately.
 func (f floor) compare(b *testing.B, lower, harness func() float64) {
 	b.Helper()
 	b.ResetTimer()
-	rates := inTurns(benchRounds(b), lower, harness)
+	rates := measureAlternately(benchRounds(b), lower, harness)
 	b.StopTimer()
 	ratios := quotients(rates[1], rates[0])
-	b.ReportMetric(0, "ns/op") // how long it was measured is no result
+	b.ReportMetric(0, "ns/op") // the benchmark's own duration is not a result
 	b.ReportMetric(medianOf(rates[0]), "floor-cells/s")
 	b.ReportMetric(medianOf(rates[1]), "cells/s")
 	b.ReportMetric(medianOf(ratios), "of-floor")

@@ -8,21 +8,21 @@ import (
 	"testing"
 )
 
-// searchRow is what the searches for one mutant came to.
+// searchRow holds the results of the searches for one mutant.
 type searchRow struct {
 	name, code string
-	calm       string // the fault-free run that convicts it
+	failingRun string // the fault-free run that the mutant fails
 	budget     int
-	spent      []spent
+	results    []searchResult
 }
 
-// of are the searches of one strategy.
-func (r searchRow) of(strategy int) []spent {
-	return slices.DeleteFunc(slices.Clone(r.spent), func(s spent) bool { return s.strategy != strategy })
+// of returns the searches of one strategy.
+func (r searchRow) of(strategy int) []searchResult {
+	return slices.DeleteFunc(slices.Clone(r.results), func(s searchResult) bool { return s.strategy != strategy })
 }
 
-func trialsOf(s spent) float64  { return float64(s.trials) }
-func secondsOf(s spent) float64 { return s.took.Seconds() }
+func trialsOf(s searchResult) float64  { return float64(s.trials) }
+func secondsOf(s searchResult) float64 { return s.took.Seconds() }
 
 // missed counts the searches of a strategy that found nothing.
 func (r searchRow) missed(strategy int) (missed, of int) {
@@ -35,26 +35,26 @@ func (r searchRow) missed(strategy int) (missed, of int) {
 	return missed, len(list)
 }
 
-// ratio is the median of a strategy's trials to that of the sweep's; at least so
-// much when not exact, and not ok when there is none to compare with.
+// ratio divides a strategy's median number of trials by the sweep's. If exact is false, the ratio is a lower
+// bound. If ok is false, there is nothing to compare with.
 func (r searchRow) ratio(strategy int) (ratio float64, exact, ok bool) {
-	if r.calm != "" {
+	if r.failingRun != "" {
 		return 0, false, false
 	}
-	sweep, ok := middle(r.of(bySweep), trialsOf)
-	other, exact := middle(r.of(strategy), trialsOf)
+	sweep, ok := medianSearch(r.of(bySweep), trialsOf)
+	other, exact := medianSearch(r.of(strategy), trialsOf)
 	return other / sweep, exact, ok
 }
 
-// report gives the medians to the benchmark.
+// report reports the medians as metrics of the benchmark.
 func (r searchRow) report(b *testing.B) {
 	b.ReportMetric(0, "ns/op") // the searches have their own units
 	for strategy, name := range strategyNames {
-		if r.calm != "" {
+		if r.failingRun != "" {
 			b.ReportMetric(0, name+"-trials")
 			continue
 		}
-		trials, _ := middle(r.of(strategy), trialsOf)
+		trials, _ := medianSearch(r.of(strategy), trialsOf)
 		b.ReportMetric(trials, name+"-trials")
 		missed, _ := r.missed(strategy)
 		b.ReportMetric(float64(missed), name+"-missed")
@@ -83,8 +83,8 @@ func (t searchTable) String() string {
 	fmt.Fprintf(&b, "  %s", "clock/sweep")
 	for _, r := range t.rows {
 		fmt.Fprintf(&b, "\n%-34s %-10s", r.name, r.code)
-		if r.calm != "" {
-			fmt.Fprintf(&b, " %7d  0 trials for all: the fault-free %s run convicts it", 0, r.calm)
+		if r.failingRun != "" {
+			fmt.Fprintf(&b, " %7d  0 trials for all: the fault-free %s run already fails", 0, r.failingRun)
 			continue
 		}
 		fmt.Fprintf(&b, " %7d", r.budget)
@@ -92,27 +92,27 @@ func (t searchTable) String() string {
 			fmt.Fprintf(&b, "  %-24s", r.cell(strategy))
 		}
 		if ratio, exact, ok := r.ratio(byClock); ok {
-			fmt.Fprintf(&b, "  %s", bounded(ratio, exact, "%.1f"))
+			fmt.Fprintf(&b, "  %s", formatBound(ratio, exact, "%.1f"))
 		}
 	}
-	b.WriteString("\n" + t.sum())
+	b.WriteString("\n" + t.summary())
 	return b.String()
 }
 
 // cell is one strategy's part of a row.
 func (r searchRow) cell(strategy int) string {
 	list := r.of(strategy)
-	trials, exact := middle(list, trialsOf)
-	seconds, _ := middle(list, secondsOf)
-	text := fmt.Sprintf("%s (%s s)", bounded(trials, exact, "%.4g"), bounded(seconds, exact, "%.1f"))
+	trials, exact := medianSearch(list, trialsOf)
+	seconds, _ := medianSearch(list, secondsOf)
+	text := fmt.Sprintf("%s (%s s)", formatBound(trials, exact, "%.4g"), formatBound(seconds, exact, "%.1f"))
 	if missed, of := r.missed(strategy); missed > 0 {
 		text += fmt.Sprintf(" %d/%d", missed, of)
 	}
 	return text
 }
 
-// bounded marks a number that is only the least that it can be.
-func bounded(n float64, exact bool, format string) string {
+// formatBound formats a number, with ">" if it is only a lower bound.
+func formatBound(n float64, exact bool, format string) string {
 	text := fmt.Sprintf(format, n)
 	if !exact {
 		text = ">" + text
@@ -120,9 +120,8 @@ func bounded(n float64, exact bool, format string) string {
 	return text
 }
 
-// sum tells, over the mutants that need a fault, how the strategies compare to
-// the sweep.
-func (t searchTable) sum() string {
+// summary compares each strategy with the sweep, over the mutants that need a fault to fail.
+func (t searchTable) summary() string {
 	var b strings.Builder
 	for strategy := byShuffle; strategy < strategies; strategy++ {
 		var ratios []float64
@@ -146,8 +145,8 @@ func (t searchTable) sum() string {
 		if len(ratios) == 0 {
 			continue
 		}
-		fmt.Fprintf(&b, "%s: %s times the trials of the sweep (median over %d mutants); %d of %d searches found nothing, for %d mutants none found it; of %d trials %d struck nothing\n",
-			strategyNames[strategy], bounded(medianOf(ratios), exact, "%.1f"), len(ratios), missed, searches, mutants, trials, unfired)
+		fmt.Fprintf(&b, "%s: %s times the trials of the sweep (median over %d mutants); %d of %d searches found nothing, for %d mutants none found it; of %d trials %d fired no fault\n",
+			strategyNames[strategy], formatBound(medianOf(ratios), exact, "%.1f"), len(ratios), missed, searches, mutants, trials, unfired)
 	}
 	return b.String()
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// struckAt is a target, the points at which it is struck, and the property that then
-// convicts it, or those of which one does; empty for none.
-type struckAt struct{ target, points, expected string }
+// brokerCase names a target, the points at which faults are injected, and the properties of which the target must
+// violate one. If expected is empty, the target must pass.
+type brokerCase struct{ target, points, expected string }
 
-// On RabbitMQ a relay that waits for confirms and minds what is returned is struck at
-// its publishes, and its consumers at their acknowledgements, and nothing is lost;
-// mutants are caught. (outboxtest demo --broker rabbitmq runs them all, and in full.)
+// On RabbitMQ, a relay that waits for confirms and handles returned messages loses nothing under faults at its
+// publishes and at its consumers' acknowledgements. The mutants fail. (outboxtest demo --broker rabbitmq runs all
+// mutants in full.)
 func TestRabbitMQ(t *testing.T) {
-	s := on(t, "rabbitmq")
-	strike(t, s, []struckAt{
+	s := sessionOnBroker(t, "rabbitmq")
+	runBrokerCases(t, s, []brokerCase{
 		{"polling", `0/broker "publish"`, ""},
 		{"publish-without-ack", `0/broker "publish"`, properties.NoLostEvent},
 		{"polling", `consumer.0/broker "ack" #1`, ""},
@@ -33,18 +33,20 @@ func TestRabbitMQ(t *testing.T) {
 	if !whole {
 		return
 	}
-	t.Run("a kept message", func(t *testing.T) { testKeptMessage(t, s, properties.AppliedOnce) })
+	t.Run("a kept message", func(t *testing.T) { testUnacknowledgedMessage(t, s, properties.AppliedOnce) })
 	t.Run("an event before the queue", func(t *testing.T) { testUnroutable(t, s, "queue.bind") })
 }
 
-// On NATS a stream may not be there yet.
-func TestAnEventBeforeTheStream(t *testing.T) { testUnroutable(t, borrow(t), "api stream.create") }
+// On NATS, a relay may publish before the stream exists.
+func TestPublishingBeforeTheStreamExists(t *testing.T) {
+	testUnroutable(t, borrowSession(t), "api stream.create")
+}
 
-// The same on Kafka, whose clients are told where to connect next. Without its role a replica
-// stands for itself, and not for the points that relays share, which would take minutes.
+// On Kafka, whose brokers tell clients where to connect next, the references pass and the mutants fail. The points
+// name replica 0 without its role. This leaves out the points that all relays share, which would take minutes.
 func TestKafka(t *testing.T) {
-	s := on(t, "kafka")
-	strike(t, s, []struckAt{
+	s := sessionOnBroker(t, "kafka")
+	runBrokerCases(t, s, []brokerCase{
 		{"polling", `0/broker "publish"`, ""},
 		{"publish-with-acks-0", `0/broker "publish"`, properties.NoLostEvent},
 		{"swallow-publish-error", `0/broker "publish"`, properties.NoLostEvent},
@@ -58,35 +60,36 @@ func TestKafka(t *testing.T) {
 	}
 	t.Run("parked", func(t *testing.T) { testParked(t, s) })
 	t.Run("a slow broker", func(t *testing.T) {
-		r := prepared(t, s, find(t, "flush-cut-short").Target)
+		r := prepareRun(t, s, findBuiltin(t, "flush-cut-short").Target)
 		r.Options.Orders = 1
 		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		if !convicts(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("slow-publish", "slow-effect")) {
-			t.Error("no kill behind a slow publish convicts it")
+		if !anyCellFails(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("slow-publish", "slow-effect")) {
+			t.Error("no kill after a slow publish makes the mutant fail")
 		}
 	})
 }
 
-// The same on SQS, where each consumer has a queue that forgets what was taken. A batch may
-// be refused in part though its request succeeds: that comes with a broken connection.
+// On SQS, the reference passes and the mutants fail. Each consumer has a queue that deletes consumed messages. A
+// batch request may succeed while some of its messages are refused: the harness injects that together with a
+// broken connection.
 func TestSQS(t *testing.T) {
-	s := on(t, "sqs")
+	s := sessionOnBroker(t, "sqs")
 	t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
-	strike(t, s, []struckAt{
+	runBrokerCases(t, s, []brokerCase{
 		{"polling-batches", `0/broker "publish"`, ""},
-		// What one of the two queues has refused is in the log all the same, by the other.
+		// A message that one queue refused still reaches the log through the other queue.
 		{"refused-as-sent", `0/broker "publish"`, properties.NoLostEvent + " " + properties.AppliedOnce},
 		{"ack-before-apply", `consumer.0/broker "ack"`, properties.AppliedOnce},
 	})
 }
 
-// on opens a session of one job on a broker.
-func on(t *testing.T, broker string) *Session {
+// sessionOnBroker opens a session of one job on a broker.
+func sessionOnBroker(t *testing.T, broker string) *Session {
 	t.Helper()
 	takeTurn(t)
-	s, err := begin(context.Background(), Options{Jobs: 1, Broker: broker})
+	s, err := openSession(context.Background(), Options{Jobs: 1, Broker: broker})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,12 +101,12 @@ func on(t *testing.T, broker string) *Session {
 	return s
 }
 
-func strike(t *testing.T, s *Session, list []struckAt) {
+func runBrokerCases(t *testing.T, s *Session, list []brokerCase) {
 	t.Run("without a consumer of its own", func(t *testing.T) {
-		target := find(t, "polling").Target
+		target := findBuiltin(t, "polling").Target
 		target.Consumer = nil
 		delete(target.Go, targets.RoleConsumer)
-		// The harness's queues are bound to everything, whatever the type.
+		// The harness's queues receive every message, whatever the type of the exchange.
 		target.Broker.ExchangeType = "fanout"
 		result, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
 		if err != nil || result.Verdict != properties.Pass {
@@ -116,7 +119,7 @@ func strike(t *testing.T, s *Session, list []struckAt) {
 	for _, c := range list {
 		t.Run(c.target+" at "+c.points, func(t *testing.T) {
 			o := Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points, Replays: 1, StopAtFirst: c.expected != ""}
-			result, err := s.Run(t.Context(), find(t, c.target).Target, o)
+			result, err := s.Run(t.Context(), findBuiltin(t, c.target).Target, o)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -133,22 +136,22 @@ func strike(t *testing.T, s *Session, list []struckAt) {
 	}
 }
 
-// What is published before the consumer has made where it goes is given back, or refused: a
-// relay that minds publishes it again, and one that does not has lost it.
+// testUnroutable publishes before the consumer has created the destination, so the broker returns or refuses the
+// message. A relay that handles this publishes again, and a relay that ignores it loses the event.
 func testUnroutable(t *testing.T, s *Session, made string) {
 	for target, want := range map[string]properties.Verdict{"polling-own-queue": properties.Pass, "unroutable-as-sent": properties.Fail} {
 		until := `relay.0/broker "publish" #1 after`
-		if want == properties.Fail { // on a busy machine the mutant gives its first publish up, and the next would find the queue
+		if want == properties.Fail { // on a busy machine the mutant's first publish times out, and its next publish would find the queue
 			until = `relay.0/postgres "update outbox" #1 after`
 		}
-		sc := parse(t, faulted(oneOrder, `{at: 'consumer.0/broker "`+made+`" #1 before', do: hold, until: '`+until+`'}`))
-		v, err := prepared(t, s, find(t, target).Target).try(t.Context(), 0, sc)
+		sc := parseScenario(t, withFaults(oneOrder, `{at: 'consumer.0/broker "`+made+`" #1 before', do: hold, until: '`+until+`'}`))
+		v, err := prepareRun(t, s, findBuiltin(t, target).Target).try(t.Context(), 0, sc)
 		if err != nil {
 			t.Fatal(err)
 		}
 		lost := slices.Contains(triage.ViolatedProperties(v.Judgement), properties.NoLostEvent)
 		if v.Judgement.Verdict != want || lost != (want == properties.Fail) {
-			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, toldOf(v))
+			t.Errorf("%s: %s, violated: %v, want %s: %s", target, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, judgementText(v))
 		}
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// A target says what it speaks to, and a broker by URL is what it is.
+// A target for one kind of broker cannot run against the URL of another kind.
 func TestBrokerOfAnotherKind(t *testing.T) {
-	s := borrow(t)
-	given, err := begin(t.Context(), Options{Broker: directBroker(s)})
+	s := borrowSession(t)
+	given, err := openSession(t.Context(), Options{Broker: directBroker(s)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,7 +21,7 @@ func TestBrokerOfAnotherKind(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	target := find(t, "polling").Target
+	target := findBuiltin(t, "polling").Target
 	target.Broker = targets.Broker{Kind: "rabbitmq"}
 	_, err = given.Run(t.Context(), target, Options{Out: t.TempDir()})
 	if _, ok := errors.AsType[*InputError](err); !ok {

@@ -13,7 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// An outage that outlasts the budget is given up. A loss whose proof outlasts it is seen through.
+// When the budget ends, a trial that waits for an outage is abandoned, but a trial that is proving a loss runs to
+// its end.
 func TestTheEndOfTheBudget(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -24,18 +25,18 @@ func TestTheEndOfTheBudget(t *testing.T) {
 		"mark-before-publish": {`{at: 'relay.0/broker "publish" #1 before', do: kill}`, report.Violated},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := prepared(t, borrow(t), find(t, name).Target)
-			r.Pool.Jobs = []sweep.Job{outOfTime{r.Pool.Jobs[0], r, c.want == report.Violated}}
-			s := parse(t, oneOrder+"faults: ["+c.fault+"]\n")
+			r := prepareRun(t, borrowSession(t), findBuiltin(t, name).Target)
+			r.Pool.Jobs = []sweep.Job{outOfTimeJob{r.Pool.Jobs[0], r, c.want == report.Violated}}
+			s := parseScenario(t, oneOrder+"faults: ["+c.fault+"]\n")
 			s.Replicas = 1
-			if got := walkOver(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
+			if got := visitCells(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
 				t.Errorf("%+v, want %s", got, c.want)
 			}
 			if got := r.ShouldGiveUp(true); got != (c.want == report.Violated) {
-				t.Errorf("the next overdue trial is given up: %t", got)
+				t.Errorf("the next overdue trial is abandoned: %t", got)
 			}
 			if r.Options.ProveOverdue = true; r.ShouldGiveUp(true) || !r.ShouldGiveUp(false) {
-				t.Error("where violations may be known ones, an overdue trial and no other has to go on")
+				t.Error("with ProveOverdue, overdue trials must continue and all others must be abandoned")
 			}
 			if v := violations(r); len(v) > 0 && v[0].Reproduced.Runs > 0 {
 				t.Errorf("replayed after the budget: %+v", v[0].Reproduced)
@@ -44,14 +45,14 @@ func TestTheEndOfTheBudget(t *testing.T) {
 	}
 }
 
-// outOfTime spends a run's budget during a trial: at once, or when something is overdue.
-type outOfTime struct {
+// outOfTimeJob is a job that uses up the run's budget during a trial, either at once or when an event is overdue.
+type outOfTimeJob struct {
 	sweep.Job
 	run     *run
 	overdue bool
 }
 
-func (o outOfTime) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
+func (o outOfTimeJob) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	giveUp := m.ShouldGiveUp
 	m.ShouldGiveUp = func(overdue bool) bool {
 		if overdue == o.overdue {

@@ -12,10 +12,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A budget that the fault-free runs spend is told plainly: no cell is begun, none
-// is passed, and what explores has its own time.
+// If the fault-free runs use up the budget, the result says so. No cell is started or passed, and random
+// exploration still gets its own time.
 func TestASpentBudgetIsUnknown(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	r, err := s.Run(t.Context(), reference(t), Options{
 		Out: t.TempDir(), Orders: 1, Points: "relay.0/broker", Budget: time.Nanosecond, ExploreTrials: 1, Seed: 1,
 	})
@@ -30,7 +30,7 @@ func TestASpentBudgetIsUnknown(t *testing.T) {
 		t.Errorf("not tried: %v, want %v", r.NotTried, want)
 	}
 	if why := strings.Join(report.UnknownReasons(r), "\n"); !strings.Contains(why, "spent before the first cell") || !strings.Contains(why, report.ReasonBudget) {
-		t.Errorf("nothing says so: %s", why)
+		t.Errorf("the reasons do not mention the budget: %s", why)
 	}
 	if r.Explored == nil || r.Explored.Trials != 1 {
 		t.Errorf("explored %+v", r.Explored)

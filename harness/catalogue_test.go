@@ -33,18 +33,18 @@ type pairSetup struct {
 
 func pairSetups() map[string]pairSetup {
 	reaper := pairSetup{role: faults.Relay, vary: func(target *targets.Target) {
-		schema(leaseSchema)(target)
+		addSchema(leaseSchema)(target)
 		target.Drain.Seconds = 0.5
 	}}
 	return map[string]pairSetup{
 		plan.RunTogether:        {violates: properties.NoGhostEvent},
-		"broker-outage":         {vary: schema(pausesSchema)},
+		"broker-outage":         {vary: addSchema(pausesSchema)},
 		"relay-postgres-outage": reaper,
 		"claim-outage":          reaper,
 		"consumer-outage":       {violates: properties.AppliedOnce},
 		"slow-publish":          {broker: brokers.Kafka},
 		"slow-effect":           {violates: properties.AppliedOnce, orders: 3, rounds: 10},
-		"long-transaction":      {vary: schema(lookBackSchema)},
+		"long-transaction":      {vary: addSchema(lookBackSchema)},
 		"lingering-session":     {points: "relay.0/"},
 		"pause":                 {violates: properties.AppliedOnce, vary: withTwoLeasingConsumers, points: `insert effects" #1 before`},
 		"pause-one-relay":       {violates: properties.PerCustomerOrder, vary: withTwoOrderedRelays, points: `relay.*/broker "publish" #1 before`},
@@ -54,14 +54,14 @@ func pairSetups() map[string]pairSetup {
 }
 
 func withTwoLeasingConsumers(target *targets.Target) {
-	schema(claimSchema)(target)
+	addSchema(claimSchema)(target)
 	consumer := *target.Consumer
 	consumer.Replicas = 2
 	target.Consumer, target.Drain.Seconds = &consumer, 1
 }
 
 func withTwoOrderedRelays(target *targets.Target) {
-	schema(leaseSchema)(target)
+	addSchema(leaseSchema)(target)
 	target.Relay.Replicas, target.Claims = 2, []string{properties.PerCustomerOrder}
 }
 
@@ -71,9 +71,9 @@ func TestCatalogue(t *testing.T) {
 	for _, row := range plan.Catalogue() {
 		t.Run(row.Name, func(t *testing.T) {
 			setup := pairSetups()[row.Name]
-			open := borrow
+			open := borrowSession
 			if setup.broker != "" {
-				open = func(t *testing.T) *Session { return on(t, string(setup.broker)) }
+				open = func(t *testing.T) *Session { return sessionOnBroker(t, string(setup.broker)) }
 			}
 			s := open(t)
 
@@ -90,14 +90,14 @@ func TestCatalogue(t *testing.T) {
 			r, scenarios = scenariosOfRow(t, s, row, row.Mutant, setup)
 			for _, sc := range slices.Repeat(scenarios, max(1, setup.rounds)) {
 				// The short waits of a replay are enough here. A full proof takes up to a minute.
-				result, err := r.tryAgain(t.Context(), 0, sc)
+				result, err := r.recheck(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
 				if result.AllFired() && triage.Violates(result.Judgement, want) {
 					return
 				}
-				t.Logf("%v: %s\n%s", sc.Faults, result.Judgement.Verdict, toldOf(result))
+				t.Logf("%v: %s\n%s", sc.Faults, result.Judgement.Verdict, judgementText(result))
 			}
 			t.Errorf("%s never violates %s", row.Mutant, want)
 		})
@@ -120,7 +120,7 @@ func scenariosOfRow(t *testing.T, s *Session, row plan.Row, name string, setup p
 	if setup.vary != nil {
 		setup.vary(&target)
 	}
-	r = prepared(t, s, target)
+	r = prepareRun(t, s, target)
 	r.Options.Orders, r.Options.Points = max(1, setup.orders), setup.points
 	for _, faultFree := range plan.Runs(sweep.Shape(r.Target, r.Options.Orders)) {
 		if faultFree.Name == row.Name {
@@ -162,8 +162,8 @@ func pairTarget(t *testing.T, name string) targets.Target {
 // counterApp numbers its events by a counter row. An order creates that row if the SQL condition holds.
 func counterApp(t *testing.T, condition string) targets.Target {
 	target := reference(t)
-	schema(`CREATE TABLE counter (id int PRIMARY KEY, n int)`)(&target)
-	bySQL(&target, `INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')`,
+	addSchema(`CREATE TABLE counter (id int PRIMARY KEY, n int)`)(&target)
+	useSQLApp(&target, `INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')`,
 		`INSERT INTO counter SELECT 1, 0 WHERE `+condition+` ON CONFLICT DO NOTHING`,
 		`WITH c AS (UPDATE counter SET n = n + 1 RETURNING n)
 			INSERT INTO outbox (event_id, payload) SELECT 'e-' || n, json_build_object('order', '{{.Order}}') FROM c`)

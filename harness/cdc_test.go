@@ -11,10 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// A relay that reads a replication slot is struck at what it says on it, and at its
-// publishes, and loses nothing: the codec follows a connection into replication, and
-// what a slot repeats is no trouble. It keeps what it claims of its slot. (make soak
-// sweeps the whole of it.)
+// A relay that reads a replication slot loses nothing under faults at its status updates and its publishes. This
+// shows that the codec follows a connection into replication, and that changes which the slot sends again do no
+// harm. The slot properties that the relay claims hold too. (make soak runs the whole sweep.)
 func TestChangeDataCapturePasses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ target, points string }{
@@ -26,8 +25,8 @@ func TestChangeDataCapturePasses(t *testing.T) {
 			continue
 		}
 		t.Run(c.target+" at "+c.points, func(t *testing.T) {
-			s := borrow(t)
-			result, err := s.Run(t.Context(), find(t, c.target).Target, Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points})
+			s := borrowSession(t)
+			result, err := s.Run(t.Context(), findBuiltin(t, c.target).Target, Options{Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Points: c.points})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,23 +42,22 @@ func TestChangeDataCapturePasses(t *testing.T) {
 	}
 }
 
-// A relay that is kept from its slot until there is an order is not up before that, and the order
-// does not wait for it.
-func TestAnOrderComesForARelayThatIsHeldAtItsStart(t *testing.T) {
-	r := prepared(t, borrow(t), find(t, "cdc").Target)
-	sc := parse(t, faulted(oneOrder, `{at: 'relay.0/postgres "select pg_create_logical_replication_slot()" #1 before', do: hold, until: 'app.0/postgres "commit" #1 after'}`))
+// The relay is held before it creates its slot until an order commits. So the trial must place the order without
+// waiting for the relay.
+func TestOrdersDoNotWaitForAHeldRelay(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), findBuiltin(t, "cdc").Target)
+	sc := parseScenario(t, withFaults(oneOrder, `{at: 'relay.0/postgres "select pg_create_logical_replication_slot()" #1 before', do: hold, until: 'app.0/postgres "commit" #1 after'}`))
 	v, err := r.try(t.Context(), 0, sc)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if v.Judgement.Verdict != properties.Pass || !v.HoldsReleased() {
-		t.Error(toldOf(v))
+		t.Error(judgementText(v))
 	}
 }
 
-// Mutants that lose the order's event do so when the relay dies between the two
-// publishes of one transaction. Those that confirm too early are seen to without that,
-// and with it where the second event was sent at all.
+// These mutants lose an event when the relay dies between the two publishes of one transaction. A mutant that
+// confirms too early may also violate the position rule, with or without the kill.
 func TestChangeDataCaptureMutants(t *testing.T) {
 	t.Parallel()
 	for _, b := range builtin.All() {
@@ -70,24 +68,24 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {
-			r := prepared(t, borrow(t), b.Target)
-			// A status and a publish are under way at once: which is first is no matter here.
+			r := prepareRun(t, borrowSession(t), b.Target)
+			// A status update and a publish are in flight together, and either may come first.
 			fault := `{at: 'relay.0/postgres "status" #1 after', do: kill, drop: ['relay.0/broker "publish" #2 before']}`
 			early := []string{properties.PositionNeverPassesDelivery}
-			if b.Name == "slot-made-anew" { // which confirms after both
-				fault, early = at(`relay.0/broker "publish" #2 before`, "kill"), nil
+			if b.Name == "slot-made-anew" { // this mutant confirms after both publishes
+				fault, early = faultAt(`relay.0/broker "publish" #2 before`, "kill"), nil
 			}
-			sc := parse(t, faulted(oneOrder, fault))
-			calm, err := r.try(t.Context(), 0, sc.Calm())
+			sc := parseScenario(t, withFaults(oneOrder, fault))
+			faultFree, err := r.try(t.Context(), 0, sc.Calm())
 			if err != nil {
 				t.Fatal(err)
 			}
-			// Whether one that confirms too early is seen to is a race of two connections.
-			got := triage.ViolatedProperties(calm.Judgement)
-			if calm.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
-				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", calm.Judgement.Verdict, got, early, toldOf(calm))
+			// A race between two connections decides whether an early confirmation is visible.
+			got := triage.ViolatedProperties(faultFree.Judgement)
+			if faultFree.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
+				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", faultFree.Judgement.Verdict, got, early, judgementText(faultFree))
 			}
-			r.Baselines.Learn(calm)
+			r.Baselines.Learn(faultFree)
 			for range 2 {
 				v, err := r.try(t.Context(), 0, sc)
 				if err != nil {
@@ -95,24 +93,23 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 				}
 				got := triage.ViolatedProperties(v.Judgement)
 				if !slices.Contains(got, b.Expected) || slices.ContainsFunc(got, func(p string) bool { return p != b.Expected && !slices.Contains(early, p) }) {
-					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, toldOf(v))
+					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, judgementText(v))
 				}
 			}
 		})
 	}
 }
 
-// What is wrong with a slot all the time shows though nothing breaks. A position that is
-// confirmed beside a publish is on another connection than that, and a hold has it come
-// first, as it does most of the time.
-func TestSlotsAreJudgedWhereNothingBreaks(t *testing.T) {
+// Some misuses of a slot show without a crash. A confirmation and a publish use different connections, so a hold
+// forces the usual order, in which the confirmation is first.
+func TestSlotMisuseIsFoundWithoutACrash(t *testing.T) {
 	t.Parallel()
 	claiming := func(target targets.Target) targets.Target {
 		target.Claims = []string{properties.PositionNeverPassesDelivery, properties.WALIsBounded}
 		return target
 	}
 	held := func(publish string) string {
-		return faulted(oneOrder, `{at: 'relay.0/broker "publish" `+publish+` before', do: hold, until: 'relay.0/postgres "status" #1 after'}`)
+		return withFaults(oneOrder, `{at: 'relay.0/broker "publish" `+publish+` before', do: hold, until: 'relay.0/postgres "status" #1 after'}`)
 	}
 	for _, c := range []struct {
 		name     string
@@ -120,46 +117,45 @@ func TestSlotsAreJudgedWhereNothingBreaks(t *testing.T) {
 		scenario string
 		violated string
 	}{
-		{"positions confirmed with the publish", claiming(find(t, "confirm-while-publishing").Target), held("#1"), properties.PositionNeverPassesDelivery},
-		{"positions confirmed between two publishes", claiming(find(t, "confirm-inside-transaction").Target), held("#2"), properties.PositionNeverPassesDelivery},
-		{"positions of its own alone", claiming(find(t, "confirm-only-own").Target), oneOrder, properties.WALIsBounded},
+		{"positions confirmed with the publish", claiming(findBuiltin(t, "confirm-while-publishing").Target), held("#1"), properties.PositionNeverPassesDelivery},
+		{"positions confirmed between two publishes", claiming(findBuiltin(t, "confirm-inside-transaction").Target), held("#2"), properties.PositionNeverPassesDelivery},
+		{"positions of its own alone", claiming(findBuiltin(t, "confirm-only-own").Target), oneOrder, properties.WALIsBounded},
 		{"a slot that nobody reads", variation(t, "relay-leaves-a-slot-behind"), oneOrder, properties.WALIsBounded},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := prepared(t, borrow(t), c.target)
-			v, err := r.try(t.Context(), 0, parse(t, oneOrder))
+			r := prepareRun(t, borrowSession(t), c.target)
+			v, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
 			if err == nil && c.scenario != oneOrder {
 				r.Baselines.Learn(v)
-				v, err = r.try(t.Context(), 0, parse(t, c.scenario))
+				v, err = r.try(t.Context(), 0, parseScenario(t, c.scenario))
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got := triage.ViolatedProperties(v.Judgement); v.Judgement.Verdict != properties.Fail || !slices.Equal(got, []string{c.violated}) {
-				t.Errorf("%s, violated: %v, want %s: %s", v.Judgement.Verdict, got, c.violated, toldOf(v))
+				t.Errorf("%s, violated: %v, want %s: %s", v.Judgement.Verdict, got, c.violated, judgementText(v))
 			}
 		})
 	}
 }
 
-// An order's row may be confirmed before its event is out, where the event is in a
-// later transaction: also one that names the order by the id of its row, so that no
-// column of it has the token.
+// If the event is in a later transaction, a relay may confirm the order's row before it publishes the event. This
+// also holds if the event names the order by its row id, so that no column contains the order's token.
 func TestTheOrdersOwnRowMayBeConfirmed(t *testing.T) {
-	r := prepared(t, borrow(t), variation(t, "app-writes-its-event-apart"))
-	between := 0 // which takes a schedule
-	for _, fault := range []string{"", at(`relay.0/broker "publish" #1 unanswered`, "kill"), at(`relay.0/postgres "status" #1 after`, "kill"),
-		at(`relay.0/broker "publish" #1 before`, "hang"), at(`relay.0/broker "publish" #2 unanswered`, "cut")} {
-		sc := parse(t, threeOrders)
+	r := prepareRun(t, borrowSession(t), variation(t, "app-writes-its-event-apart"))
+	between := 0 // depends on timing
+	for _, fault := range []string{"", faultAt(`relay.0/broker "publish" #1 unanswered`, "kill"), faultAt(`relay.0/postgres "status" #1 after`, "kill"),
+		faultAt(`relay.0/broker "publish" #1 before`, "hang"), faultAt(`relay.0/broker "publish" #2 unanswered`, "cut")} {
+		sc := parseScenario(t, threeOrders)
 		if fault != "" {
-			sc = parse(t, faulted(threeOrders, fault))
+			sc = parseScenario(t, withFaults(threeOrders, fault))
 		}
 		v, err := r.try(t.Context(), 0, sc)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v.Judgement.Verdict != properties.Pass {
-			t.Errorf("%s: %s: %s", fault, v.Judgement.Verdict, toldOf(v))
+			t.Errorf("%s: %s: %s", fault, v.Judgement.Verdict, judgementText(v))
 		}
 		if confirmedBetween(v.History) {
 			between++
@@ -173,8 +169,8 @@ func TestTheOrdersOwnRowMayBeConfirmed(t *testing.T) {
 	}
 }
 
-// confirmedBetween reports whether a relay confirmed, after a row that names an order
-// and before it published for it, a position beyond that row's transaction.
+// confirmedBetween reports whether a relay confirmed a position beyond an order's transaction after it received
+// the order's row and before it published the event.
 func confirmedBetween(history []properties.Event) bool {
 	commits := map[string]uint64{}
 	sent := map[string]bool{}

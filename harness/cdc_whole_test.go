@@ -9,11 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A relay that was slower to start than the first order reads it from the table, and less comes by
-// its slot than in the recorded run. A fault that finds nothing to strike for that is tried with a
-// relay that was there first.
-func TestAFaultFindsWhatASlowRelayLeavesOut(t *testing.T) {
-	s := borrow(t)
+// A relay that starts after the first order reads that order from the table, so its slot delivers less than in the
+// recorded run. If a fault does not fire for that reason, the trial is retried with the relay started first.
+func TestAFaultFiresAlthoughTheRelayStartsLate(t *testing.T) {
+	s := borrowSession(t)
 	target := variation(t, "relay-comes-after-the-order")
 	sc, err := OneLine(target, `cut at relay.0/postgres "xlogdata" #4 before`, plan.RunStepwise, Options{Orders: 1})
 	if err != nil {

@@ -11,9 +11,8 @@ import (
 
 const startsSchema = `CREATE TABLE starts (id bigserial PRIMARY KEY)`
 
-// loseAfterManyStarts marks the first row that it finds without publishing it,
-// when the relay has been started three times before on this database: no trial
-// of one cell gets there.
+// loseAfterManyStarts has a bug from its fourth start on one database: it marks the first row without publishing
+// it. Only a chain restarts a relay that often.
 func loseAfterManyStarts(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -39,7 +38,7 @@ func loseAfterManyStarts(ctx context.Context) error {
 	})
 }
 
-// beginAtTheEnd passes over what is there when it has connected again and finds no position from before.
+// beginAtTheEnd has a bug: if it reconnects before it has published anything, it skips the existing rows.
 func beginAtTheEnd(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -59,7 +58,8 @@ func beginAtTheEnd(ctx context.Context) error {
 	})
 }
 
-// cacheCustomer remembers that it has written a customer's row before that is committed, and writes an event only for a row.
+// cacheCustomer has a bug: it caches that a customer's row exists before the row is committed. After a rollback
+// the row is missing, and the customer's orders get no events.
 func cacheCustomer(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
@@ -84,7 +84,8 @@ func cacheCustomer(ctx context.Context) error {
 	})
 }
 
-// snapshotFirst publishes what it finds as one batch while nothing was ever published, and is past it before it is out.
+// snapshotFirst publishes the existing rows as one batch if nothing was published yet. Its bug: it moves its
+// cursor past the batch before the batch is published.
 func snapshotFirst(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()

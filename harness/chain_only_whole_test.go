@@ -12,11 +12,11 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A loss that only a chain shows is found, and its file brings it back.
-func TestALossThatTakesAChainIsFound(t *testing.T) {
-	s := borrow(t)
+// A sweep finds a loss that only a chain shows, and saves that chain as the scenario.
+func TestALossThatNeedsAChainIsFound(t *testing.T) {
+	s := borrowSession(t)
 	target := variation(t, "relay-loses-after-many-starts")
-	schema(startsSchema)(&target)
+	addSchema(startsSchema)(&target)
 	result, err := s.Run(t.Context(), target, Options{
 		Out: t.TempDir(), Orders: 4, Faults: []faults.Kind{faults.Kill}, Points: `relay.0/broker "publish"`, Depth: DepthSingle, Seed: 1,
 		StopAtFirst: true, Replays: 1,
@@ -24,26 +24,26 @@ func TestALossThatTakesAChainIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := conviction(t, result, "no-lost-event")
+	v := reproducedViolation(t, result, "no-lost-event")
 	sc, err := scenario.Load(v.Scenario)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(sc.Segments) == 0 && len(sc.Faults) < 2 {
-		t.Errorf("the file holds no chain: %+v", sc)
+		t.Errorf("the saved scenario is not a chain: %+v", sc)
 	}
 	if result.Verdict != properties.Fail {
 		t.Errorf("the verdict is %s", result.Verdict)
 	}
 }
 
-// The other way round: a standing system hides these losses, and the cells that are kept out of chains show them.
-func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
+// These losses need empty tables, so a chain hides them. The cells that are kept out of chains must show them.
+func TestALossThatNeedsEmptyTablesIsFound(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		target, points string
 		kind           faults.Kind
-		run            int // of the recorded ones
+		run            int // index of the recorded run
 	}{
 		{"relay-begins-at-the-end", `relay.0/postgres "select outbox" #`, faults.Kill, 0},
 		{"relay-begins-at-the-end", `relay.0/postgres "select outbox" #`, faults.Cut, 0},
@@ -51,22 +51,22 @@ func TestALossThatTakesEmptyTablesIsFound(t *testing.T) {
 		{"relay-begins-with-a-snapshot", `relay.0/broker "publish" #`, faults.Cut, 1},
 	} {
 		t.Run(c.target+"/"+string(c.kind), func(t *testing.T) {
-			s := borrow(t)
+			s := borrowSession(t)
 			target := variation(t, c.target)
 			target.App.Abort = false
-			schema(startsSchema + `; CREATE TABLE customers (name text PRIMARY KEY)`)(&target)
-			r := prepared(t, s, target)
+			addSchema(startsSchema + `; CREATE TABLE customers (name text PRIMARY KEY)`)(&target)
+			r := prepareRun(t, s, target)
 			if err := r.Recorder.RecordFirst(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
 			cells, _ := plan.ExchangeCells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
 			alone := slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment != nil })
 			chained := slices.DeleteFunc(cells, func(c plan.Cell) bool { return c.Segment == nil })
-			if len(chained) == 0 || convicts(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.NewChain(chained).Scenario}}) {
-				t.Errorf("a chain of %d cells shows the loss, or there is none: this test shows nothing", len(chained))
+			if len(chained) == 0 || anyCellFails(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.NewChain(chained).Scenario}}) {
+				t.Errorf("a chain of %d cells shows the loss, or is empty: the test's premise is wrong", len(chained))
 			}
-			if !convicts(t, r, alone) {
-				t.Error("no trial of its own shows the loss")
+			if !anyCellFails(t, r, alone) {
+				t.Error("no unchained trial shows the loss")
 			}
 		})
 	}

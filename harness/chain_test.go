@@ -11,16 +11,15 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// chainOf derives the cells of a target's stepwise run, with two orders, whose
-// points contain the text, and keeps those that a chain can visit.
-func chainOf(t *testing.T, r *run, points string) []plan.Cell {
+// chainableCells records a stepwise run of two orders, and returns the chainable cells whose points contain the text.
+func chainableCells(t *testing.T, r *run, points string) []plan.Cell {
 	t.Helper()
 	r.Options.Orders = 2
 	if err := r.Recorder.RecordAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if !r.Recorder.AllPassed {
-		t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
+		t.Fatalf("the fault-free runs do not pass: %v", r.Findings.Result("").Why)
 	}
 	cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{Points: points})
 	var chain []plan.Cell
@@ -35,16 +34,16 @@ func chainOf(t *testing.T, r *run, points string) []plan.Cell {
 	return chain
 }
 
-// walked is what became of cells, and how many trials with faults that took.
-type walked struct {
+// visitCounts counts the cells by status, and the single and chained trials that had faults.
+type visitCounts struct {
 	by            map[report.Status]int
 	alone, chains int
 }
 
-func walkOver(t *testing.T, r *run, cells []plan.Cell) walked {
+func visitCells(t *testing.T, r *run, cells []plan.Cell) visitCounts {
 	t.Helper()
-	got := walked{by: map[report.Status]int{}}
-	trouble(r, func(s scenario.Scenario, _ int) bool {
+	got := visitCounts{by: map[report.Status]int{}}
+	injectServerErrors(r, func(s scenario.Scenario, _ int) bool {
 		if len(s.Faults) > 0 {
 			got.alone++
 		} else if len(s.AllFaults()) > 0 {
@@ -63,22 +62,21 @@ func walkOver(t *testing.T, r *run, cells []plan.Cell) walked {
 	return got
 }
 
-// A cell that finds nothing to strike in a chain costs the others nothing, and is no pass by that chain.
-func TestAChainVisitsTheCellsThatStrike(t *testing.T) {
-	r := prepared(t, borrow(t), reference(t))
-	cells := chainOf(t, r, "relay.0/broker")
+// If a cell's fault does not fire in a chain, the other cells still count. That cell gets its own trial.
+func TestAChainCountsOnlyCellsWhoseFaultsFire(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), reference(t))
+	cells := chainableCells(t, r, "relay.0/broker")
 	cells[1].Segment.Faults[0].At.N = 7
-	if got := walkOver(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
+	if got := visitCells(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
 		t.Errorf("of %d cells: %+v, want one chain, and one cell alone", len(cells), got)
 	}
 }
 
-// The cells of a broken target fail in a chain as they do alone, and the one to
-// blame is named.
+// A broken target also fails in a chain, and the sweep names the cell that caused the failure.
 func TestABrokenChainNamesTheCell(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, find(t, "mark-before-publish").Target)
-	cells := chainOf(t, r, `relay.0/postgres "commit"`)
+	s := borrowSession(t)
+	r := prepareRun(t, s, findBuiltin(t, "mark-before-publish").Target)
+	cells := chainableCells(t, r, `relay.0/postgres "commit"`)
 	links := plan.NewChain(cells)
 	r.Baselines.DeriveForChain(links, cells[0])
 	v, err := r.try(t.Context(), 0, links.Scenario)
@@ -86,7 +84,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v.Judgement.Verdict == properties.Pass {
-		t.Fatal("the chain passes, and a relay that marks before it publishes was killed between the two")
+		t.Fatal("the chain passes, although a relay that marks before it publishes was killed between the two")
 	}
 	i, known := sweep.BlamedCell(v, links.Cells)
 	if !known || cells[i].Fault.Do != "kill" {
@@ -94,17 +92,16 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	}
 }
 
-// A segment whose fault finds nothing to strike ends the chain, and what was
-// planned after it was not exercised.
+// A segment whose fault does not fire ends the chain. The later segments do not count as exercised.
 func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, oneOrder+`segments:
+	s := borrowSession(t)
+	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
     faults: [{at: 'relay.0/broker "publish" #7 before', do: cut}]
   - workload: [{place: {order: o3}}]
     faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
 `)
-	v := attempt(t, s, reference(t), sc, 1)[0]
+	v := runTrials(t, s, reference(t), sc, 1)[0]
 	if v.Judgement.Verdict != properties.UnknownResult || v.Segments != 1 {
 		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.Segments)
 	}
@@ -113,18 +110,18 @@ func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
 	}
 }
 
-// In a batch segment the relays start after the orders, as they do in a batch.
+// In a batch segment the relays start after the orders, as they do in a batch run.
 func TestABatchSegmentHoldsTheRelays(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, oneOrder+`segments:
+	s := borrowSession(t)
+	sc := parseScenario(t, oneOrder+`segments:
   - pace: batch
     workload: [{place: {order: o2}}, {place: {order: o3}}]
     faults: [{at: 'relay.0/postgres "update outbox" #1 unanswered', do: kill}]
   - workload: [{place: {order: o4}}]
 `)
-	v := attempt(t, s, reference(t), sc, 1)[0]
+	v := runTrials(t, s, reference(t), sc, 1)[0]
 	if v.Judgement.Verdict != properties.Pass || v.Segments != 3 {
-		t.Fatalf("the verdict is %s after %d segments: %s", v.Judgement.Verdict, v.Segments, toldOf(v))
+		t.Fatalf("the verdict is %s after %d segments: %s", v.Judgement.Verdict, v.Segments, judgementText(v))
 	}
 	answered, segment, claims := 0, 0, 0
 	for _, e := range v.History {

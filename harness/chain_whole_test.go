@@ -11,20 +11,21 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A violation is told with the cell that shows it alone, and with the chain where none does.
-func TestAChainsViolationIsNeverLetGo(t *testing.T) {
+// A chain's violation is reported with the cell that reproduces it alone. If no cell does, it is reported with the
+// chain.
+func TestAViolationInAChainIsAlwaysReported(t *testing.T) {
 	t.Parallel()
 	for name, hidden := range map[string]bool{"shown alone": false, "only in the chain": true} {
 		t.Run(name, func(t *testing.T) {
-			r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
-			cells := chainOf(t, r, `app.0/postgres "commit"`)
+			r := prepareRun(t, borrowSession(t), findBuiltin(t, "send-inside-transaction").Target)
+			cells := chainableCells(t, r, `app.0/postgres "commit"`)
 			r.Options.StopAtFirst, r.Options.Replays = true, 1
 			for i := range cells {
 				if hidden {
-					cells[i].Scenario.Faults = parse(t, faulted(oneOrder, at(`app.0/postgres "connect" #1 before`, "cut"))).Faults
+					cells[i].Scenario.Faults = parseScenario(t, withFaults(oneOrder, faultAt(`app.0/postgres "connect" #1 before`, "cut"))).Faults
 				}
 			}
-			got := walkOver(t, r, cells)
+			got := visitCells(t, r, cells)
 			if len(violations(r)) != 1 || !r.Findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
 				t.Fatalf("%d findings, %v, %+v", len(violations(r)), violations(r), got)
 			}
@@ -35,18 +36,18 @@ func TestAChainsViolationIsNeverLetGo(t *testing.T) {
 	}
 }
 
-// A second bug that only a chain shows is told although its property has failed at another fault.
-func TestAChainsViolationIsNotPutDownToAnotherFault(t *testing.T) {
-	r := prepared(t, borrow(t), find(t, "send-inside-transaction").Target)
+// A second bug that only a chain shows is reported, even if another fault has already violated the same property.
+func TestAViolationInAChainIsNotBlamedOnAnotherFault(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), findBuiltin(t, "send-inside-transaction").Target)
 	r.Options.StopAtFirst, r.Options.Replays = true, 1
 	ghost := func(text string) triage.Trial {
-		v, err := r.try(t.Context(), 0, parse(t, text))
+		v, err := r.try(t.Context(), 0, parseScenario(t, text))
 		if err != nil || v.Judgement.Verdict != properties.Fail {
-			t.Fatalf("%v: %s", err, toldOf(v))
+			t.Fatalf("%v: %s", err, judgementText(v))
 		}
 		return v
 	}
-	if err := r.Worker(0).Triage(t.Context(), ghost(faulted(oneOrder, at(`app.0/postgres "commit" #1 before`, "cut"))), ""); err != nil {
+	if err := r.Worker(0).Triage(t.Context(), ghost(withFaults(oneOrder, faultAt(`app.0/postgres "commit" #1 before`, "cut"))), ""); err != nil {
 		t.Fatal(err)
 	}
 	for do, want := range map[string]bool{"cut": true, "kill": false} {

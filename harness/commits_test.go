@@ -6,8 +6,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// writtenBy is the target with an app of the harness's own, which places an order by the statements.
-func writtenBy(target targets.Target, sql ...string) targets.Target {
+// withSQLApp returns the target with the harness's built-in app, which places an order with the given statements.
+func withSQLApp(target targets.Target, sql ...string) targets.Target {
 	target.App = targets.App{SQL: sql}
 	target.Go = maps.Clone(target.Go)
 	delete(target.Go, targets.RoleApp)

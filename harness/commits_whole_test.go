@@ -9,14 +9,14 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// However an app has its orders committed, the server's log tells which request did it: that one is
-// kept back where orders overlap, and a relay that remembers the last id loses the late one.
+// The server's log shows which request committed an order, however the app commits. An overlap holds that request,
+// so a relay that remembers the last id loses the late order.
 func TestOrdersOverlapHoweverTheyAreCommitted(t *testing.T) {
 	const writes = `
 		INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid()::text, json_build_object('order', ref));
 		INSERT INTO orders (ref, customer) VALUES (ref, customer)`
-	s := borrow(t)
-	scenario := parse(t, "workload:\n  - place: {order: before}\n  - overlap: [{order: late}, {order: early}]\n")
+	s := borrowSession(t)
+	scenario := parseScenario(t, "workload:\n  - place: {order: before}\n  - overlap: [{order: late}, {order: early}]\n")
 	for _, c := range []struct {
 		name, schema string
 		sql          []string
@@ -39,9 +39,9 @@ func TestOrdersOverlapHoweverTheyAreCommitted(t *testing.T) {
 	} {
 		for relay, want := range map[string]properties.Verdict{"last-id-cursor": properties.Fail, "polling": properties.Pass} {
 			t.Run(c.name+", "+relay, func(t *testing.T) {
-				target := writtenBy(find(t, relay).Target, c.sql...)
+				target := withSQLApp(findBuiltin(t, relay).Target, c.sql...)
 				target.SchemaSQL = append(slices.Clone(target.SchemaSQL), c.schema)
-				v := attempt(t, s, target, scenario, 1)[0]
+				v := runTrials(t, s, target, scenario, 1)[0]
 				if v.Judgement.Verdict != want {
 					t.Errorf("%s, want %s: %q", v.Judgement.Verdict, want, v.UnknownReasons())
 				}
@@ -50,12 +50,12 @@ func TestOrdersOverlapHoweverTheyAreCommitted(t *testing.T) {
 	}
 }
 
-// An app whose commit is kept back for longer than it may take for an answer is not to blame.
-func TestACommitIsKeptBackForLong(t *testing.T) {
-	s := borrow(t)
-	target := writtenBy(reference(t), "INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid()::text, json_build_object('order', '{{.Order}}'))",
+// The app does not fail when the harness holds its commit for longer than the timeout for an answer.
+func TestALongHeldCommitDoesNotFailTheApp(t *testing.T) {
+	s := borrowSession(t)
+	target := withSQLApp(reference(t), "INSERT INTO outbox (event_id, payload) VALUES (gen_random_uuid()::text, json_build_object('order', '{{.Order}}'))",
 		"INSERT INTO orders (ref, customer) VALUES ('{{.Order}}', '{{.Customer}}')")
-	v := attempt(t, s, target, parse(t, "workload:\n  - {overlap: [{order: late}, {order: early}], open: 31s}\n"), 1)[0]
+	v := runTrials(t, s, target, parseScenario(t, "workload:\n  - {overlap: [{order: late}, {order: early}], open: 31s}\n"), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
 		t.Errorf("%s: %q", v.Judgement.Verdict, v.UnknownReasons())
 	}

@@ -19,15 +19,15 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// shopIn is a manifest of testdata/shop, beside the program that its image is made of.
-func shopIn(t *testing.T, manifest string) targets.Target {
+// loadShop copies testdata/shop, builds the program for its image, and loads the named manifest.
+func loadShop(t *testing.T, manifest string) targets.Target {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/shop")); err != nil {
 		t.Fatal(err)
 	}
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, "shop"), "./testdata/shop")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux") // the image has nothing but it
+	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux") // the image contains only this binary
 	if said, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the shop: %v\n%s", err, said)
 	}
@@ -38,9 +38,9 @@ func shopIn(t *testing.T, manifest string) targets.Target {
 	return target
 }
 
-// leaveNothing closes the session when the test has ended, and looks for what is left of
-// its containers, networks and images.
-func leaveNothing(t *testing.T, s *Session) {
+// wantNoLeftovers closes the session when the test ends, and checks that none of its containers, networks and images
+// remain.
+func wantNoLeftovers(t *testing.T, s *Session) {
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
@@ -57,23 +57,23 @@ func leaveNothing(t *testing.T, s *Session) {
 	})
 }
 
-// TestRolesInContainers: a right outbox passes, whether a compose file or the manifest
-// itself says what its containers are, and a fault strikes each of its links.
+// A correct outbox passes with a fault on each link, whether a compose file or the manifest defines its
+// containers.
 func TestRolesInContainers(t *testing.T) {
 	needsServers(t)
 	for manifest, relay := range map[string]string{"outbox.yaml": "app.0", "parts.yaml": "relay.0"} {
 		t.Run(manifest, func(t *testing.T) {
-			target := shopIn(t, manifest)
-			s, err := begin(t.Context(), Options{Jobs: 1})
+			target := loadShop(t, manifest)
+			s, err := openSession(t.Context(), Options{Jobs: 1})
 			if err != nil {
 				t.Fatal(err)
 			}
-			leaveNothing(t, s)
-			sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
+			wantNoLeftovers(t, s)
+			sc := parseScenario(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"+
 				"faults:\n  - {at: '"+relay+"/broker \"publish\" #1 before', do: cut}\n"+
 				"  - {at: '"+relay+"/postgres \"update outbox\" #1 before', do: hang}\n"+
 				"  - {at: '"+relay+"/postgres \"update outbox\" #2 unanswered', do: kill, then: {restart: immediately}}\n")
-			v := attempt(t, s, target, sc, 1)[0]
+			v := runTrials(t, s, target, sc, 1)[0]
 			healed := 0
 			for _, e := range v.History {
 				if e.Fault != nil && e.Fault.What == "healed" {
@@ -81,21 +81,21 @@ func TestRolesInContainers(t *testing.T) {
 				}
 			}
 			if v.Judgement.Verdict != properties.Pass || healed != 3 {
-				t.Errorf("the verdict is %s, and %d faults struck; %s", v.Judgement.Verdict, healed, toldOf(v))
+				t.Errorf("the verdict is %s, and %d faults fired; %s", v.Judgement.Verdict, healed, judgementText(v))
 			}
 		})
 	}
 }
 
-// TestAKilledContainerIsStartedAgain: with its files, and its network, however often.
+// A killed container restarts with its files and its network, however often it is killed.
 func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	needsServers(t)
-	target := shopIn(t, "outbox.yaml")
-	s, err := begin(t.Context(), Options{Jobs: 1})
+	target := loadShop(t, "outbox.yaml")
+	s, err := openSession(t.Context(), Options{Jobs: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	leaveNothing(t, s)
+	wantNoLeftovers(t, s)
 	e, err := s.servers.Engine.Connect(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -105,21 +105,21 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	target.App.Dockerfile, target.App.Context = "", ""
-	sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n"+
+	sc := parseScenario(t, "workload:\n  - place: {order: o1, customer: c1}\n"+
 		"faults:\n  - at: app.0/broker \"publish\" #1 before\n    do: kill\n    then: {restart: immediately}\n"+
 		"  - at: app.0/broker \"publish\" #2 unanswered\n    do: kill\n    then: {restart: immediately}\n")
-	for _, v := range attempt(t, s, target, sc, 2) {
+	for _, v := range runTrials(t, s, target, sc, 2) {
 		if v.Judgement.Verdict != properties.Pass {
-			t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
+			t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, judgementText(v))
 		}
 		var lives []string
 		for _, e := range v.History {
-			if e.Process != nil && e.Process.Instance == "app.0" && e.Process.What != "ready" { // which it may be too late
+			if e.Process != nil && e.Process.Instance == "app.0" && e.Process.What != "ready" { // the container may be killed before it is ready
 				lives = append(lives, e.Process.What)
 			}
 		}
 		if want := []string{"started", "killed", "started", "killed", "started", "killed"}; !slices.Equal(lives, want) {
-			t.Errorf("the app's lives: %v, want %v", lives, want)
+			t.Errorf("the app's process events: %v, want %v", lives, want)
 		}
 	}
 	left, err := engine.Clean(t.Context())
@@ -140,15 +140,15 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	}
 }
 
-// TestAContainerThatDoesNotStart is the manifest's mistake, and told as one.
+// A container that does not start is reported as a mistake in the manifest.
 func TestAContainerThatDoesNotStart(t *testing.T) {
 	needsServers(t)
-	target := shopIn(t, "outbox.yaml")
-	s, err := begin(t.Context(), Options{Jobs: 1, Pull: engine.PullNever})
+	target := loadShop(t, "outbox.yaml")
+	s, err := openSession(t.Context(), Options{Jobs: 1, Pull: engine.PullNever})
 	if err != nil {
 		t.Fatal(err)
 	}
-	leaveNothing(t, s)
+	wantNoLeftovers(t, s)
 	for _, c := range []struct {
 		change func(p *targets.Process)
 		want   string
@@ -167,26 +167,25 @@ func TestAContainerThatDoesNotStart(t *testing.T) {
 	}
 }
 
-// TestAContainerWithoutItsProgram: an image that cannot be built comes with the command
-// that shows it.
+// If an image cannot be built, the doctor gives the command that reproduces the error.
 func TestAContainerWithoutItsProgram(t *testing.T) {
 	needsServers(t)
-	target := shopIn(t, "outbox.yaml")
+	target := loadShop(t, "outbox.yaml")
 	dir, _ := target.BuildFolder(target.App.Container)
 	if err := os.Remove(filepath.Join(dir, "shop")); err != nil {
 		t.Fatal(err)
 	}
-	s, err := begin(t.Context(), Options{Jobs: 1})
+	s, err := openSession(t.Context(), Options{Jobs: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	leaveNothing(t, s)
+	wantNoLeftovers(t, s)
 	x, err := s.Examine(t.Context(), target, Options{Out: t.TempDir()}, func(diagnosis.Step) {})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := "docker build --file " + filepath.Join(dir, "Dockerfile") + " " + dir
 	if wrong := x.Wrong(); wrong == nil || wrong.Name != diagnosis.Build || !strings.HasSuffix(wrong.Mend, want) {
-		t.Errorf("got %+v, want a mend with %s", wrong, want)
+		t.Errorf("got %+v, want a fix with %s", wrong, want)
 	}
 }

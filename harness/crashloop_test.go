@@ -10,7 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// failToStart is a role that ends at once while the view held says that its dead predecessor has the lock.
+// failToStart wraps a role so that it exits at once while the view "held" returns true, as if its dead predecessor
+// still had a lock.
 func failToStart(role targets.RoleFunc) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))

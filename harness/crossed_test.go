@@ -10,9 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// cursorBelowHorizon is a relay that remembers the last id, and takes no row of a transaction
-// that others which still run may have begun before. Its bug: rows get their ids in another
-// order than transactions get their numbers.
+// cursorBelowHorizon is a relay that remembers the last id, and reads a row only when all older transactions have
+// ended. Its bug: row ids and transaction ids can be assigned in different orders.
 func cursorBelowHorizon(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()

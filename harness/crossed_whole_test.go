@@ -9,10 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Two transactions that get their numbers in one order and their rows' ids in the other need
-// no fault to lose an event. A run finds that by itself.
+// Two transactions whose transaction ids and row ids are in opposite orders can lose an event without any fault. A
+// default run finds that.
 func TestTransactionsThatCross(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	for _, c := range []struct {
 		target targets.Target
 		want   properties.Verdict

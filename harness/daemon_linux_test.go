@@ -12,27 +12,27 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// A role that leaves a process behind which no kill reaches is bad input: the
-// fault-free run tells it, with the mend.
-func TestADaemonIsToldByTheFaultFreeRun(t *testing.T) {
-	r := prepared(t, borrow(t), variation(t, "relay-daemonizes"))
-	_, err := r.try(t.Context(), 0, parse(t, oneOrder))
-	blames(t, err, "relay.0 left a process behind that holds its connections", "start it in the foreground")
+// A role that starts a process which a kill cannot reach is bad input. The fault-free run reports that, with the
+// fix.
+func TestTheFaultFreeRunReportsADaemon(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), variation(t, "relay-daemonizes"))
+	_, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
+	wantTargetError(t, err, "relay.0 left a process behind that holds its connections", "start it in the foreground")
 }
 
 // The first process of most daemons ends at once.
-func TestADaemonThatLeavesItsPostIsToldTheMend(t *testing.T) {
+func TestADaemonWhoseParentExitsIsReportedWithAFix(t *testing.T) {
 	target := reference(t)
 	target.Relay.Start, target.Go = []string{"sh", "-c", "setsid sleep 1 &"}, maps.Clone(target.Go)
 	delete(target.Go, targets.RoleRelay)
-	_, err := prepared(t, borrow(t), target).try(t.Context(), 0, parse(t, oneOrder))
-	blames(t, err, "relay.0 exited by itself", "start it in the foreground")
+	_, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, oneOrder))
+	wantTargetError(t, err, "relay.0 exited by itself", "start it in the foreground")
 }
 
-// misbehaving is a job whose target is not what it must be in any chain.
-type misbehaving struct{ sweep.Job }
+// targetErrorJob is a job that returns a TargetError for every chain.
+type targetErrorJob struct{ sweep.Job }
 
-func (j misbehaving) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
+func (j targetErrorJob) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	if len(s.Segments) == 0 {
 		return j.Job.Execute(ctx, s, b, m)
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Where only the faulted trial shows it, that trial is unknown for this reason,
-// not for the want of a server.
+// If only a trial with faults reveals the daemon, the trial is unknown because of the daemon, and not because of a
+// server error.
 func TestADaemonLeavesAChainUnknown(t *testing.T) {
-	r := prepared(t, borrow(t), variation(t, "relay-daemonizes"))
-	v, err := r.try(t.Context(), 0, parse(t, oneOrder+`segments:
+	r := prepareRun(t, borrowSession(t), variation(t, "relay-daemonizes"))
+	v, err := r.try(t.Context(), 0, parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
     pace: batch
     faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
@@ -23,15 +23,15 @@ func TestADaemonLeavesAChainUnknown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := strings.Join(v.Judgement.Why, "\n")
-	if v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(told, "start it in the foreground") || v.InfraErr != nil {
-		t.Errorf("%s: %s (%v)", v.Judgement.Verdict, told, v.InfraErr)
+	reported := strings.Join(v.Judgement.Why, "\n")
+	if v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(reported, "start it in the foreground") || v.InfraErr != nil {
+		t.Errorf("%s: %s (%v)", v.Judgement.Verdict, reported, v.InfraErr)
 	}
 }
 
-// The doctor names the step of the role, and the mend.
+// The doctor fails the relay's step and suggests the fix.
 func TestTheDoctorSeesADaemon(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	out, err := s.Examine(t.Context(), variation(t, "relay-daemonizes"), Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -41,16 +41,16 @@ func TestTheDoctorSeesADaemon(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("nothing is wrong with the relay: %+v", out.Steps)
+	t.Errorf("the doctor does not fail the relay's step with the fix: %+v", out.Steps)
 }
 
-// A chain whose target turned out not to be what it must be leaves the run unknown, though its cells pass alone.
-func TestAMisbehavedChainIsTold(t *testing.T) {
-	r := prepared(t, borrow(t), reference(t))
-	cells := chainOf(t, r, "relay.0/broker")
-	r.Pool.Jobs = []sweep.Job{misbehaving{r.Pool.Jobs[0]}}
-	walkOver(t, r, cells[:2])
+// A TargetError in a chain leaves the run unknown, even if the chain's cells pass alone.
+func TestATargetErrorInAChainIsReported(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), reference(t))
+	cells := chainableCells(t, r, "relay.0/broker")
+	r.Pool.Jobs = []sweep.Job{targetErrorJob{r.Pool.Jobs[0]}}
+	visitCells(t, r, cells[:2])
 	if _, undecided := r.Findings.Counts(); undecided != 1 {
-		t.Error("it is not told")
+		t.Error("the chain's TargetError is not counted as an unknown trial")
 	}
 }

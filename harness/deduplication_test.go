@@ -16,7 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// numberInGroups sends each event as the first of a message group of its own, with that number as its deduplication id.
+// numberInGroups sends each event in its own message group. The deduplication id is the event's number in that
+// group, which is always 1.
 func numberInGroups(ctx context.Context) error {
 	c := sqs.New(sqs.Options{BaseEndpoint: aws.String(os.Getenv(targets.EnvBrokerURL)), Region: "us-east-1"})
 	queue, err := c.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: aws.String(os.Getenv(targets.EnvTopic))})
@@ -40,16 +41,17 @@ func numberInGroups(ctx context.Context) error {
 	})
 }
 
-// Deduplication ids that count within a group lose events where the whole queue is their scope.
+// testDeduplication shows that deduplication ids which count per group lose events if SQS deduplicates over the
+// whole queue.
 func testDeduplication(t *testing.T, s *Session) {
 	for scope, want := range map[string]properties.Verdict{"messageGroup": properties.Pass, "queue": properties.Fail} {
 		target := variation(t, "relay-numbers-within-groups")
 		target.Broker = targets.Broker{Kind: "sqs", Topics: []string{"orders.fifo"}, DeduplicationScope: scope}
 		target.Consumer = nil
 		delete(target.Go, targets.RoleConsumer)
-		v := attempt(t, s, target, parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c2}\n"), 1)[0]
-		if v.Judgement.Verdict != want || strings.Contains(toldOf(v), "an event of o1: the broker dropped it as a duplicate") != (want == properties.Fail) {
-			t.Errorf("%s: %s, want %s: %s", scope, v.Judgement.Verdict, want, toldOf(v))
+		v := runTrials(t, s, target, parseScenario(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c2}\n"), 1)[0]
+		if v.Judgement.Verdict != want || strings.Contains(judgementText(v), "an event of o1: the broker dropped it as a duplicate") != (want == properties.Fail) {
+			t.Errorf("%s: %s, want %s: %s", scope, v.Judgement.Verdict, want, judgementText(v))
 		}
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A trial that violates two properties is written down for both of them, with
-// its logs, although the replays for the first take the job's logs away.
+// A trial that violates two properties is saved with its logs for both, although the replays of the first
+// violation overwrite the job's logs.
 func TestEveryViolationOfATrialKeepsItsLogs(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, find(t, "save-then-send").Target)
-	sc := parse(t, faulted(oneOrder, at(`app.0/postgres "commit" #1 unanswered`, "kill")))
+	s := borrowSession(t)
+	r := prepareRun(t, s, findBuiltin(t, "save-then-send").Target)
+	sc := parseScenario(t, withFaults(oneOrder, faultAt(`app.0/postgres "commit" #1 unanswered`, "kill")))
 	v, err := r.try(t.Context(), 0, sc)
 	if err != nil {
 		t.Fatal(err)
@@ -43,6 +43,6 @@ func TestEveryViolationOfATrialKeepsItsLogs(t *testing.T) {
 		}
 	}
 	if violations(r)[0].Reproduced.Failed == 0 {
-		t.Errorf("the violation of %s did not come back", properties.Fail)
+		t.Errorf("the violation of %s was not reproduced", properties.Fail)
 	}
 }

@@ -17,23 +17,22 @@ import (
 )
 
 const (
-	// flatVariable is the number of trials of TestALongRunIsFlat.
+	// flatVariable names the environment variable that sets the number of trials of TestALongRunIsFlat.
 	flatVariable = "OUTBOXTEST_FLAT_TRIALS"
 	flatTrials   = 40
-	// flatLong is the number from which a run has as many jobs as a user's. With
-	// one job nothing is in flight when it is looked at, and a short run shows
-	// the smallest leak; with several only many trials do.
-	flatLong = 500
-	// flatPeak bounds the memory that the harness itself may ever take, in MB.
-	flatPeak = 400
-	// flatSamples is how often a run is looked at.
+	// minTrialsForManyJobs is the number of trials from which the test uses the default number of jobs. With one job, nothing
+	// is in flight during a sample, so a short run shows even a small leak. With several jobs, only a long run
+	// does.
+	minTrialsForManyJobs = 500
+	// maxPeakMB limits the peak memory of the harness itself, in MB.
+	maxPeakMB = 400
+	// flatSamples is the number of samples in a run.
 	flatSamples = 60
 )
 
-// gauges are what a run must not use up, trial by trial; alone and beside are how
-// much more the last third of a run may have than the first, with one job and
-// with several: then what is in flight differs from look to look. Alone is also
-// what a job may have more at rest after the run than before it.
+// gauges are the resources that a run must not leak. The two margins limit the growth from the first third of a
+// run to the last. The margin for several jobs is larger, because the work in flight varies between samples. The
+// margin for one job also limits the growth per job between the idle samples before and after the run.
 var gauges = []struct {
 	name          string
 	alone, beside float64
@@ -49,13 +48,13 @@ var gauges = []struct {
 	{"folders of logs", 0, 0},
 }
 
-// flat compares the thirds of a run, the first tenth left out.
-func flat(t *testing.T, samples [][]float64, alone bool) {
+// wantNoGrowth checks that no gauge grows from the first third of a run to the last. It ignores the first tenth.
+func wantNoGrowth(t *testing.T, samples [][]float64, alone bool) {
 	t.Helper()
 	samples = samples[len(samples)/10:]
 	third := len(samples) / 3
 	if third < 3 {
-		t.Fatalf("%d samples tell nothing: more trials are needed", len(samples))
+		t.Fatalf("%d samples are too few: more trials are needed", len(samples))
 	}
 	for i, g := range gauges {
 		var thirds [3]float64
@@ -82,17 +81,17 @@ func median(samples [][]float64, gauge int) float64 {
 	return values[len(values)/2]
 }
 
-// looker looks at the harness, and at its servers on connections of its own.
-type looker struct {
+// sampler measures the harness, and measures its servers over separate connections.
+type sampler struct {
 	t        *testing.T
 	session  *Session
 	postgres []*pgx.Conn
 	broker   []jetstream.JetStream
 }
 
-func newLooker(t *testing.T, s *Session) *looker {
+func newSampler(t *testing.T, s *Session) *sampler {
 	t.Helper()
-	l := &looker{t: t, session: s}
+	l := &sampler{t: t, session: s}
 	for _, st := range s.servers.Stacks {
 		user, password := st.Postgres.Credentials()
 		db, err := pgx.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", user, password, st.Postgres.Addr()))
@@ -115,8 +114,8 @@ func newLooker(t *testing.T, s *Session) *looker {
 }
 
 // sample reads every gauge, in their order.
-func (l *looker) sample() ([]float64, error) {
-	memory, err := status("VmRSS")
+func (l *sampler) sample() ([]float64, error) {
+	memory, err := memoryMB("VmRSS")
 	if err != nil {
 		return nil, err
 	}
@@ -152,8 +151,8 @@ func (l *looker) sample() ([]float64, error) {
 		float64(databases), float64(backends), float64(streams), float64(clients), float64(logs)}, nil
 }
 
-// atRest is a sample while no trial is under way.
-func (l *looker) atRest() []float64 {
+// idleSample takes a sample while no trial is running.
+func (l *sampler) idleSample() []float64 {
 	l.t.Helper()
 	runtime.GC()
 	sample, err := l.sample()
@@ -163,8 +162,8 @@ func (l *looker) atRest() []float64 {
 	return sample
 }
 
-// status reads a size of this process off /proc/self/status, in MB.
-func status(key string) (float64, error) {
+// memoryMB reads a memory size of this process from /proc/self/status, in MB.
+func memoryMB(key string) (float64, error) {
 	text, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		return 0, err
@@ -179,8 +178,7 @@ func status(key string) (float64, error) {
 	return 0, fmt.Errorf("/proc/self/status has no %s", key)
 }
 
-// childProcesses counts the children of this process, dead ones that nobody
-// waited for included.
+// childProcesses counts the children of this process, including zombies.
 func childProcesses() (int, error) {
 	all, err := os.ReadDir("/proc")
 	if err != nil {
@@ -193,7 +191,7 @@ func childProcesses() (int, error) {
 		}
 		stat, err := os.ReadFile("/proc/" + p.Name() + "/stat")
 		if err != nil {
-			continue // it has ended meanwhile
+			continue // the process has exited meanwhile
 		}
 		// The name, in parentheses, may hold anything; state and parent follow.
 		_, rest, _ := bytes.Cut(stat, []byte(") "))
@@ -204,8 +202,8 @@ func childProcesses() (int, error) {
 	return count, nil
 }
 
-// number is a variable's value, or what there is without it.
-func number(t *testing.T, variable string, otherwise int) int {
+// envNumber reads a positive number from an environment variable, or returns the default.
+func envNumber(t *testing.T, variable string, otherwise int) int {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {

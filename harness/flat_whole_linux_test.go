@@ -10,19 +10,18 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A long run takes no more of anything at its end than at its beginning. It runs
-// alone: no test beside it may be counted.
+// A long run leaks no resources. The test is not parallel, because it would count the resources of other tests.
 func TestALongRunIsFlat(t *testing.T) {
 	needsServers(t)
-	trials := number(t, flatVariable, flatTrials)
-	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // the peak counts from here
+	trials := envNumber(t, flatVariable, flatTrials)
+	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // resets the peak memory
 		t.Fatal(err)
 	}
 	var jobs int
-	if trials < flatLong {
+	if trials < minTrialsForManyJobs {
 		jobs = 1
 	}
-	s, err := begin(t.Context(), Options{Jobs: jobs})
+	s, err := openSession(t.Context(), Options{Jobs: jobs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,12 +30,12 @@ func TestALongRunIsFlat(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	look := newLooker(t, s)
+	look := newSampler(t, s)
 	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.servers.Stacks), Seed: 2}
-	if _, err := s.Run(t.Context(), find(t, "polling").Target, o); err != nil {
+	if _, err := s.Run(t.Context(), findBuiltin(t, "polling").Target, o); err != nil {
 		t.Fatal(err)
 	}
-	before := look.atRest()
+	before := look.idleSample()
 	o.ExploreTrials, o.Seed = trials, 1
 	var samples [][]float64
 	every, last := max(1, trials/flatSamples), 0
@@ -52,23 +51,23 @@ func TestALongRunIsFlat(t *testing.T) {
 		}
 		samples = append(samples, sample)
 	}
-	result, err := s.Run(t.Context(), find(t, "polling").Target, o)
+	result, err := s.Run(t.Context(), findBuiltin(t, "polling").Target, o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if result.Verdict != properties.Pass || result.Explored.Trials != trials {
 		t.Errorf("the verdict of %d random scenarios of seed %d is %s: %s", result.Explored.Trials, result.Seed, result.Verdict, strings.Join(result.Why, "; "))
 	}
-	peak, err := status("VmHWM")
+	peak, err := memoryMB("VmHWM")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%d trials in %.0f s, %d jobs: at most %.0f MB", trials, result.Seconds, result.Environment.Jobs, peak)
-	if peak > flatPeak {
-		t.Errorf("the harness took %.0f MB, want at most %d", peak, flatPeak)
+	if peak > maxPeakMB {
+		t.Errorf("the harness took %.0f MB, want at most %d", peak, maxPeakMB)
 	}
-	flat(t, samples, jobs == 1)
-	for i, after := range look.atRest() {
+	wantNoGrowth(t, samples, jobs == 1)
+	for i, after := range look.idleSample() {
 		g, jobs := gauges[i], float64(len(s.servers.Stacks))
 		t.Logf("%-35s %6.0f %6.0f", g.name+" at rest", before[i], after)
 		if after > before[i]+g.alone*jobs {

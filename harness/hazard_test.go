@@ -11,7 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// confirmByTimer confirms what it has received when a publish has failed for a second.
+// confirmByTimer has a bug: after a publish has failed for a second, it confirms the position although the event
+// is not published.
 func confirmByTimer(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()

@@ -11,28 +11,29 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// An outage shows a position that passes an event, and loses nothing. The crash that does is tried next.
-func TestAHazardIsStruckNext(t *testing.T) {
-	s := borrow(t)
+// During an outage the relay confirms a position beyond an unpublished event, but loses nothing. The sweep then
+// plans the crash that loses the event.
+func TestAnEarlyConfirmationLeadsToACrashCell(t *testing.T) {
+	s := borrowSession(t)
 	target := variation(t, "relay-confirms-by-a-timer")
 	target.Claims = nil
-	r := prepared(t, s, target)
-	outage := parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 before`, "cut")))
+	r := prepareRun(t, s, target)
+	outage := parseScenario(t, withFaults(oneOrder, faultAt(`relay.0/broker "publish" #1 before`, "cut")))
 	outage.Faults[0].For = 2 * time.Second
 	v, err := r.try(t.Context(), 0, outage)
 	if err != nil || v.Judgement.Verdict != properties.Pass {
-		t.Fatalf("%v\n%s", err, toldOf(v))
+		t.Fatalf("%v\n%s", err, judgementText(v))
 	}
 	hazard, found := triage.ViolationOf(v.Judgement, properties.PositionNeverPassesDelivery, "")
 	cells := plan.HazardCells(plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: outage}, History: v.History}, hazard.EventID)
 	if !found || len(cells) != 2 {
-		t.Fatalf("the cells are %v\n%s", cells, toldOf(v))
+		t.Fatalf("the cells are %v\n%s", cells, judgementText(v))
 	}
 	crash := cells[0].Scenario
-	if v, err = r.tryAgain(t.Context(), 0, crash); err != nil || !v.AllFired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
-		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, toldOf(v))
+	if v, err = r.recheck(t.Context(), 0, crash); err != nil || !v.AllFired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
+		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, judgementText(v))
 	}
-	if v := attempt(t, s, find(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {
-		t.Errorf("the reference: %s\n%s", v.Judgement.Verdict, toldOf(v))
+	if v := runTrials(t, s, findBuiltin(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {
+		t.Errorf("the reference: %s\n%s", v.Judgement.Verdict, judgementText(v))
 	}
 }

@@ -26,7 +26,7 @@ func heldSlotVariations() []targets.Target {
 				return err
 			}
 			conn, err := pgx.ConnectConfig(ctx, config)
-			// The server would make no slot while the transaction is open.
+			// The server cannot create a slot while the transaction is open.
 			for made := false; err == nil && !made; {
 				err = conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM relay_slots) FROM pg_sleep(0.01)`).Scan(&made)
 			}
@@ -53,17 +53,17 @@ func heldSlotVariations() []targets.Target {
 	}
 }
 
-// The server keeps its log from where an open transaction wrote, whatever the relay confirms. A
-// transaction that wrote nothing holds nothing, and one in another database is not the target's.
+// The server keeps its WAL from the first write of an open transaction, whatever the relay confirms. A transaction
+// that wrote nothing holds no WAL, and a transaction in another database is not the target's fault.
 func TestAnOpenTransactionHoldsASlot(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ target, violated, told string }{
+	for _, c := range []struct{ target, violated, reported string }{
 		{"consumer-leads-by-a-locked-row", properties.WALIsBounded, "it holds locks on relay_slots"},
 		{"consumer-leads-by-an-advisory-lock", "", ""},
 		{"another-database-has-a-transaction", "", ""},
 	} {
 		t.Run(c.target, func(t *testing.T) {
-			violatesOnly(t, attempt(t, borrow(t), variation(t, c.target), parse(t, oneOrder), 1)[0], c.violated, c.told)
+			wantOnlyViolation(t, runTrials(t, borrowSession(t), variation(t, c.target), parseScenario(t, oneOrder), 1)[0], c.violated, c.reported)
 		})
 	}
 }

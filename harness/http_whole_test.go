@@ -10,10 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// TestRunByHTTP sweeps a right app that takes orders by HTTP, logins and aborts
-// included: it passes, and every cell is exercised.
+// A correct HTTP app with logins and aborts passes a sweep, and every cell is reached.
 func TestRunByHTTP(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	result, err := s.Run(t.Context(), variation(t, "app-by-http"), Options{
 		Out: t.TempDir(), Orders: 1, Depth: DepthSingle, Faults: []faults.Kind{faults.Kill}, Points: "app.",
 	})
@@ -25,17 +24,16 @@ func TestRunByHTTP(t *testing.T) {
 	}
 }
 
-// TestLateCommitByHTTP: the answer to an order whose commit is kept back comes
-// when it has been let go.
+// An order whose commit is held is answered after the hold is released.
 func TestLateCommitByHTTP(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, "workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
-	v := attempt(t, s, variation(t, "app-by-http"), sc, 1)[0]
+	s := borrowSession(t)
+	sc := parseScenario(t, "workload:\n  - overlap: [{order: o1, customer: c1}, {order: o2, customer: c1}]\n")
+	v := runTrials(t, s, variation(t, "app-by-http"), sc, 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
-		t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
+		t.Errorf("the verdict is %s; %s", v.Judgement.Verdict, judgementText(v))
 	}
 	var answered []string
-	held := false // the order's own commit, and not that of the login
+	held := false // the order's own commit, and not the login's
 	for _, e := range v.History {
 		held = held || e.Wire != nil && e.Wire.Link == "app.0/postgres" && e.Wire.Label == "insert orders" && len(answered) == 0
 		if e.Answer != nil {
@@ -47,12 +45,12 @@ func TestLateCommitByHTTP(t *testing.T) {
 	}
 }
 
-// TestEventsInBatches: a relay may publish several events in one message.
+// A relay may publish several events in one message.
 func TestEventsInBatches(t *testing.T) {
-	s := borrow(t)
-	v := attempt(t, s, variation(t, "relay-publishes-batches"), parse(t, batchPace+"workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"), 1)[0]
+	s := borrowSession(t)
+	v := runTrials(t, s, variation(t, "relay-publishes-batches"), parseScenario(t, batchPace+"workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n"), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
-		t.Fatalf("the verdict is %s; %s", v.Judgement.Verdict, toldOf(v))
+		t.Fatalf("the verdict is %s; %s", v.Judgement.Verdict, judgementText(v))
 	}
 	var log []properties.Message
 	together := false

@@ -35,9 +35,9 @@ func jetStreamVariations() []targets.Target {
 	}
 	const effect = `INSERT INTO effects (event_id, consumer, order_ref) SELECT $1, $2, $3`
 	return []targets.Target{
-		vary("relay-marks-inside-an-atomic-batch", targets.RoleRelay, batcher{hasty: true}.run),
+		vary("relay-marks-inside-an-atomic-batch", targets.RoleRelay, batcher{marksEarly: true}.run),
 		vary("relay-marks-after-an-atomic-batch", targets.RoleRelay, batcher{}.run),
-		vary("relay-marks-inside-a-fast-batch", targets.RoleRelay, batcher{fast: true, hasty: true}.run),
+		vary("relay-marks-inside-a-fast-batch", targets.RoleRelay, batcher{fast: true, marksEarly: true}.run),
 		vary("relay-marks-after-a-fast-batch", targets.RoleRelay, batcher{fast: true}.run),
 		vary("consumer-backs-off", targets.RoleConsumer, backOff(effect, 0)),
 		vary("consumer-backs-off-and-knows-repeats", targets.RoleConsumer,
@@ -46,9 +46,9 @@ func jetStreamVariations() []targets.Target {
 	}
 }
 
-// batcher publishes each event twice in a batch of its own, so that every batch has a start, a
-// middle and an end. A hasty one marks the row at the answer to the start.
-type batcher struct{ fast, hasty bool }
+// batcher publishes each event twice in its own batch, so that every batch has a start, a middle and an end. With
+// marksEarly it has a bug: it marks the row when the start is answered.
+type batcher struct{ fast, marksEarly bool }
 
 func (b batcher) run(ctx context.Context) error {
 	conn, _, err := dialJetStream()
@@ -81,7 +81,7 @@ func (b batcher) send(conn *nats.Conn, m *nats.Msg, mark func() error) error {
 		return err
 	}
 	defer func() { _ = answers.Unsubscribe() }()
-	if b.fast && b.hasty { // the stream refuses it, and says so after it has answered the start
+	if b.fast && b.marksEarly { // the stream refuses the batch, but only after it has answered the start
 		m.Header.Set(jetstream.ExpectedLastSeqHeader, "1000")
 	}
 	for i, operation := range []int{0, 1, 3} {
@@ -99,7 +99,7 @@ func (b batcher) send(conn *nats.Conn, m *nats.Msg, mark func() error) error {
 			return err
 		}
 		if i == 0 {
-			if _, err = answers.NextMsg(time.Second); err == nil && b.hasty {
+			if _, err = answers.NextMsg(time.Second); err == nil && b.marksEarly {
 				err = mark()
 			}
 			if err != nil {
@@ -119,9 +119,9 @@ func (b batcher) send(conn *nats.Conn, m *nats.Msg, mark func() error) error {
 	}
 }
 
-// backOff leaves the first delivery of an event to its backoff, as after a passing error. The second
-// step is longer than a trial waits without a reason.
-// With a delay it refuses that one for so long instead.
+// backOff ignores the first delivery of an event, as after a transient error, so that the broker's backoff
+// redelivers it. The second backoff step is longer than a trial normally waits. If delay is set, the consumer
+// instead rejects the first delivery with that delay.
 func backOff(apply string, delay time.Duration) targets.RoleFunc {
 	config := jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy, BackOff: []time.Duration{50 * time.Millisecond, 3 * time.Second}}
 	if delay > 0 {
@@ -131,7 +131,7 @@ func backOff(apply string, delay time.Duration) targets.RoleFunc {
 		return eachConsumer(func(name string) error {
 			var pool parts.Pool
 			defer pool.Close()
-			return durable(ctx, name, config, func(ctx context.Context, from jetstream.Consumer) {
+			return consumeDurably(ctx, name, config, func(ctx context.Context, from jetstream.Consumer) {
 				msg, err := from.Next(jetstream.FetchMaxWait(300 * time.Millisecond))
 				if err != nil {
 					return
@@ -154,16 +154,17 @@ func backOff(apply string, delay time.Duration) targets.RoleFunc {
 	}
 }
 
-// An answer inside a batch is no acknowledgement, and a repeat comes when the consumer's backoff says.
-func TestJetStreamPromisesAndTimes(t *testing.T) {
+// An answer in the middle of a batch is not an acknowledgement. A trial waits for a redelivery as long as the
+// consumer's backoff requires.
+func TestJetStreamBatchesAndBackoff(t *testing.T) {
 	t.Parallel()
-	marked := faulted(oneOrder, at(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))
-	applied := faulted(oneOrder, at(`consumer.0/postgres "insert effects" #1 unanswered`, "kill"))
-	for _, c := range []struct{ target, scenario, violated, told string }{
+	marked := withFaults(oneOrder, faultAt(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))
+	applied := withFaults(oneOrder, faultAt(`consumer.0/postgres "insert effects" #1 unanswered`, "kill"))
+	for _, c := range []struct{ target, scenario, violated, reported string }{
 		{"relay-marks-inside-an-atomic-batch", marked, properties.NoLostEvent, "never confirmed the batch"},
 		{"relay-marks-after-an-atomic-batch", marked, "", ""},
 		{"relay-marks-inside-a-fast-batch", oneOrder, properties.NoLostEvent, "message 2 of a batch, and the broker refused it"},
-		{"relay-marks-after-a-fast-batch", faulted(oneOrder, at(`relay.0/broker "batch ack" #1 before`, "kill")), "", ""},
+		{"relay-marks-after-a-fast-batch", withFaults(oneOrder, faultAt(`relay.0/broker "batch ack" #1 before`, "kill")), "", ""},
 		{"consumer-backs-off", applied, properties.AppliedOnce, ""},
 		{"consumer-backs-off-and-knows-repeats", applied, "", ""},
 	} {
@@ -171,19 +172,20 @@ func TestJetStreamPromisesAndTimes(t *testing.T) {
 			continue
 		}
 		t.Run(c.target, func(t *testing.T) {
-			violatesOnly(t, attempt(t, borrow(t), variation(t, c.target), parse(t, c.scenario), 1)[0], c.violated, c.told)
+			wantOnlyViolation(t, runTrials(t, borrowSession(t), variation(t, c.target), parseScenario(t, c.scenario), 1)[0], c.violated, c.reported)
 		})
 	}
 }
 
-// violatesOnly wants a violation of the property that tells of something, or a pass where none is named.
-func violatesOnly(t *testing.T, v triage.Trial, property, told string) {
+// wantOnlyViolation checks that a trial violates only the property, and that its judgement contains the text. If
+// property is empty, the trial must pass.
+func wantOnlyViolation(t *testing.T, v triage.Trial, property, reported string) {
 	t.Helper()
 	want := properties.Fail
 	if property == "" {
 		want = properties.Pass
 	}
-	if v.Judgement.Verdict != want || !slices.Equal(triage.ViolatedProperties(v.Judgement), strings.Fields(property)) || !strings.Contains(toldOf(v), told) {
-		t.Errorf("%s, want %s %s with %q:\n%s", v.Judgement.Verdict, want, property, told, toldOf(v))
+	if v.Judgement.Verdict != want || !slices.Equal(triage.ViolatedProperties(v.Judgement), strings.Fields(property)) || !strings.Contains(judgementText(v), reported) {
+		t.Errorf("%s, want %s %s with %q:\n%s", v.Judgement.Verdict, want, property, reported, judgementText(v))
 	}
 }

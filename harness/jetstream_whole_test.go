@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// The delay of a refusal is waited for, also where a consumer would count as stuck by then: after 16 seconds in a replay.
-func TestARefusalWithADelayComesAgain(t *testing.T) {
-	v, err := prepared(t, borrow(t), variation(t, "consumer-puts-off")).tryAgain(t.Context(), 0, parse(t, oneOrder))
+// A trial waits for the delay of a negative acknowledgement, even beyond the 16 seconds after which a replay
+// considers a consumer stuck.
+func TestATrialWaitsForADelayedRedelivery(t *testing.T) {
+	v, err := prepareRun(t, borrowSession(t), variation(t, "consumer-puts-off")).recheck(t.Context(), 0, parseScenario(t, oneOrder))
 	wantViolated(t, v, err)
 }

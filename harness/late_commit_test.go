@@ -16,8 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// markRange is a relay with one bug: it marks all rows up to the last one that it
-// published, those included that were committed after it had read them.
+// markRange is a relay with one bug: it marks all rows up to the last published id, including rows that were
+// committed after its read.
 func markRange(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -55,26 +55,26 @@ func markRange(ctx context.Context) error {
 	})
 }
 
-// TestALateCommitLandsBetweenTwoStatementsOfARelay: no crash is needed to lose an
-// event by a mark that covers more than was read, only a commit between.
+// A relay that marks more rows than it read needs no crash to lose an event. A commit between the read and the
+// mark is enough.
 func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	for _, c := range []struct {
 		target string
 		want   properties.Verdict
 	}{{"relay-marks-a-range", properties.Fail}, {"relay-empties-the-table-when-it-starts", properties.Fail}, {"polling", properties.Pass}} {
 		t.Run(c.target, func(t *testing.T) {
-			target := find(t, "polling").Target
+			target := findBuiltin(t, "polling").Target
 			if c.target != "polling" {
 				target = variation(t, c.target)
 			}
-			r := prepared(t, s, target)
+			r := prepareRun(t, s, target)
 			r.Options.Orders = 1
 			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			if !r.Recorder.AllPassed {
-				t.Fatalf("the fault-free runs are not earned: %v", r.Findings.Result("").Why)
+				t.Fatalf("the fault-free runs do not pass: %v", r.Findings.Result("").Why)
 			}
 			tried := 0
 			worst := properties.Pass
@@ -99,7 +99,8 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 	}
 }
 
-// emptyAtStart empties the outbox when it starts, if it has found nothing there that was not sent.
+// emptyAtStart truncates the outbox at its start if it finds no unpublished row. Its bug: a row can commit between
+// the check and the truncation.
 func emptyAtStart(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -125,7 +126,7 @@ func emptyAtStart(ctx context.Context) error {
 	})
 }
 
-// lockTable tidies up after it has sent something, and has the outbox for itself meanwhile.
+// lockTable deletes the published rows under an exclusive table lock.
 func lockTable(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -142,14 +143,14 @@ func lockTable(ctx context.Context) error {
 	})
 }
 
-// TestARelayThatLocksTheTable: it waits for the commit that an overlap keeps back, and the
-// ledgers wait for it.
+// The relay's table lock waits for the commit that an overlap holds, and the ledger queries wait for that lock.
+// The trial must still pass.
 func TestARelayThatLocksTheTable(t *testing.T) {
-	r := prepared(t, borrow(t), variation(t, "relay-locks-the-table"))
+	r := prepareRun(t, borrowSession(t), variation(t, "relay-locks-the-table"))
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	v, err := r.try(ctx, 0, parse(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}]}]\n"))
+	v, err := r.try(ctx, 0, parseScenario(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}]}]\n"))
 	if err != nil || v.Judgement.Verdict != properties.Pass {
-		t.Errorf("%s, want pass: %v\n%s", v.Judgement.Verdict, err, toldOf(v))
+		t.Errorf("%s, want pass: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }

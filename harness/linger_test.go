@@ -22,8 +22,9 @@ func startSlowly(role targets.RoleFunc) targets.RoleFunc {
 	}
 }
 
-// A role that takes a second to start finds the transaction of its dead predecessor still open, with a ready rule and without.
-func TestBackendsLingerUntilTheRoleIsThere(t *testing.T) {
+// A role that takes a second to start still finds its dead predecessor's transaction open, with or without a ready
+// rule.
+func TestBackendsLingerUntilTheRoleHasRestarted(t *testing.T) {
 	t.Parallel()
 	for target, c := range map[string]struct {
 		point string
@@ -37,9 +38,9 @@ func TestBackendsLingerUntilTheRoleIsThere(t *testing.T) {
 		}},
 	} {
 		t.Run(target, func(t *testing.T) {
-			sc := parse(t, faulted(twoOrders, killed(c.point, "while backends linger")))
+			sc := parseScenario(t, withFaults(twoOrders, killAt(c.point, "while backends linger")))
 			var came []string
-			for _, e := range attempt(t, borrow(t), variation(t, target), sc, 1)[0].History {
+			for _, e := range runTrials(t, borrowSession(t), variation(t, target), sc, 1)[0].History {
 				if e.Fault != nil {
 					came = append(came, e.Fault.What)
 				} else if c.there(e) {
@@ -54,10 +55,11 @@ func TestBackendsLingerUntilTheRoleIsThere(t *testing.T) {
 	}
 }
 
-// giveUpOnLocks waits half a second for a lock. With skip it takes that for a sign that another process applies the event.
+// giveUpOnLocks waits half a second for a lock. With skip it has a bug: after a timeout it assumes that another
+// process applies the event.
 func giveUpOnLocks(skip bool) targets.RoleFunc {
 	return func(ctx context.Context) error {
-		return oneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+		return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
 			err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 				if _, err := tx.Exec(ctx, `SET LOCAL lock_timeout = '500ms'`); err != nil {
 					return err
@@ -76,21 +78,23 @@ func giveUpOnLocks(skip bool) targets.RoleFunc {
 	}
 }
 
-// The locks are still there when the event comes again, and for longer than the consumer waits for them.
+// The dead consumer's locks are still held when the event is redelivered, and for longer than the new consumer's
+// lock timeout.
 func TestAConsumerMeetsTheLocksOfItsPredecessor(t *testing.T) {
 	t.Parallel()
 	for target, want := range map[string]properties.Verdict{"consumer-skips-what-is-locked": properties.Fail, "consumer-gives-back-what-is-locked": properties.Pass} {
 		t.Run(target, func(t *testing.T) {
-			sc := parse(t, faulted(oneOrder, killed(`consumer.0/postgres "insert effects" #1 unanswered`, "while backends linger")))
-			if v := attempt(t, borrow(t), variation(t, target), sc, 1)[0]; v.Judgement.Verdict != want {
-				t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, toldOf(v))
+			sc := parseScenario(t, withFaults(oneOrder, killAt(`consumer.0/postgres "insert effects" #1 unanswered`, "while backends linger")))
+			if v := runTrials(t, borrowSession(t), variation(t, target), sc, 1)[0]; v.Judgement.Verdict != want {
+				t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, judgementText(v))
 			}
 		})
 	}
 }
 
-// lead publishes while its session has an advisory lock. Unless it asks again, it stays a standby where it is refused once.
-func lead(again bool) targets.RoleFunc {
+// publishAsLeader publishes while its session holds an advisory lock. Unless again is set, it has a bug: after one failed
+// attempt to get the lock, it stays a standby for ever.
+func publishAsLeader(again bool) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		var broker parts.Broker
 		defer broker.Close()

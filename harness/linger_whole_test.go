@@ -10,14 +10,14 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A sweep lets a relay meet the lock that its predecessor's session holds outside any transaction.
+// A sweep restarts a relay while its predecessor's session still holds a session-level lock.
 func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string][]string{"relay-asks-once-to-lead": {properties.NoLostEvent}, "relay-asks-again-to-lead": nil} {
 		t.Run(name, func(t *testing.T) {
 			target := variation(t, name)
 			target.Relay.Replicas = 1
-			r := prepared(t, borrow(t), target)
+			r := prepareRun(t, borrowSession(t), target)
 			r.Options.Orders = 1
 			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
@@ -26,7 +26,7 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			if len(cells) != 1 {
 				t.Fatalf("the cells are %v", cells)
 			}
-			v, err := r.tryAgain(t.Context(), 0, cells[0].Scenario)
+			v, err := r.recheck(t.Context(), 0, cells[0].Scenario)
 			wantViolated(t, v, err, want...)
 		})
 	}

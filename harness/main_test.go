@@ -30,11 +30,11 @@ import (
 
 func TestMain(m *testing.M) {
 	if os.Getenv(roles.Variable) != "" {
-		Child(played()...)
+		Child(childTargets()...)
 	}
 	os.Setenv(mainVariable, "1")
 	code := 1
-	if err := errors.Join(widen(), sessions.prepare()); err != nil {
+	if err := errors.Join(doubleParallelLimit(), sessions.prepare()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	} else {
 		code = m.Run()
@@ -50,15 +50,14 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// played are the targets whose Go functions this test binary plays when it is
-// started again. The variations read manifests, which takes a quarter of the start
-// of a role: most roles do without.
-func played() []targets.Target {
+// childTargets returns the targets whose roles this test binary runs as a child process. It loads the remaining
+// variations only if needed, because reading their manifests takes a quarter of a role's start time.
+func childTargets() []targets.Target {
 	role := os.Getenv(roles.Variable)
 	if !strings.HasPrefix(role, "target/") {
 		return nil
 	}
-	list := append(builtin.Roles(), ofOneRole(targets.Target{Go: polling.Roles()})...)
+	list := append(builtin.Roles(), oneRoleVariations(targets.Target{Go: polling.Roles()})...)
 	for _, t := range list {
 		for name := range t.Go {
 			if roles.TargetRole(t.Name, name) == role {
@@ -69,12 +68,12 @@ func played() []targets.Target {
 	return append(list, variations()...)
 }
 
-// lent are sessions of one stack each that tests which run side by side borrow:
-// starting servers for each test would cost more than the tests.
-type lent struct {
+// sessionPool is a pool of one-job sessions that parallel tests borrow. Starting servers for each test would take longer
+// than the tests.
+type sessionPool struct {
 	free chan *Session
-	// exe is this binary without the race detector, for whatever a session starts; dir is
-	// where it may be.
+	// exe is this binary without the race detector, for the processes that a session starts. dir is the temporary
+	// folder for it.
 	exe, dir string
 
 	mu  sync.Mutex
@@ -82,12 +81,12 @@ type lent struct {
 }
 
 // sessions belong to TestMain, which closes them after the last test.
-var sessions = &lent{free: make(chan *Session, mostBorrowed)}
+var sessions = &sessionPool{free: make(chan *Session, maxSessions)}
 
-// mostBorrowed is more than tests that run side by side.
-const mostBorrowed = 64
+// maxSessions is larger than the number of tests that run in parallel.
+const maxSessions = 64
 
-func (l *lent) prepare() (err error) {
+func (l *sessionPool) prepare() (err error) {
 	if testing.Short() {
 		return nil
 	}
@@ -98,8 +97,8 @@ func (l *lent) prepare() (err error) {
 	return err
 }
 
-// begin opens a session, which the test closes.
-func begin(ctx context.Context, o Options, adjust ...func(*session.Options)) (*Session, error) {
+// openSession opens a session, which the caller must close.
+func openSession(ctx context.Context, o Options, adjust ...func(*session.Options)) (*Session, error) {
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
@@ -113,9 +112,8 @@ func begin(ctx context.Context, o Options, adjust ...func(*session.Options)) (*S
 	return &Session{servers}, err
 }
 
-// borrow lets the test run beside others and gives it a session of its own until
-// it ends.
-func borrow(t *testing.T) *Session {
+// borrowSession marks the test as parallel, and lends it a session until it ends.
+func borrowSession(t *testing.T) *Session {
 	t.Helper()
 	takeTurn(t)
 	select {
@@ -124,8 +122,8 @@ func borrow(t *testing.T) *Session {
 		return s
 	default:
 	}
-	// The context of the test would end the servers with it.
-	s, err := begin(context.Background(), Options{Jobs: 1})
+	// The test's context would stop the servers when the test ends.
+	s, err := openSession(context.Background(), Options{Jobs: 1})
 	if err != nil {
 		t.Fatalf("open a session: %v", err)
 	}
@@ -136,7 +134,7 @@ func borrow(t *testing.T) *Session {
 	return s
 }
 
-func (l *lent) close() error {
+func (l *sessionPool) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var errs []error
@@ -146,15 +144,15 @@ func (l *lent) close() error {
 	return errors.Join(append(errs, os.RemoveAll(l.dir))...)
 }
 
-// reference is polling that the tests vary.
+// reference returns the polling target with one relay.
 func reference(t *testing.T) targets.Target {
 	t.Helper()
-	target := find(t, "polling").Target
-	target.Relay.Replicas = 1 // so that relay.0 has the work that a scenario names
+	target := findBuiltin(t, "polling").Target
+	target.Relay.Replicas = 1 // so that relay.0, which the scenarios name, does the work
 	return target
 }
 
-func find(t *testing.T, name string) builtin.Builtin {
+func findBuiltin(t *testing.T, name string) builtin.Builtin {
 	t.Helper()
 	b, ok := builtin.Find(name)
 	if !ok {
@@ -163,7 +161,7 @@ func find(t *testing.T, name string) builtin.Builtin {
 	return b
 }
 
-// variation is one of the targets of these tests.
+// variation returns the named target from [variations].
 func variation(t *testing.T, name string) targets.Target {
 	t.Helper()
 	for _, v := range variations() {
@@ -175,8 +173,8 @@ func variation(t *testing.T, name string) targets.Target {
 	return targets.Target{}
 }
 
-// parse reads a scenario as a user writes it, without its head.
-func parse(t *testing.T, text string) scenario.Scenario {
+// parseScenario parses a scenario in the user's format, and adds the version and target lines.
+func parseScenario(t *testing.T, text string) scenario.Scenario {
 	t.Helper()
 	s, err := scenario.Parse([]byte("version: 1\ntarget: polling\n" + text))
 	if err != nil {
@@ -185,8 +183,8 @@ func parse(t *testing.T, text string) scenario.Scenario {
 	return s
 }
 
-// replays is how often a scenario is executed: OUTBOXTEST_REPLAYS, or a few times.
-func replays(t *testing.T, few int) int {
+// replayCount returns how often to execute a scenario: OUTBOXTEST_REPLAYS if it is set, or else few.
+func replayCount(t *testing.T, few int) int {
 	t.Helper()
 	text := os.Getenv("OUTBOXTEST_REPLAYS")
 	if text == "" {
@@ -199,10 +197,10 @@ func replays(t *testing.T, few int) int {
 	return n
 }
 
-// attempt executes a scenario a number of times and returns every trial.
-func attempt(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []triage.Trial {
+// runTrials executes a scenario a number of times and returns every trial.
+func runTrials(t *testing.T, s *Session, target targets.Target, sc scenario.Scenario, times int) []triage.Trial {
 	t.Helper()
-	r := prepared(t, s, target)
+	r := prepareRun(t, s, target)
 	visits := make([]triage.Trial, times)
 	for i := range visits {
 		v, err := r.try(t.Context(), 0, sc)
@@ -232,8 +230,8 @@ func newRun(t testing.TB, s *Session, o Options, target targets.Target) (*run, e
 	return &run{r, s}, err
 }
 
-// prepared is a run that has executed nothing yet.
-func prepared(t testing.TB, s *Session, target targets.Target) *run {
+// prepareRun returns a run that has executed nothing yet.
+func prepareRun(t testing.TB, s *Session, target targets.Target) *run {
 	t.Helper()
 	target = target.WithDefaults()
 	if err := target.Validate(); err != nil {
@@ -251,13 +249,13 @@ func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (triage.
 	return r.Worker(worker).Execute(ctx, s, trial.Options{})
 }
 
-// tryAgain executes a scenario with the short waits of a replay.
-func (r *run) tryAgain(ctx context.Context, worker int, s scenario.Scenario) (triage.Trial, error) {
+// recheck executes a scenario with the short waits of a replay.
+func (r *run) recheck(ctx context.Context, worker int, s scenario.Scenario) (triage.Trial, error) {
 	return r.Worker(worker).Execute(ctx, s, trial.Options{Recheck: true})
 }
 
-// toldOf is everything that the judgement says, for a test that has failed.
-func toldOf(v triage.Trial) string {
+// judgementText returns the whole judgement as text, for failure messages.
+func judgementText(v triage.Trial) string {
 	lines := v.UnknownReasons()
 	for _, r := range v.Judgement.Results {
 		for _, x := range r.Violations {
@@ -268,7 +266,7 @@ func toldOf(v triage.Trial) string {
 	return strings.Join(lines, "\n")
 }
 
-// violations are all that a run has written down so far.
+// violations returns all violations that a run has recorded so far.
 func violations(r *run) (all []report.Violation) {
 	for _, p := range r.Findings.Result("").Properties {
 		all = append(all, p.Violations...)
@@ -280,7 +278,7 @@ func violations(r *run) (all []report.Violation) {
 func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	t.Helper()
 	if err != nil || !v.AllFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
-		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, toldOf(v))
+		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, judgementText(v))
 	}
 }
 

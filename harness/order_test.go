@@ -8,9 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A customer's event that a dead relay still holds, as the server has not noticed its
-// death, is not overtaken by the next one, where the relay waits for what is locked. The
-// server notices late enough for that, whatever the app does before it.
+// A dead relay's session still locks a customer's event. A relay that waits for locked rows keeps the order, and a
+// relay that skips them does not. The session must linger until the next order, whatever the app does before it.
 func TestALockedEventIsNotOvertaken(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -21,7 +20,7 @@ func TestALockedEventIsNotOvertaken(t *testing.T) {
 		{target: "overtake-locked-rows", want: []string{properties.PerCustomerOrder}},
 	} {
 		t.Run(c.target, func(t *testing.T) {
-			v, err := prepared(t, borrow(t), find(t, c.target).Target).try(t.Context(), 0, parse(t, `workload:
+			v, err := prepareRun(t, borrowSession(t), findBuiltin(t, c.target).Target).try(t.Context(), 0, parseScenario(t, `workload:
   - place: {order: o1, customer: c1}
   - abort: {order: x1, customer: c1}
   - abort: {order: x2, customer: c1}
@@ -35,7 +34,7 @@ faults:
 				t.Fatal(err)
 			}
 			if v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), c.want) {
-				t.Errorf("%s, violated: %v, want %v: %s", v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), c.want, toldOf(v))
+				t.Errorf("%s, violated: %v, want %v: %s", v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), c.want, judgementText(v))
 			}
 		})
 	}

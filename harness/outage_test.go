@@ -16,17 +16,17 @@ import (
 
 const pausesSchema = `ALTER TABLE outbox ADD COLUMN tries int NOT NULL DEFAULT 0, ADD COLUMN due timestamptz NOT NULL DEFAULT now()`
 
-// countTries gives an event up when five tries to publish it have failed.
-func countTries(ctx context.Context) error {
-	return tryAgain(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND tries < 5 ORDER BY id`)
+// giveUpAfterFiveTries has a bug: it drops an event after five failed attempts to publish it.
+func giveUpAfterFiveTries(ctx context.Context) error {
+	return publishWithRetries(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND tries < 5 ORDER BY id`)
 }
 
-// doublePauses waits twice as long after every try that has failed, and never gives up.
+// doublePauses doubles its pause after every failed attempt, and never gives up.
 func doublePauses(ctx context.Context) error {
-	return tryAgain(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND due <= now() ORDER BY id`)
+	return publishWithRetries(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND due <= now() ORDER BY id`)
 }
 
-func tryAgain(ctx context.Context, due string) error {
+func publishWithRetries(ctx context.Context, due string) error {
 	var broker parts.Broker
 	defer broker.Close()
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
@@ -47,8 +47,8 @@ func tryAgain(ctx context.Context, due string) error {
 	})
 }
 
-// connectForSeconds gets its first event out when it has connected to the broker for four seconds,
-// as on a machine where that takes longer than a try.
+// connectForSeconds reconnects to the broker for four seconds before its first publish, as on a slow machine where
+// connecting times out.
 func connectForSeconds(ctx context.Context) error {
 	const unpublished = `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`
 	var begin time.Time
@@ -73,15 +73,16 @@ func connectForSeconds(ctx context.Context) error {
 	})
 }
 
-// A relay that still connects has not lost the event yet, however short its promise.
+// A relay that is still connecting has not lost the event, however short its delivery deadline is.
 func TestARelayThatStillConnectsHasLostNothing(t *testing.T) {
-	v := attempt(t, borrow(t), variation(t, "relay-connects-for-seconds"), parse(t, oneOrder), 1)[0]
+	v := runTrials(t, borrowSession(t), variation(t, "relay-connects-for-seconds"), parseScenario(t, oneOrder), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
-		t.Error(toldOf(v))
+		t.Error(judgementText(v))
 	}
 }
 
-// claimAndReap leaves what it has claimed and not published to a second loop, which may end when it cannot connect.
+// claimAndReap claims rows, and a second loop frees the expired claims. With givesUp it has a bug: that loop ends
+// at its first failure to connect.
 func claimAndReap(givesUp bool) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		go func() {

@@ -13,37 +13,36 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// A broker that is away for a while costs who counts his tries his events, and nobody else.
-func TestAnOutageSpendsTheTries(t *testing.T) {
+// During a broker outage, a relay with limited retries loses events, and a relay with unlimited retries does not.
+func TestAnOutageExhaustsLimitedRetries(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]properties.Verdict{
 		"relay-counts-its-tries": properties.Fail, "relay-doubles-its-pauses": properties.Pass,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := borrow(t)
+			s := borrowSession(t)
 			target := variation(t, name)
-			schema(pausesSchema)(&target)
+			addSchema(pausesSchema)(&target)
 			for away, want := range map[string]properties.Verdict{"": properties.Pass, ", for: 4s": want} {
-				sc := parse(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
+				sc := parseScenario(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
 					"faults: [{at: relay.0/broker \"publish\" #1 before, do: cut"+away+"}]\n")
-				v := attempt(t, s, target, sc, 1)[0]
+				v := runTrials(t, s, target, sc, 1)[0]
 				if !v.AllFired() || v.Judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, toldOf(v))
+					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, judgementText(v))
 				}
 			}
 		})
 	}
 }
 
-// A database that is away for a while costs a consumer whose messages are delivered five times,
-// and who gives them back at once, the event.
-func TestAnOutageSpendsTheDeliveries(t *testing.T) {
+// During a database outage, a consumer loses the event if it allows five deliveries and rejects each at once.
+func TestAnOutageExhaustsLimitedDeliveries(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]properties.Verdict{
 		"consumer-has-five-deliveries": properties.Fail, "consumer-acknowledges-each": properties.Pass,
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := prepared(t, borrow(t), variation(t, name))
+			r := prepareRun(t, borrowSession(t), variation(t, name))
 			r.Options.Orders = 1
 			if err := r.Recorder.RecordAll(t.Context()); err != nil {
 				t.Fatal(err)
@@ -60,7 +59,7 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 				}
 				v, err := r.try(t.Context(), 0, cell.Scenario)
 				if err != nil || !v.AllFired() || v.Judgement.Verdict != want {
-					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, toldOf(v))
+					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, judgementText(v))
 				}
 			}
 			if visited != 2 {
@@ -70,15 +69,16 @@ func TestAnOutageSpendsTheDeliveries(t *testing.T) {
 	}
 }
 
-// Only an outage that finds an event claimed and not out shows that the loop has ended which frees claims.
+// The mutant's loop that frees claims ends during an outage. That shows only if an event is claimed and
+// unpublished at that time.
 func TestAnOutageEndsTheReaper(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string][]string{"relay-loses-its-reaper": {properties.NoLostEvent}, "relay-keeps-its-reaper": nil} {
 		t.Run(name, func(t *testing.T) {
 			target := variation(t, name)
-			schema(leaseSchema)(&target)
+			addSchema(leaseSchema)(&target)
 			target.Drain.Seconds = 0.5
-			r := prepared(t, borrow(t), target)
+			r := prepareRun(t, borrowSession(t), target)
 			r.Options.Orders = 1
 			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)

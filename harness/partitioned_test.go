@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// publishPart publishes the rows that belong to the relay's number, of so many.
+// publishPart publishes only the rows whose id, modulo the number of partitions, is the relay's index.
 func publishPart(of int) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		var broker parts.Broker

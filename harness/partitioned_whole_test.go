@@ -9,9 +9,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Relays that share the events among themselves lose none, though one alone leaves the others'
-// part. A manifest that does not say so gets no conviction, and one that does a verdict.
-func TestRelaysMayHaveAPartOfTheEventsEach(t *testing.T) {
+// Relays that partition the events lose none, although each relay ignores the other partitions. The verdict is
+// unknown if the manifest does not declare the partitioning, and pass if it does.
+func TestRelaysMayPartitionTheEvents(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, target string
@@ -26,7 +26,7 @@ func TestRelaysMayHaveAPartOfTheEventsEach(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			target := withRelays(variation(t, c.target), 2)
 			target.Limits.Partitioned = c.partitioned
-			result, err := borrow(t).Run(t.Context(), target, Options{
+			result, err := borrowSession(t).Run(t.Context(), target, Options{
 				Out: t.TempDir(), Orders: 3, Points: `relay.*/broker "publish" #2`, ExploreTrials: 2, Seed: 1, Replays: 1, StopAtFirst: true,
 			})
 			if err != nil {

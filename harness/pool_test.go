@@ -12,30 +12,30 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Three things that wait for each other end only on three jobs. Each job has servers of its own, which
-// go with the run. Without room the added jobs stay unused.
-func TestJobsAreAddedWhileThereIsRoom(t *testing.T) {
-	s := borrow(t)
+// Three tasks that wait for each other need three jobs, so the pool must grow. Each added job has its own servers,
+// which stop with the run. When the machine has no capacity, the added jobs stay unused.
+func TestJobsAreAddedWhileTheMachineHasCapacity(t *testing.T) {
+	s := borrowSession(t)
 	var room atomic.Bool
 	room.Store(true)
-	r := prepared(t, s, reference(t))
+	r := prepareRun(t, s, reference(t))
 	r.Pool.HasCapacity = room.Load
 	var all sync.WaitGroup
 	all.Add(3)
-	sc := parse(t, oneOrder)
+	sc := parseScenario(t, oneOrder)
 	err := parallel.Times(t.Context(), r.Pool, 3, func(ctx context.Context, worker, _ int) error {
 		all.Done()
 		all.Wait()
 		v, err := r.try(ctx, worker, sc)
 		if v.Judgement.Verdict != properties.Pass {
-			t.Errorf("on job %d: %s", worker, toldOf(v))
+			t.Errorf("on job %d: %s", worker, judgementText(v))
 		}
 		return err
 	})
 	room.Store(false)
 	err = errors.Join(err, parallel.Times(t.Context(), r.Pool, 3, func(ctx context.Context, worker, _ int) error {
 		if worker != 0 {
-			t.Errorf("job %d works without room", worker)
+			t.Errorf("job %d works although the machine has no capacity", worker)
 		}
 		_, err := r.try(ctx, worker, sc)
 		return err

@@ -21,7 +21,7 @@ import (
 // openLogged is a session of one stack whose Postgres logs every statement.
 func openLogged(t *testing.T) *Session {
 	t.Helper()
-	// The name of the client, the session, and what it does.
+	// Each line starts with the client's name and the session id.
 	return openWith(t, map[string]string{"log_statement": "all", "log_line_prefix": "<%a|%c> ", "log_min_messages": "warning"})
 }
 
@@ -29,7 +29,7 @@ func openLogged(t *testing.T) *Session {
 func openWith(t *testing.T, settings map[string]string) *Session {
 	t.Helper()
 	// The context of the test ends before its cleanups run.
-	s, err := begin(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLog, o.Stack.PostgresSettings = 64<<20, settings })
+	s, err := openSession(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLog, o.Stack.PostgresSettings = 64<<20, settings })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,9 +41,8 @@ func openWith(t *testing.T, settings map[string]string) *Session {
 	return s
 }
 
-// Postgres's own log of every statement, and the sequence of the stream, are
-// what the proxies saw: nothing that a role does escapes the record, and so no
-// cell escapes the sweep by not being seen.
+// The history matches Postgres's statement log and the stream's sequence numbers. So the proxies see everything
+// that a role does, and the sweep misses no cell.
 func TestTheRecordAgreesWithTheServers(t *testing.T) {
 	takeTurn(t)
 	s := openLogged(t)
@@ -52,30 +51,30 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 		{"batch", batchPace + threeOrders},
 		{"overlap", oneOrder + "  - overlap: [{order: o2}, {order: o3}]\n"},
 		{"two relays", "replicas: 2\n" + threeOrders},
-		{"killed while a reply was on its way", faulted(twoOrders, at(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))},
-		{"killed before a request arrived", faulted(twoOrders, at(`app.0/postgres "commit" #1 before`, "kill"))},
-		{"cut", faulted(twoOrders, at(`consumer.0/postgres "insert effects" #1 before`, "cut"))},
+		{"killed while a reply was on its way", withFaults(twoOrders, faultAt(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))},
+		{"killed before a request arrived", withFaults(twoOrders, faultAt(`app.0/postgres "commit" #1 before`, "kill"))},
+		{"cut", withFaults(twoOrders, faultAt(`consumer.0/postgres "insert effects" #1 before`, "cut"))},
 	} {
 		if leftToWhole(c.name, "stepwise", "killed while a reply was on its way", "cut") {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
 			postgres := s.servers.Stacks[0].Postgres
-			from := mark(t, postgres, c.name+", begin")
-			v := attempt(t, s, reference(t), parse(t, c.scenario), 1)[0]
+			from := markLog(t, postgres, c.name+", begin")
+			v := runTrials(t, s, reference(t), parseScenario(t, c.scenario), 1)[0]
 			if v.Judgement.Verdict != properties.Pass {
-				t.Fatalf("the verdict is %s: %s", v.Judgement.Verdict, toldOf(v))
+				t.Fatalf("the verdict is %s: %s", v.Judgement.Verdict, judgementText(v))
 			}
-			to := mark(t, postgres, c.name+", end")
-			agree(t, recorded(v.History), logged(t, postgres, from, to))
-			published(t, v.History)
+			to := markLog(t, postgres, c.name+", end")
+			wantSameSessions(t, recordedSessions(v.History), loggedSessions(t, postgres, from, to))
+			wantPublishesMatchStream(t, v.History)
 		})
 	}
 }
 
-// mark writes a line into the server's log and waits for it: what every backend
-// said before is in the log then. It returns where the line is.
-func mark(t *testing.T, p *postgres.Server, text string) int {
+// markLog writes a marker into the server's log, waits for it, and returns its offset. All earlier statements are
+// then in the log.
+func markLog(t *testing.T, p *postgres.Server, text string) int {
 	t.Helper()
 	user, password := p.Credentials()
 	conn, err := pgx.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", user, password, p.Addr()))
@@ -102,12 +101,11 @@ func mark(t *testing.T, p *postgres.Server, text string) int {
 	}
 }
 
-// sessionLog is what one session did, as labels, under the instance that it was
-// of.
+// sessionLog lists the statement labels of one Postgres session of an instance.
 type sessionLog struct {
 	instance string
 	labels   []string
-	// open: the last label was sent and its end was not seen.
+	// open is true if the last statement was sent and no reply was seen.
 	open bool
 }
 
@@ -115,8 +113,8 @@ func (s sessionLog) key() string { return s.instance + ": " + strings.Join(s.lab
 
 var logLine = regexp.MustCompile(`(?m)^<((?:app|relay|consumer)\.[0-9]+)\|([0-9a-f.]+)> LOG:  (?:statement|execute [^:]*): (.*(?:\n\t.*)*)`)
 
-// logged reads the sessions of the roles from a part of the server's log.
-func logged(t *testing.T, p *postgres.Server, from, to int) []sessionLog {
+// loggedSessions reads the sessions of the roles from a part of the server's log.
+func loggedSessions(t *testing.T, p *postgres.Server, from, to int) []sessionLog {
 	t.Helper()
 	text, err := os.ReadFile(p.LogPath())
 	if err != nil {
@@ -129,11 +127,11 @@ func logged(t *testing.T, p *postgres.Server, from, to int) []sessionLog {
 		}
 		sessions[m[2]].labels = append(sessions[m[2]].labels, labelOf(t, m[3]))
 	}
-	return sorted(sessions)
+	return sortedSessions(sessions)
 }
 
-// statement finds the kind and the table of the statements of polling. It is
-// deliberately not the codec's own.
+// statement extracts the kind and the table from the polling target's statements. It is independent of the codec
+// on purpose.
 var statement = regexp.MustCompile(`(?is)^\s*(?:(begin|commit|rollback)\b|(insert) into (\w+)|(update) (\w+)|(select) .*?\bfrom (\w+))`)
 
 func labelOf(t *testing.T, sql string) string {
@@ -145,9 +143,9 @@ func labelOf(t *testing.T, sql string) string {
 	return strings.ToLower(strings.Join(slices.DeleteFunc(m[1:], func(s string) bool { return s == "" }), " "))
 }
 
-// recorded reads the connections to Postgres from a history: every request that
-// was delivered, by the label that its reply gave it.
-func recorded(history []properties.Event) []sessionLog {
+// recordedSessions reads the Postgres sessions from a history. It lists every delivered request, with the label from its
+// reply.
+func recordedSessions(history []properties.Event) []sessionLog {
 	type exchange struct {
 		conn   int
 		number uint64
@@ -174,10 +172,10 @@ func recorded(history []properties.Event) []sessionLog {
 			s.open = s.open && place[key] != len(s.labels)-1
 		}
 	}
-	return sorted(sessions)
+	return sortedSessions(sessions)
 }
 
-func sorted[K comparable](sessions map[K]*sessionLog) []sessionLog {
+func sortedSessions[K comparable](sessions map[K]*sessionLog) []sessionLog {
 	var list []sessionLog
 	for _, s := range sessions {
 		list = append(list, *s)
@@ -186,9 +184,9 @@ func sorted[K comparable](sessions map[K]*sessionLog) []sessionLog {
 	return list
 }
 
-// agree compares session by session. What the proxy delivered last before a
-// connection broke may never have been read by the server.
-func agree(t *testing.T, wire, server []sessionLog) {
+// wantSameSessions compares the two lists session by session. The server may never have read the last request before a
+// connection broke.
+func wantSameSessions(t *testing.T, wire, server []sessionLog) {
 	t.Helper()
 	if len(server) == 0 {
 		t.Fatal("the server's log has no session of any role")
@@ -207,22 +205,21 @@ func agree(t *testing.T, wire, server []sessionLog) {
 			}
 		}
 		if left[s.key()] == 0 {
-			t.Errorf("the wire has a connection that the server's log has not:\n%s", s.key())
+			t.Errorf("the history has a connection that the server's log lacks:\n%s", s.key())
 			continue
 		}
 		left[s.key()]--
 	}
 	for _, key := range slices.Sorted(maps.Keys(left)) {
 		if left[key] > 0 {
-			t.Errorf("the server's log has a session that the wire has not:\n%s", key)
+			t.Errorf("the server's log has a session that the history lacks:\n%s", key)
 		}
 	}
 	t.Logf("%d connections, %d exchanges", len(wire), total)
 }
 
-// published compares the publishes on the relays' links, and what the broker
-// answered to them, with the messages of the stream.
-func published(t *testing.T, history []properties.Event) {
+// wantPublishesMatchStream compares the relays' publishes and the broker's acknowledgements with the messages in the stream.
+func wantPublishesMatchStream(t *testing.T, history []properties.Event) {
 	t.Helper()
 	var acknowledged, stream []uint64
 	sent := 0

@@ -37,7 +37,7 @@ func recordUntil(t *testing.T, r *run, names ...string) {
 	for _, rec := range r.Recorder.Recordings {
 		recorded := triage.Trial{Outcome: trial.Outcome{History: rec.History}, Scenario: rec.Run.Scenario, Judgement: properties.Judge(rec.History)}
 		if recorded.Judgement.Verdict != properties.Pass {
-			t.Fatalf("the fault-free %s run does not pass:\n%s", rec.Run.Name, toldOf(recorded))
+			t.Fatalf("the fault-free %s run does not pass:\n%s", rec.Run.Name, judgementText(recorded))
 		}
 		r.Baselines.Learn(recorded)
 	}

@@ -29,7 +29,7 @@ func TestScenarioFilesAreThoseOfTheFolder(t *testing.T) {
 		t.Errorf("%v, %v", files, err)
 	}
 	if _, err := scenarioFiles(filepath.Join(dir, "notes.txt")); err == nil {
-		t.Error("a file is no folder")
+		t.Error("got no error for a file in place of a folder")
 	}
 }
 
@@ -58,10 +58,10 @@ func TestAFileIsForItsTarget(t *testing.T) {
 	}
 }
 
-// A file that fails again is told with its evidence, one whose points are no more
-// is no pass, and one for another target is refused with the mend.
+// A file that fails again is reported with its evidence. A file whose points no longer exist does not pass. A file
+// for another target is refused, with the fix.
 func TestFilesAreReplayed(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	file := func(text string) string {
 		t.Helper()
 		path := filepath.Join(t.TempDir(), "found.yaml")
@@ -70,26 +70,26 @@ func TestFilesAreReplayed(t *testing.T) {
 		}
 		return path
 	}
-	lost := file(faulted(oneOrder, at(`app.0/postgres "commit" #1 unanswered`, "kill")))
+	lost := file(withFaults(oneOrder, faultAt(`app.0/postgres "commit" #1 unanswered`, "kill")))
 	o := Options{Out: t.TempDir()}
 
 	wrong, err := s.replayFile(t.Context(), reference(t), lost, o)
 	if err != nil || len(wrong) > 0 {
 		t.Errorf("the reference: %v, %v", wrong, err)
 	}
-	wrong, err = s.replayFile(t.Context(), find(t, "save-then-send").Target, lost, o)
-	told := strings.Join(wrong, "\n")
-	if err != nil || !strings.Contains(told, "found.yaml fails: 1 of 1") || !strings.Contains(told, "o1 was committed and its event never reached") ||
-		!strings.Contains(told, `app.0/postgres "commit" #1`) {
-		t.Errorf("the mutant: %v\n%s", err, told)
+	wrong, err = s.replayFile(t.Context(), findBuiltin(t, "save-then-send").Target, lost, o)
+	reported := strings.Join(wrong, "\n")
+	if err != nil || !strings.Contains(reported, "found.yaml fails: 1 of 1") || !strings.Contains(reported, "o1 was committed and its event never reached") ||
+		!strings.Contains(reported, `app.0/postgres "commit" #1`) {
+		t.Errorf("the mutant: %v\n%s", err, reported)
 	}
-	gone := file(faulted(oneOrder, at(`app.0/postgres "insert gone" #1 before`, "kill")))
+	gone := file(withFaults(oneOrder, faultAt(`app.0/postgres "insert gone" #1 before`, "kill")))
 	wrong, err = s.replayFile(t.Context(), reference(t), gone, o)
 	if err != nil || len(wrong) == 0 || !strings.Contains(wrong[0], "shows nothing: if the outbox has changed") {
-		t.Errorf("a point that is no more: %v, %v", wrong, err)
+		t.Errorf("a point that no longer exists: %v, %v", wrong, err)
 	}
 	_, err = s.replayFile(t.Context(), reference(t), file("target: another\n"+oneOrder), o)
 	if err == nil || !strings.Contains(err.Error(), "is for the target another, and this test is of polling: leave its line target out") {
-		t.Errorf("another's file: %v", err)
+		t.Errorf("a file for another target: %v", err)
 	}
 }

@@ -9,17 +9,16 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A file whose chain loses an event on its way is judged as any other: what is
-// replayed has the time of a proof in each of its segments.
+// A replayed chain proves a loss in a middle segment, because each segment waits as long as a proof needs.
 func TestAReplayedChainProvesItsLoss(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, oneOrder+`segments:
+	s := borrowSession(t)
+	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
     faults: [{at: 'relay.0/broker "publish" #1 before', do: kill}]
   - workload: [{place: {order: o3}}]
     faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
 `)
-	replayed, err := s.Replay(t.Context(), find(t, "mark-before-publish").Target, sc, 1, Options{})
+	replayed, err := s.Replay(t.Context(), findBuiltin(t, "mark-before-publish").Target, sc, 1, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,11 +34,10 @@ func TestAReplayedChainProvesItsLoss(t *testing.T) {
 	}
 }
 
-// A chain whose fault finds nothing to strike says which, also where it is
-// replayed with all the time of a proof.
+// A replayed chain names the fault that did not fire, even with the long waits of a proof.
 func TestAReplayedChainNamesTheFaultThatMissed(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, oneOrder+`segments:
+	s := borrowSession(t)
+	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
     faults: [{at: 'relay.0/broker "publish" #7 before', do: cut}]
   - workload: [{place: {order: o3}}]
@@ -52,17 +50,17 @@ func TestAReplayedChainNamesTheFaultThatMissed(t *testing.T) {
 		t.Fatalf("%+v", replayed)
 	}
 	const want = `segment 1 did not drain with its faults fired: cut at relay.0/broker "publish" #7 before did not fire: "publish" was seen once`
-	told := strings.Join(replayed.Judgement.Why, "\n")
-	if !strings.Contains(told, want) {
-		t.Errorf("told %q, want %q", told, want)
+	reported := strings.Join(replayed.Judgement.Why, "\n")
+	if !strings.Contains(reported, want) {
+		t.Errorf("the reasons are %q, want %q", reported, want)
 	}
 }
 
-// Who is not to come back before everything is healed comes back in its segment,
-// so that the next has somebody to strike.
-func TestARestartThatNeverComesEndsInItsSegment(t *testing.T) {
-	s := borrow(t)
-	sc := parse(t, oneOrder+`segments:
+// A process with "restart: never" is restarted at the end of its segment, so that the next segment's fault can
+// fire.
+func TestRestartNeverLastsOnlyForItsSegment(t *testing.T) {
+	s := borrowSession(t)
+	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}, {place: {order: o3}}]
     faults: [{at: 'relay.0/broker "publish" #1 before', do: kill, then: {restart: never}}]
   - workload: [{place: {order: o4}}]

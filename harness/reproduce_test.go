@@ -12,13 +12,13 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Every mutant of the polling outbox is convicted by the property named for it, of an order and at a
-// point; the scenario that is written fails in every replay, and the history
-// convicts it again without any server. (Those of one broker alone are in brokers_test.go.)
-func TestConvictionsReplay(t *testing.T) {
+// Every mutant of the polling outbox violates its expected property, and the violation names an order and a point.
+// The saved scenario fails in every replay, and the saved history fails without any server. (brokers_test.go has
+// the mutants for a single broker.)
+func TestViolationsOfMutantsAreReproducible(t *testing.T) {
 	t.Parallel()
-	// Its two consumers share a process. A kill strikes one of them in the gap where its own
-	// transaction has just ended; whether the other is in the gap is the schedule's choice.
+	// This mutant's two consumers share a process. A kill hits one consumer just after its transaction, and timing
+	// decides whether the other is at the same place.
 	points := map[string]string{"effect-outside-dedupe-transaction": `consumer.0/postgres "commit" #1 unanswered`}
 	for _, b := range builtin.All() {
 		if b.Expected == "" || b.Family != "polling" || b.Brokers != nil {
@@ -28,17 +28,17 @@ func TestConvictionsReplay(t *testing.T) {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {
-			s := borrow(t)
+			s := borrowSession(t)
 			result, err := s.Run(t.Context(), b.Target, Options{Out: t.TempDir(), StopAtFirst: true, Orders: 2, Replays: 2, Points: points[b.Name]})
 			if err != nil {
 				t.Fatal(err)
 			}
-			v := conviction(t, result, b.Expected)
+			v := reproducedViolation(t, result, b.Expected)
 			if v.Order == "" || v.Point == "" || len(v.Evidence) == 0 {
-				t.Errorf("the violation does not say enough: %+v", v)
+				t.Errorf("the violation lacks an order, a point or evidence: %+v", v)
 			}
-			judgedAgain(t, v, b.Expected)
-			causedBy(t, v, b.Name)
+			wantHistoryFails(t, v, b.Expected)
+			wantCause(t, v, b.Name)
 
 			sc, err := scenario.Load(v.Scenario)
 			if err != nil {
@@ -47,28 +47,28 @@ func TestConvictionsReplay(t *testing.T) {
 			if sc.Target != b.Name {
 				t.Errorf("the scenario is for %q, want %q", sc.Target, b.Name)
 			}
-			r := prepared(t, s, b.Target)
-			calm, err := r.try(t.Context(), 0, sc.Calm())
+			r := prepareRun(t, s, b.Target)
+			faultFree, err := r.try(t.Context(), 0, sc.Calm())
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.Baselines.Learn(calm)
-			for i := range replays(t, 2) {
+			r.Baselines.Learn(faultFree)
+			for i := range replayCount(t, 2) {
 				again, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
 				if !slices.Contains(triage.ViolatedProperties(again.Judgement), b.Expected) {
 					t.Errorf("replay %d of %s: %s, which violates %v, want %s:\n%s", i+1, v.Fault,
-						again.Judgement.Verdict, triage.ViolatedProperties(again.Judgement), b.Expected, toldOf(again))
+						again.Judgement.Verdict, triage.ViolatedProperties(again.Judgement), b.Expected, judgementText(again))
 				}
 			}
 		})
 	}
 }
 
-// causedBy checks that a mutant's violation names the bug that was put into it, or none.
-func causedBy(t *testing.T, v report.Violation, mutant string) {
+// wantCause checks that the violation's cause, if it has one, is the mutant's bug.
+func wantCause(t *testing.T, v report.Violation, mutant string) {
 	t.Helper()
 	seeded := map[string]string{
 		"save-then-send": "no-outbox-row", "send-then-save": "published-uncommitted", "send-inside-transaction": "published-uncommitted",
@@ -81,10 +81,9 @@ func causedBy(t *testing.T, v report.Violation, mutant string) {
 	}
 }
 
-// conviction is the result's first violation of the property that every replay
-// showed again. Where a process has two connections to a server, some points
-// meet a bug in one schedule and miss it in the next.
-func conviction(t *testing.T, result Result, property string) report.Violation {
+// reproducedViolation returns the first violation of the property that every replay reproduced. Other violations may depend
+// on timing, if a process has two connections to a server.
+func reproducedViolation(t *testing.T, result Result, property string) report.Violation {
 	t.Helper()
 	if result.Verdict != properties.Fail {
 		t.Fatalf("the verdict is %s, want fail: %v", result.Verdict, report.UnknownReasons(result))
@@ -100,8 +99,8 @@ func conviction(t *testing.T, result Result, property string) report.Violation {
 	return report.Violation{}
 }
 
-// judgedAgain judges the history of a violation by itself.
-func judgedAgain(t *testing.T, v report.Violation, property string) {
+// wantHistoryFails checks that the saved history alone shows the same violation.
+func wantHistoryFails(t *testing.T, v report.Violation, property string) {
 	t.Helper()
 	f, err := os.Open(v.History)
 	if err != nil {

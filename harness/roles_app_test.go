@@ -13,11 +13,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// directVariable tells a role of these tests an address that is not its proxy's.
+// directVariable gives a role an address that bypasses its proxy.
 const directVariable = "ACCEPTANCE_DIRECT_URL"
 
-// write writes an order and its event in the connection's transaction.
-func write(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
+// writeOrderAndEvent writes an order and its event in the connection's transaction.
+func writeOrderAndEvent(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := parts.NewEvent(req.Order, req.Customer)
 	if _, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
 		return err
@@ -26,7 +26,7 @@ func write(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	return err
 }
 
-// makeTables makes the tables when it starts, where there are none.
+// makeTables creates its tables at its start if they do not exist.
 func makeTables(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
@@ -40,8 +40,8 @@ func makeTables(ctx context.Context) error {
 	return polling.App(ctx)
 }
 
-// connectForAMoment asks for its health through the proxy, and writes each order
-// on a connection past it that is closed again at once.
+// connectForAMoment sends a health check through the proxy, but writes each order over a short-lived connection
+// that bypasses the proxy.
 func connectForAMoment(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
@@ -57,13 +57,13 @@ func connectForAMoment(ctx context.Context) error {
 			return err
 		}
 		defer func() { _ = conn.Close(ctx) }()
-		return finishWith(ctx, conn, req, func() error { return write(ctx, conn, req) })
+		return inTransaction(ctx, conn, req, func() error { return writeOrderAndEvent(ctx, conn, req) })
 	})
 }
 
-// finishWith does work in a transaction, which it commits, or rolls back for an
+// inTransaction does work in a transaction, which it commits, or rolls back for an
 // abort.
-func finishWith(ctx context.Context, conn *pgx.Conn, req parts.Request, work func() error) error {
+func inTransaction(ctx context.Context, conn *pgx.Conn, req parts.Request, work func() error) error {
 	if _, err := conn.Exec(ctx, "begin"); err != nil {
 		return err
 	}
@@ -78,8 +78,8 @@ func finishWith(ctx context.Context, conn *pgx.Conn, req parts.Request, work fun
 	return err
 }
 
-// slowCommitSchema makes the commit of a row of a table take a while: a backend that
-// commits does not look whether its client is still there.
+// slowCommitSchema slows down the commit of each row of a table. A committing backend does not check whether its
+// client is still connected.
 func slowCommitSchema(table string, seconds float64) string {
 	return fmt.Sprintf(`CREATE TABLE marker (id int); INSERT INTO marker VALUES (1);
 		CREATE FUNCTION dawdle() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(%g); RETURN NULL; END $$;
@@ -87,11 +87,11 @@ func slowCommitSchema(table string, seconds float64) string {
 		FOR EACH ROW EXECUTE FUNCTION dawdle()`, seconds, table)
 }
 
-// slowCommits counts the backends that are at it.
+// slowCommits counts the backends that are in a slow commit.
 const slowCommits = `SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'PgSleep'`
 
-// watchCommit reads the table marker on a second connection once its commit is
-// under way: a point on the wire for the middle of a commit.
+// watchCommit reads the table marker on a second connection while its commit is running. That gives a fault a
+// point in the middle of a commit.
 func watchCommit(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
@@ -99,7 +99,7 @@ func watchCommit(ctx context.Context) error {
 		committed := make(chan error, 1)
 		go func() {
 			committed <- db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-				return finishWith(ctx, conn, req, func() error { return write(ctx, conn, req) })
+				return inTransaction(ctx, conn, req, func() error { return writeOrderAndEvent(ctx, conn, req) })
 			})
 		}()
 		err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
@@ -115,20 +115,19 @@ func watchCommit(ctx context.Context) error {
 	})
 }
 
-// beginTwice holds two transactions open at once: one of them counts, the other
-// writes the order.
+// beginTwice has two transactions open at once: one records a visit, and the other writes the order.
 func beginTwice(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		return db.With(ctx, func(ctx context.Context, first *pgx.Conn) error {
-			return finishWith(ctx, first, req, func() error {
+			return inTransaction(ctx, first, req, func() error {
 				return db.With(ctx, func(ctx context.Context, second *pgx.Conn) error {
-					return finishWith(ctx, second, req, func() error {
+					return inTransaction(ctx, second, req, func() error {
 						if _, err := first.Exec(ctx, `INSERT INTO visits VALUES (1)`); err != nil {
 							return err
 						}
-						return write(ctx, second, req)
+						return writeOrderAndEvent(ctx, second, req)
 					})
 				})
 			})
@@ -136,8 +135,7 @@ func beginTwice(ctx context.Context) error {
 	})
 }
 
-// degradeAfterBrokenStart takes a first connection that cannot be made for a sign
-// of an emergency, in which orders go without events.
+// degradeAfterBrokenStart has a bug: if its first connection fails, it writes all later orders without events.
 func degradeAfterBrokenStart(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
@@ -145,12 +143,12 @@ func degradeAfterBrokenStart(ctx context.Context) error {
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			started.Store(true)
-			return finishWith(ctx, conn, req, func() error {
+			return inTransaction(ctx, conn, req, func() error {
 				if degraded.Load() {
 					_, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer)
 					return err
 				}
-				return write(ctx, conn, req)
+				return writeOrderAndEvent(ctx, conn, req)
 			})
 		})
 		if err != nil && !started.Load() {
@@ -170,7 +168,7 @@ func commitTwice(ctx context.Context) error {
 		event := parts.NewEvent(req.Order, req.Customer)
 		return db.With(ctx, func(ctx context.Context, orders *pgx.Conn) error {
 			return db.With(ctx, func(ctx context.Context, events *pgx.Conn) error {
-				if os.Getenv(swapVariable) != "" { // a busy machine holds a commit past the deadline, and that would lose the event
+				if os.Getenv(swapVariable) != "" { // on a busy machine a hold can outlast the deadline, which would lose the event
 					ctx = context.WithoutCancel(ctx)
 				}
 				if _, err := orders.Exec(ctx, "begin"); err != nil {
@@ -205,5 +203,5 @@ func commitTwice(ctx context.Context) error {
 	})
 }
 
-// swapVariable has [commitTwice] commit one after the other, and change their turns with each order.
+// swapVariable makes [commitTwice] commit sequentially, and swap the two commits with each order.
 const swapVariable = "SWAP_COMMITS"

@@ -16,7 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// cdcVariations are change data capture with one role played differently.
+// cdcVariations are the change data capture targets with one role replaced.
 func cdcVariations() []targets.Target {
 	vary := func(t targets.Target, name, role string, run targets.RoleFunc) targets.Target {
 		t.Name = name
@@ -36,21 +36,21 @@ func cdcVariations() []targets.Target {
 	)
 }
 
-// relayLate starts as on a machine where the first order is quicker.
+// relayLate delays its start, so that the first order comes before the relay.
 func relayLate(ctx context.Context) error {
 	time.Sleep(500 * time.Millisecond)
 	return cdc.OrdersRelay(ctx)
 }
 
-// writeEventApart commits the order, and its event after it, which names the order by
-// the id of its row.
+// writeEventApart commits the order, and then its event in a second transaction. The event names the order by its
+// row id.
 func writeEventApart(ctx context.Context) error {
 	var db parts.Pool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			var id int64
-			if err := finishWith(ctx, conn, req, func() error {
+			if err := inTransaction(ctx, conn, req, func() error {
 				return conn.QueryRow(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2) RETURNING id`, req.Order, req.Customer).Scan(&id)
 			}); err != nil || req.Op == parts.OpAbort {
 				return err
@@ -66,8 +66,7 @@ func writeEventApart(ctx context.Context) error {
 	})
 }
 
-// leaveSlot makes a slot that nobody reads, as one who changes the name of its slot
-// leaves the old one, and then does as it should.
+// leaveSlot is a correct relay that also creates a slot which nobody reads, as happens when a slot is renamed.
 func leaveSlot(ctx context.Context) error {
 	conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
 	if err != nil {

@@ -39,8 +39,7 @@ func eachConsumer(run func(name string) error) error {
 	return errors.Join(errs...)
 }
 
-// dialJetStream connects a consumer of these tests, and goes on trying when the connection breaks.
-// The caller closes the connection.
+// dialJetStream connects to NATS, and reconnects whenever the connection breaks. The caller closes the connection.
 func dialJetStream(also ...nats.Option) (*nats.Conn, jetstream.JetStream, error) {
 	conn, err := nats.Connect(os.Getenv(targets.EnvBrokerURL), append(also, nats.Name(os.Getenv(targets.EnvInstance)),
 		nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
@@ -51,7 +50,7 @@ func dialJetStream(also ...nats.Option) (*nats.Conn, jetstream.JetStream, error)
 	return conn, js, err
 }
 
-// skipAfterBrokenPull goes on after a broken connection one event too far.
+// skipAfterBrokenPull has a bug: after a broken connection it resumes one event too far.
 func skipAfterBrokenPull(ctx context.Context) error {
 	return eachConsumer(func(name string) error {
 		var broken atomic.Bool

@@ -15,16 +15,15 @@ import (
 const (
 	// daemonVariable is set in the process that does the work of daemonize.
 	daemonVariable = "ACCEPTANCE_DAEMON"
-	// daemonSurvives is how long that process outlives its parent: longer than it is waited
-	// for, and not for ever.
-	daemonSurvives = 20 * time.Second
+	// daemonLifetime is how long the daemon outlives its parent. That is longer than the harness waits for it.
+	daemonLifetime = 20 * time.Second
 )
 
-// daemonize does its work in a process of a session of its own, without the
-// variables that tell whose it is: nothing that a kill looks for finds it.
+// daemonize runs the relay in a new process session, without the environment variables that identify its owner. So
+// a kill cannot find that process.
 func daemonize(ctx context.Context) error {
 	if os.Getenv(daemonVariable) != "" {
-		go outlive(os.Getppid())
+		go exitAfterParent(os.Getppid())
 		return polling.Relay(ctx)
 	}
 	exe, err := os.Executable()
@@ -43,11 +42,11 @@ func daemonize(ctx context.Context) error {
 	return daemon.Process.Kill()
 }
 
-// outlive ends this process some time after its parent.
-func outlive(parent int) {
+// exitAfterParent ends this process some time after its parent.
+func exitAfterParent(parent int) {
 	for os.Getppid() == parent {
 		time.Sleep(100 * time.Millisecond)
 	}
-	time.Sleep(daemonSurvives)
+	time.Sleep(daemonLifetime)
 	os.Exit(0)
 }

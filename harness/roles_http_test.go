@@ -20,8 +20,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// byHTTP is polling with an app that takes orders by HTTP: it wants a login, and
-// keeps what its caller calls the order in a text of its own.
+// byHTTP returns the polling target with an HTTP app. The app requires a login, and stores the order's id inside a
+// longer text.
 func byHTTP(name string, app targets.RoleFunc) targets.Target {
 	t := polling.Target()
 	t.Name = name
@@ -37,13 +37,12 @@ func byHTTP(name string, app targets.RoleFunc) targets.Target {
 		AbortBy: []targets.Request{{HTTP: "POST /orders?fail=yes", Body: `{"order":"web-{{.UUID}}","customer":"{{.Customer}}"}`, Headers: headers, Accepted: []int{409}}},
 	}
 	t.SchemaSQL = append(slices.Clone(t.SchemaSQL), `CREATE TABLE logins (name text)`)
-	// In capitals, as some databases show it.
+	// Some databases return a UUID in capitals.
 	t.Committed = `SELECT upper(ref), id FROM orders`
 	return t
 }
 
-// takeOrders serves orders by HTTP until the process is killed. place writes one
-// and answers.
+// takeOrders serves orders by HTTP until the process is killed. place writes one order and sends the response.
 func takeOrders(place func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request)) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		var db parts.Pool
@@ -84,18 +83,18 @@ func takeOrders(place func(ctx context.Context, db *parts.Pool, w http.ResponseW
 	}
 }
 
-// logIn keeps a record of it, with a commit of its own.
+// logIn records a login in its own transaction.
 func logIn(ctx context.Context, db *parts.Pool, name string) error {
 	return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-		return finishWith(ctx, conn, parts.Request{}, func() error {
+		return inTransaction(ctx, conn, parts.Request{}, func() error {
 			_, err := conn.Exec(ctx, `INSERT INTO logins VALUES ($1)`, name)
 			return err
 		})
 	})
 }
 
-// answered answers for an order that was written, rolled back, or failed.
-func answered(w http.ResponseWriter, req parts.Request, err error) {
+// respond sends the response for an order that was written, was rolled back, or failed.
+func respond(w http.ResponseWriter, req parts.Request, err error) {
 	switch {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -108,14 +107,14 @@ func answered(w http.ResponseWriter, req parts.Request, err error) {
 
 func placeInTransaction(ctx context.Context, db *parts.Pool, req parts.Request) error {
 	return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-		return finishWith(ctx, conn, req, func() error { return write(ctx, conn, req) })
+		return inTransaction(ctx, conn, req, func() error { return writeOrderAndEvent(ctx, conn, req) })
 	})
 }
 
 // httpVariations are targets whose app takes orders by HTTP.
 func httpVariations() []targets.Target {
 	right := takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
-		answered(w, req, placeInTransaction(ctx, db, req))
+		respond(w, req, placeInTransaction(ctx, db, req))
 	})
 	var broker parts.Broker // connects when it is first used
 	return []targets.Target{
@@ -124,7 +123,7 @@ func httpVariations() []targets.Target {
 		byHTTP("app-by-http-publishes-in-the-handler", takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
 			event := parts.NewEvent(req.Order, req.Customer)
 			err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-				return finishWith(ctx, conn, req, func() error {
+				return inTransaction(ctx, conn, req, func() error {
 					_, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer)
 					return err
 				})
@@ -132,11 +131,11 @@ func httpVariations() []targets.Target {
 			if err == nil && req.Op != parts.OpAbort {
 				err = broker.Publish(ctx, event.ID, event.Payload)
 			}
-			answered(w, req, err)
+			respond(w, req, err)
 		})),
 		byHTTP("app-by-http-commits-later", takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
 			if req.Op == parts.OpAbort {
-				answered(w, req, placeInTransaction(ctx, db, req))
+				respond(w, req, placeInTransaction(ctx, db, req))
 				return
 			}
 			go func() {
@@ -159,8 +158,8 @@ func httpVariations() []targets.Target {
 	}
 }
 
-// inBatches is the right app with a relay that publishes all that it finds in one
-// message, whose text the consumer of the harness takes apart.
+// inBatches returns a correct target whose relay publishes all pending events in one message. The harness's
+// built-in consumer splits that message.
 func inBatches(app targets.RoleFunc) targets.Target {
 	t := byHTTP("relay-publishes-batches", app)
 	t.Consumer = nil

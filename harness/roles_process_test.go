@@ -19,12 +19,12 @@ import (
 const (
 	// filesVariable tells a role of these tests the folder of its files.
 	filesVariable = "ACCEPTANCE_FILES"
-	// schemaVariable has an app of these tests make its schema and end.
+	// schemaVariable makes an app create its schema and exit.
 	schemaVariable = "ACCEPTANCE_SCHEMA_ONLY"
 )
 
-// relayByFile is a service: it learns from a file where its database is, and says
-// by HTTP that it is up, only when it has been asked before.
+// relayByFile reads its database address from a file. Its HTTP health check fails the first time, and succeeds
+// afterwards.
 func relayByFile(ctx context.Context) error {
 	text, err := os.ReadFile(filepath.Join(os.Getenv(filesVariable), "conf", "relay.properties"))
 	if err != nil {
@@ -48,12 +48,11 @@ func relayByFile(ctx context.Context) error {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
-	go func() { _ = http.Serve(l, health) }() // it ends with the process
+	go func() { _ = http.Serve(l, health) }() // runs until the process exits
 	return polling.Relay(ctx)
 }
 
-// appMakesSchema makes its tables when it starts, and a replication slot, and
-// leaves a mark of each start.
+// appMakesSchema creates its tables and a replication slot at its start, and records each start in a table.
 func appMakesSchema(ctx context.Context) error {
 	conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
 	if err != nil {

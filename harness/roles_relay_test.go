@@ -10,12 +10,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// leaseSchema is what lease needs beyond polling's schema.
+// leaseSchema adds the column that [leaseRows] needs.
 const leaseSchema = `ALTER TABLE outbox ADD leased_until timestamptz`
 
-// lease claims rows for two seconds in a transaction of their own, publishes, and
-// marks. What a dead relay has claimed waits until its lease has run out.
-func lease(ctx context.Context) error {
+// leaseRows claims rows for two seconds in a separate transaction, then publishes and marks them. A dead relay's rows
+// wait until their lease expires.
+func leaseRows(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
@@ -35,7 +35,7 @@ type outboxRow struct {
 	Payload []byte
 }
 
-// rowsOf are the rows of the outbox that a query selects by id, event id and payload.
+// rowsOf returns the outbox rows of a query that selects id, event id and payload.
 func rowsOf(ctx context.Context, conn *pgx.Conn, query string, args ...any) ([]outboxRow, error) {
 	rows, err := conn.Query(ctx, query, args...)
 	if err != nil {
@@ -60,8 +60,7 @@ func publishAndMark(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, r
 	return len(batch) > 0, nil
 }
 
-// skipAfterBrokenPoll believes, when a poll fails after it has published, that
-// the next rows went out with it.
+// skipAfterBrokenPoll has a bug: if a poll fails after it has published something, it skips the next rows.
 func skipAfterBrokenPoll(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -99,12 +98,11 @@ func publishBatch(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, bat
 	return len(batch) > 0, nil
 }
 
-// triesSchema is what giveUpTried needs beyond polling's schema.
+// triesSchema adds the column and the table that [giveUpTried] needs.
 const triesSchema = `ALTER TABLE outbox ADD tries int NOT NULL DEFAULT 0; CREATE TABLE attempts (event_id text)`
 
-// giveUpTried claims nothing. It counts its try of a row, and takes a row that has
-// been tried before for a poisoned one: two relays that count before either looks
-// both give it up.
+// giveUpTried claims no rows. It counts its attempts, and drops a row that was tried before as a poison message.
+// Its bug: if two relays both count before either checks, both drop the row.
 func giveUpTried(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
@@ -112,7 +110,7 @@ func giveUpTried(ctx context.Context) error {
 		return err
 	}
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		// They seldom meet by themselves.
+		// The random pause makes the race rare without holds.
 		time.Sleep(time.Duration(20+rand.IntN(200)) * time.Millisecond)
 		batch, err := rowsOf(ctx, conn, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`)
 		if err != nil {
@@ -122,7 +120,7 @@ func giveUpTried(ctx context.Context) error {
 			if _, err := conn.Exec(ctx, `UPDATE outbox SET tries = tries + 1 WHERE id = $1`, row.ID); err != nil {
 				return false, err
 			}
-			// A label of its own, which the request alone tells.
+			// This statement gives a hold a unique label that is known from the request alone.
 			if _, err := conn.Exec(ctx, `INSERT INTO attempts VALUES ($1)`, row.EventID); err != nil {
 				return false, err
 			}

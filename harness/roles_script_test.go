@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// scriptVariable has the messages by which an app places an order, a line each.
+	// scriptVariable holds the SQL messages with which an app places an order, one per line.
 	scriptVariable = "ACCEPTANCE_SCRIPT"
-	// recoveryVariable has what an app does to prepared transactions that it finds: COMMIT or ROLLBACK.
+	// recoveryVariable says how an app ends the prepared transactions that it finds: COMMIT or ROLLBACK.
 	recoveryVariable = "ACCEPTANCE_RECOVERY"
 
 	insertOrder = `INSERT INTO orders (ref, customer) VALUES ('$order', 'c')`
@@ -34,8 +34,8 @@ const (
 		CREATE TRIGGER route BEFORE INSERT ON asked FOR EACH ROW EXECUTE FUNCTION route()`
 )
 
-// scripted is polling with an app that sends the messages for each order.
-func scripted(t *testing.T, messages ...string) targets.Target {
+// scriptedTarget is polling with an app that sends the messages for each order.
+func scriptedTarget(t *testing.T, messages ...string) targets.Target {
 	t.Helper()
 	target := variation(t, "app-by-script")
 	target.App.Env = map[string]string{scriptVariable: strings.Join(messages, "\n")}
@@ -43,12 +43,12 @@ func scripted(t *testing.T, messages ...string) targets.Target {
 	return target
 }
 
-// followScript is that app. It has one connection, which may stay in a transaction.
+// followScript is the app of [scriptedTarget]. It has one connection, which may stay in a transaction.
 func followScript(ctx context.Context) error {
 	var conn *pgx.Conn
 	var turn sync.Mutex
 	if end := os.Getenv(recoveryVariable); end != "" {
-		go func() { _ = parts.Loop(ctx, recoverPrepared(end)) }() // it ends with ctx alone
+		go func() { _ = parts.Loop(ctx, recoverPrepared(end)) }() // returns only when ctx ends
 	}
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) (err error) {
 		turn.Lock()
@@ -70,8 +70,8 @@ func followScript(ctx context.Context) error {
 	})
 }
 
-// sendMessage sends SQL as a simple query. Behind "flushed" it waits for the result and sends the Sync
-// then, as drivers with a fetch size do.
+// sendMessage sends SQL as a simple query. With the prefix "flushed", it waits for the result before it sends
+// Sync, as drivers with a fetch size do.
 func sendMessage(ctx context.Context, conn *pgx.Conn, sql string) error {
 	sql, flushed := strings.CutPrefix(sql, "flushed ")
 	if !flushed {

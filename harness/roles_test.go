@@ -14,26 +14,25 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// variations are the targets of these tests whose roles are Go functions of
-// their own.
+// variations returns the targets that these tests define, each with its own Go functions as roles.
 func variations() []targets.Target {
-	return slices.Concat(ofOneRole(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor()}, httpVariations(), cdcVariations(), jetStreamVariations())
+	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor()}, httpVariations(), cdcVariations(), jetStreamVariations())
 }
 
-// ofOneRole are the reference with one role played differently.
-func ofOneRole(reference targets.Target) (list []targets.Target) {
+// oneRoleVariations returns copies of the reference, each with one role replaced.
+func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 	for _, v := range []struct {
 		name, role string
 		run        targets.RoleFunc
 	}{
-		{"relay-sleeps", targets.RoleRelay, sleep},
+		{"relay-sleeps", targets.RoleRelay, sleepForever},
 		{"relay-by-file", targets.RoleRelay, relayByFile},
 		{"relay-connects-for-seconds", targets.RoleRelay, connectForSeconds},
 		{"app-makes-its-schema", targets.RoleApp, appMakesSchema},
 		{"consumer-applies-nothing", targets.RoleConsumer, applyNothing},
 		{"app-connects-past-the-proxy-for-a-moment", targets.RoleApp, connectForAMoment},
 		{"app-makes-its-tables", targets.RoleApp, makeTables},
-		{"relay-leases", targets.RoleRelay, lease},
+		{"relay-leases", targets.RoleRelay, leaseRows},
 		{"relay-takes-over", targets.RoleRelay, takeOver},
 		{"relay-marks-a-range", targets.RoleRelay, markRange},
 		{"relay-empties-the-table-when-it-starts", targets.RoleRelay, emptyAtStart},
@@ -60,9 +59,9 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 		{"relay-marks-by-order", targets.RoleRelay, markByOrder},
 		{"relay-fans-out", targets.RoleRelay, fanOut(true)},
 		{"relay-fans-out-carelessly", targets.RoleRelay, fanOut(false)},
-		{"relay-asks-once-to-lead", targets.RoleRelay, lead(false)},
-		{"relay-asks-again-to-lead", targets.RoleRelay, lead(true)},
-		{"relay-counts-its-tries", targets.RoleRelay, countTries},
+		{"relay-asks-once-to-lead", targets.RoleRelay, publishAsLeader(false)},
+		{"relay-asks-again-to-lead", targets.RoleRelay, publishAsLeader(true)},
+		{"relay-counts-its-tries", targets.RoleRelay, giveUpAfterFiveTries},
 		{"relay-doubles-its-pauses", targets.RoleRelay, doublePauses},
 		{"relay-gives-up-on-what-another-tried", targets.RoleRelay, giveUpTried},
 		{"relay-numbers-within-groups", targets.RoleRelay, numberInGroups},
@@ -82,14 +81,14 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 		{"consumer-skips-what-is-locked", targets.RoleConsumer, startSlowly(giveUpOnLocks(true))},
 		{"consumer-gives-back-what-is-locked", targets.RoleConsumer, startSlowly(giveUpOnLocks(false))},
 		{"relay-daemonizes", targets.RoleRelay, daemonize},
-		{"consumer-acknowledges-all-before", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy})},
-		{"consumer-acknowledges-each", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy})},
-		{"consumer-has-five-deliveries", targets.RoleConsumer, applyTogether(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy, MaxDeliver: 5})},
+		{"consumer-acknowledges-all-before", targets.RoleConsumer, applyConcurrently(jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy})},
+		{"consumer-acknowledges-each", targets.RoleConsumer, applyConcurrently(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy})},
+		{"consumer-has-five-deliveries", targets.RoleConsumer, applyConcurrently(jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy, MaxDeliver: 5})},
 		{"consumer-has-a-retry-topic", targets.RoleConsumer, parkIn("again")},
 		{"consumer-has-dead-letters", targets.RoleConsumer, parkIn("dead")},
-		{"consumer-looks-first", targets.RoleConsumer, lookThenApply("ON CONFLICT DO NOTHING")},
-		{"consumer-looks-and-is-told", targets.RoleConsumer, lookThenApply("")},
-		{"consumer-empties-its-inbox", targets.RoleConsumer, emptyInbox},
+		{"consumer-looks-first", targets.RoleConsumer, checkThenApply("ON CONFLICT DO NOTHING")},
+		{"consumer-looks-and-is-told", targets.RoleConsumer, checkThenApply("")},
+		{"consumer-empties-its-inbox", targets.RoleConsumer, applyFromInbox},
 		{"consumer-claims-for-ever", targets.RoleConsumer, claimForEver},
 		{"consumer-claims", targets.RoleConsumer, claimThenApply},
 		{"consumer-applies-each-delivery", targets.RoleConsumer, applyEachDelivery},
@@ -97,7 +96,7 @@ func ofOneRole(reference targets.Target) (list []targets.Target) {
 	} {
 		t := reference
 		t.Name = v.name
-		t.Relay.Replicas = 1 // so that relay.0 has the work that a scenario names
+		t.Relay.Replicas = 1 // so that relay.0, which the scenarios name, does the work
 		t.Go = maps.Clone(t.Go)
 		t.Go[v.role] = v.run
 		list = append(list, t)
@@ -124,14 +123,14 @@ func appRelays() targets.Target {
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer cancel()
-		running.Go(func() { _ = polling.Relay(ctx) }) // it ends with ctx alone
+		running.Go(func() { _ = polling.Relay(ctx) }) // returns only when ctx ends
 		return polling.App(ctx)
 	}
 	return t
 }
 
-// sleep looks healthy and does nothing.
-func sleep(context.Context) error {
+// sleepForever looks healthy and does nothing.
+func sleepForever(context.Context) error {
 	for {
 		time.Sleep(time.Hour)
 	}

@@ -19,8 +19,8 @@ func TestParseShard(t *testing.T) {
 	}
 }
 
-// statuses are what a result says of each cell.
-func statuses(r Result) map[string]string {
+// cellStatuses returns the status and the reason of each cell in a result.
+func cellStatuses(r Result) map[string]string {
 	all := map[string]string{}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {

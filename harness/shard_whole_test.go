@@ -11,10 +11,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The shards of a run, joined, say of every cell what the whole run says. Each
-// records its own runs.
+// The merged shards give every cell the same status as an unsharded run, although each shard makes its own
+// recordings.
 func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	o := Options{Out: t.TempDir(), Orders: 1, Points: `relay.0/broker "publish" #1`}
 	run := func(shard Shard) Result {
 		t.Helper()
@@ -53,10 +53,10 @@ func TestTheUnionOfTheShardsIsTheWholeRun(t *testing.T) {
 	if joined.Verdict != properties.Pass || joined.Points != whole.Points || joined.PlanDigest != whole.PlanDigest {
 		t.Errorf("joined %s, %+v, %v; whole %+v", joined.Verdict, joined.Points, report.UnknownReasons(joined), whole.Points)
 	}
-	if got, want := statuses(joined), statuses(whole); !reflect.DeepEqual(got, want) {
+	if got, want := cellStatuses(joined), cellStatuses(whole); !reflect.DeepEqual(got, want) {
 		t.Errorf("joined:\n%v\nwhole:\n%v", got, want)
 	}
-	if len(statuses(whole)) < 20 {
-		t.Errorf("only %d cells were compared", len(statuses(whole)))
+	if len(cellStatuses(whole)) < 20 {
+		t.Errorf("only %d cells were compared", len(cellStatuses(whole)))
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// saved reads the scenario of a violation back.
-func saved(t *testing.T, v report.Violation) scenario.Scenario {
+// savedScenario loads the saved scenario of a violation.
+func savedScenario(t *testing.T, v report.Violation) scenario.Scenario {
 	t.Helper()
 	s, err := scenario.Load(v.Scenario)
 	if err != nil {
@@ -22,12 +22,12 @@ func saved(t *testing.T, v report.Violation) scenario.Scenario {
 	return s
 }
 
-// Of a cell of the sweep the orders are shrunk, and its fault stays.
+// Shrinking a sweep's cell removes orders and keeps the fault.
 func TestCellsAreShrunkToTheirOrders(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, find(t, "save-then-send").Target)
-	text := faulted(threeOrders, at(`app.0/postgres "commit" #3 unanswered`, "kill"))
-	v, err := r.try(t.Context(), 0, parse(t, text))
+	s := borrowSession(t)
+	r := prepareRun(t, s, findBuiltin(t, "save-then-send").Target)
+	text := withFaults(threeOrders, faultAt(`app.0/postgres "commit" #3 unanswered`, "kill"))
+	v, err := r.try(t.Context(), 0, parseScenario(t, text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,14 +35,14 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(violations(r)) != 1 {
-		t.Fatalf("%d findings: %s", len(violations(r)), toldOf(v))
+		t.Fatalf("%d findings: %s", len(violations(r)), judgementText(v))
 	}
 	x := violations(r)[0]
 	if x.Shrunk == nil || x.Shrunk.From != (report.Size{Orders: 3, Faults: 1}) {
 		t.Fatalf("not shrunk: %+v", x.Shrunk)
 	}
-	small := saved(t, x)
-	want := parse(t, faulted("workload:\n  - place: {order: o3, customer: c2}\n", at(`app.0/postgres "commit" #1 unanswered`, "kill")))
+	small := savedScenario(t, x)
+	want := parseScenario(t, withFaults("workload:\n  - place: {order: o3, customer: c2}\n", faultAt(`app.0/postgres "commit" #1 unanswered`, "kill")))
 	if !reflect.DeepEqual(small, want) || x.Order != "o3" {
 		t.Errorf("%s of %+v, want %+v", x.Order, small, want)
 	}
@@ -51,10 +51,11 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 	}
 }
 
-// neverByItself runs one relay where nothing is held: on a busy machine the race of two comes ten times in a row.
-type neverByItself struct{ sweep.Job }
+// noRaceJob is a job that runs only one relay in trials without faults. Otherwise, on a busy machine, the race
+// between two relays can happen ten times in a row without holds.
+type noRaceJob struct{ sweep.Job }
 
-func (j neverByItself) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
+func (j noRaceJob) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
 	if len(s.Faults) == 0 {
 		s.Replicas = 1
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack"
 )
 
-// divided is a session of so many jobs whose servers were not started.
-func divided(t *testing.T, jobs int) *Session {
+// fakeSession returns a session with the given number of jobs, and starts no servers.
+func fakeSession(t *testing.T, jobs int) *Session {
 	s := &Session{&session.Session{Dir: t.TempDir()}}
 	for range jobs {
 		s.servers.Stacks = append(s.servers.Stacks, &stack.Stack{})
@@ -20,7 +20,7 @@ func divided(t *testing.T, jobs int) *Session {
 	return s
 }
 
-func TestPartsHaveAllJobsAmongThem(t *testing.T) {
+func TestSideBySideSharesOutAllJobs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		jobs, things int
@@ -32,7 +32,7 @@ func TestPartsHaveAllJobsAmongThem(t *testing.T) {
 		{1, 3, []int{1}},
 		{4, 0, nil},
 	} {
-		s := divided(t, c.jobs)
+		s := fakeSession(t, c.jobs)
 		all := slices.Clone(s.servers.Stacks)
 		var mu sync.Mutex
 		shares := map[*Session][]*stack.Stack{}
@@ -65,7 +65,7 @@ func TestPartsHaveAllJobsAmongThem(t *testing.T) {
 			t.Errorf("%d jobs for %d things: the parts have %d of the jobs", c.jobs, c.things, len(lent))
 		}
 		if !slices.Equal(s.servers.Stacks, all) {
-			t.Error("a part that was closed took its servers along")
+			t.Error("closing a part removed its servers from the session")
 		}
 		for part, stacks := range shares {
 			if len(stacks) == 0 || part.servers.Dir == s.servers.Dir {
@@ -75,12 +75,12 @@ func TestPartsHaveAllJobsAmongThem(t *testing.T) {
 	}
 }
 
-// Both wait for each other: one after another, they would never end.
-func TestThingsAreDoneAtOnce(t *testing.T) {
+// The two tasks wait for each other, so they end only if they run in parallel.
+func TestSideBySideRunsTasksInParallel(t *testing.T) {
 	t.Parallel()
 	var both sync.WaitGroup
 	both.Add(2)
-	err := divided(t, 2).SideBySide(t.Context(), 2, func(context.Context, *Session, int) error {
+	err := fakeSession(t, 2).SideBySide(t.Context(), 2, func(context.Context, *Session, int) error {
 		both.Done()
 		both.Wait()
 		return nil
@@ -90,10 +90,10 @@ func TestThingsAreDoneAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnErrorCancelsWhatIsUnderWay(t *testing.T) {
+func TestAnErrorCancelsTheRunningTasks(t *testing.T) {
 	t.Parallel()
 	wrong := errors.New("wrong")
-	err := divided(t, 2).SideBySide(t.Context(), 5, func(ctx context.Context, _ *Session, i int) error {
+	err := fakeSession(t, 2).SideBySide(t.Context(), 5, func(ctx context.Context, _ *Session, i int) error {
 		switch i {
 		case 0:
 			<-ctx.Done()
@@ -101,7 +101,7 @@ func TestAnErrorCancelsWhatIsUnderWay(t *testing.T) {
 		case 1:
 			return wrong
 		}
-		t.Errorf("%d was begun after an error", i)
+		t.Errorf("%d was started after an error", i)
 		return nil
 	})
 	if !errors.Is(err, wrong) {

@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// takeOver lets two relays take each row, as when a lease runs out. The first publishes when the second has
-// the row too. The second publishes a second later, as a slow starter does.
+// takeOver lets two relays take each row, as when a lease expires. The first relay publishes once the second has
+// the row too. The second publishes a second later, like a relay that starts slowly.
 func takeOver(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()

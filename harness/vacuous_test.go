@@ -13,14 +13,14 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// vacuous are targets of which a fault-free run shows too little to judge them:
-// each would pass a harness that only looks for violations.
-var vacuous = []struct {
+// vacuousTargets are targets whose fault-free run shows too little for a verdict. Each would pass a harness that only
+// looks for violations.
+var vacuousTargets = []struct {
 	name string
 	// variation names the target; empty is polling.
 	variation string
 	vary      func(*targets.Target, *Session)
-	// why must be told, each.
+	// why lists texts that the reasons for the unknown verdict must contain.
 	why []string
 }{
 	{"the committed query returns nothing", "", func(t *targets.Target, _ *Session) { t.Committed = `SELECT ref, id FROM orders WHERE false` },
@@ -67,7 +67,7 @@ var vacuous = []struct {
 	}, []string{"event ids that are not in the broker's log"}},
 }
 
-// The addresses of a session's servers themselves.
+// directPostgres returns a Postgres URL that bypasses the proxies.
 func directPostgres(s *Session) string {
 	user, password := s.servers.Stacks[0].Postgres.Credentials()
 	return fmt.Sprintf("postgres://%s:%s@%s/{{.Postgres.Database}}?sslmode=disable", user, password, s.servers.Stacks[0].Postgres.Addr())
@@ -77,9 +77,9 @@ func directBroker(s *Session) string { return s.servers.Stacks[0].Broker.URL() }
 
 func TestVacuousPassesAreUnknown(t *testing.T) {
 	t.Parallel()
-	for _, c := range vacuous {
+	for _, c := range vacuousTargets {
 		t.Run(c.name, func(t *testing.T) {
-			s := borrow(t)
+			s := borrowSession(t)
 			target := reference(t)
 			if c.variation != "" {
 				target = variation(t, c.variation)
@@ -89,26 +89,26 @@ func TestVacuousPassesAreUnknown(t *testing.T) {
 				target.Consumer = &consumer
 				c.vary(&target, s)
 			}
-			sc := parse(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n")
-			v := attempt(t, s, target, sc, 1)[0]
+			sc := parseScenario(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n")
+			v := runTrials(t, s, target, sc, 1)[0]
 			if v.Judgement.Verdict != properties.UnknownResult {
 				t.Errorf("the verdict is %s, want unknown", v.Judgement.Verdict)
 			}
 			for _, word := range c.why {
 				if !strings.Contains(strings.Join(v.UnknownReasons(), "\n"), word) {
-					t.Errorf("nothing says %q", word)
+					t.Errorf("the message lacks %q", word)
 				}
 			}
 			if t.Failed() {
-				t.Log(toldOf(v))
+				t.Log(judgementText(v))
 			}
 		})
 	}
 }
 
-// What a fault-free run cannot earn ends the run: no cell of it means anything.
-func TestRunEndsAtWhatIsNotEarned(t *testing.T) {
-	s := borrow(t)
+// If the fault-free run does not pass, the run ends, because its cells would mean nothing.
+func TestARunEndsIfTheFaultFreeRunDoesNotPass(t *testing.T) {
+	s := borrowSession(t)
 	target := reference(t)
 	target.Committed = `SELECT ref, id FROM orders WHERE false`
 	options := Options{Out: t.TempDir(), Orders: 1}
@@ -126,15 +126,15 @@ func TestRunEndsAtWhatIsNotEarned(t *testing.T) {
 		}
 	}
 	if result.Points.Total != 0 || result.Trials != 1 {
-		t.Errorf("%d trials for %d cells: the first one shows that none can be read", result.Trials, result.Points.Total)
+		t.Errorf("%d trials for %d cells: want the run to end after its first trial", result.Trials, result.Points.Total)
 	}
 }
 
-// A client that dies before it has told the broker who it is leaves a connection whose
-// number no proxy has read. The broker gives it up, and it was no way past the proxies.
+// A client that dies before it identifies itself to the broker leaves a connection whose id no proxy has seen. The
+// broker drops that connection, and it does not count as a bypass.
 func TestANamelessConnectionIsNoBypass(t *testing.T) {
-	s := borrow(t)
-	r := prepared(t, s, reference(t))
+	s := borrowSession(t)
+	r := prepareRun(t, s, reference(t))
 	address, err := url.Parse(directBroker(s))
 	if err != nil {
 		t.Fatal(err)
@@ -144,23 +144,23 @@ func TestANamelessConnectionIsNoBypass(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	v, err := r.try(t.Context(), 0, parse(t, oneOrder))
+	v, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
 	if err != nil || v.Judgement.Verdict != properties.Pass {
-		t.Errorf("%s, %v: %s", v.Judgement.Verdict, err, toldOf(v))
+		t.Errorf("%s, %v: %s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }
 
-// An app that makes its tables where there are none finds those that are there: PostgreSQL looks
-// first in a schema of the user's name, and the harness has none of that name.
+// An app that creates missing tables must find the existing tables. PostgreSQL looks first in a schema with the
+// user's name, so the harness must not have such a schema.
 func TestTheHarnessHidesNoTables(t *testing.T) {
-	s := borrow(t)
+	s := borrowSession(t)
 	target := variation(t, "app-makes-its-tables")
-	target.Consumer = nil // the harness's own plays, which has tables of its own
+	target.Consumer = nil // use the built-in consumer, which has its own tables
 	target.Go = maps.Clone(target.Go)
 	delete(target.Go, targets.RoleConsumer)
 	target.Committed = "SELECT ref, id FROM public.orders"
-	v := attempt(t, s, target, parse(t, oneOrder), 1)[0]
+	v := runTrials(t, s, target, parseScenario(t, oneOrder), 1)[0]
 	if v.Judgement.Verdict != properties.Pass {
-		t.Errorf("%s, want pass:\n%s", v.Judgement.Verdict, toldOf(v))
+		t.Errorf("%s, want pass:\n%s", v.Judgement.Verdict, judgementText(v))
 	}
 }

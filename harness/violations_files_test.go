@@ -8,9 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// make replays takes the files by the mutant's name, and would pass over one
-// that is called otherwise.
-func TestTheViolationsOfMutantsAreScenariosOfThem(t *testing.T) {
+// "make replays" selects files by the mutant's name, and would skip a file with another name.
+func TestViolationFilesAreNamedAfterTheirMutants(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../targets/violations/*")
 	if err != nil || len(files) == 0 {
@@ -22,7 +21,7 @@ func TestTheViolationsOfMutantsAreScenariosOfThem(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if find(t, sc.Target).Expected == "" || !strings.HasPrefix(filepath.Base(file), sc.Target+"-") {
+		if findBuiltin(t, sc.Target).Expected == "" || !strings.HasPrefix(filepath.Base(file), sc.Target+"-") {
 			t.Errorf("%s is for %s", file, sc.Target)
 		}
 	}
