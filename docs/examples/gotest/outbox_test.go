@@ -21,6 +21,9 @@ func TestMain(m *testing.M) { harness.Main(m, target()) }
 // Scenario files in testdata/outboxtest are replayed before the sweep. Keep earlier
 // failures there as regression tests.
 func TestOutbox(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs PostgreSQL and a broker")
+	}
 	harness.Test(t, target(), harness.Options{
 		Orders: 1,                // leave it out for the default, 3
 		Points: "relay.0/broker", // leave it out to sweep every link
