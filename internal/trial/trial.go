@@ -60,12 +60,7 @@ type trial struct {
 // every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHead()
-	stopNemesis := t.nemesis.Start(ctx)
-	err := t.exercise(ctx, logs)
-	stopNemesis() // first, or it would restart the processes that are killed now
-	err = errors.Join(err, t.instances.Stop())
-	t.workload.Wait()
-	if err != nil {
+	if err := t.exercise(ctx, logs); err != nil {
 		return err
 	}
 	t.recordUnfiredFaults()
@@ -78,8 +73,14 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	return t.commits.Record(ctx)
 }
 
-// exercise is the part of the trial in which the target runs.
-func (t *trial) exercise(ctx context.Context, logs string) error {
+// exercise is the part of the trial in which the target runs. It stops the target's processes even after a panic.
+func (t *trial) exercise(ctx context.Context, logs string) (err error) {
+	stopNemesis := t.nemesis.Start(ctx)
+	defer func() {
+		stopNemesis() // first, or it would restart the processes that are killed now
+		err = errors.Join(err, t.instances.Stop())
+		t.workload.Wait()
+	}()
 	if err := t.launcher.Populate(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
 		return err
 	}
