@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
-      # It tries the archive and the image, too: what does not convict is not published.
+      # It also tests the archive and the image. Nothing is published unless both find a lost event.
       - run: make release
       - name: Publish the image for both processors
         run: |
