@@ -49,10 +49,7 @@ func (w Worker) attempt(ctx context.Context, s scenario.Scenario, o trial.Option
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
-	start := time.Now()
-	out, err := w.run.Pool.job(w.index).Execute(ctx, s, w.run.Baselines.For(s), o)
-	w.run.Options.Log.Debug("trial", "job", w.index, "took", time.Since(start), "pace", s.Pace, "faults", s.Faults, "segments", len(out.Played.Segments))
-	return out, err
+	return w.run.Pool.job(w.index).Execute(ctx, s, w.run.Baselines.For(s), o)
 }
 
 // judge counts an attempt, judges its history, and decides who is to blame for its error.
@@ -65,6 +62,11 @@ func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options,
 	if o.WantSegment != nil && out.History != nil {
 		t.Scenario = out.Played
 	}
+	var took time.Duration
+	if n := len(out.History); n > 0 {
+		took = out.History[n-1].At
+	}
+	w.run.Options.Log.Debug("trial", "job", w.index, "took", took, "segments", len(t.Scenario.Segments), "verdict", t.Judgement.Verdict, "last", t.Describe(string(s.Pace)))
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
 	switch {
 	case err == nil:

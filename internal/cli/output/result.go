@@ -17,6 +17,8 @@ import (
 // WriteError means that the command reached a verdict, but could not write all of its output.
 type WriteError struct{ error }
 
+func (e *WriteError) Unwrap() error { return e.error }
+
 // JoinWriteErrors combines errors into a [*WriteError]. It returns nil if all of them are nil.
 func JoinWriteErrors(errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
