@@ -56,14 +56,27 @@ type trial struct {
 	drainRecorded bool
 }
 
-// run is the whole trial, from the first process to the last ledger. When it returns, every process is dead and
-// every connection is closed.
+// run is the whole trial: start, play, wait, stop, read. When it returns, every process is dead and every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHead()
-	if err := t.exercise(ctx, logs); err != nil {
+	err := t.whileTargetRuns(ctx, logs, func(ctx context.Context) error {
+		if t.dryRun != nil {
+			return t.playDryRun(ctx)
+		}
+		// The roles start and the orders are placed. Meanwhile the proxies and the nemesis inject the faults.
+		if err := t.playSegments(ctx); err != nil || t.drainRecorded {
+			return err
+		}
+		if complete, err := t.awaitFinalDrain(ctx); err != nil || !complete {
+			return err
+		}
+		return t.awaitSlotEvidence(ctx)
+	})
+	if err != nil {
 		return err
 	}
 	t.recordUnfiredFaults()
+	// A backend can commit after its client has died, so the ledgers are read only when no transaction is open.
 	if err := t.connections.Quiesce(ctx); err != nil {
 		return err
 	}
@@ -73,11 +86,11 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	return t.commits.Record(ctx)
 }
 
-// exercise is the part of the trial in which the target runs. It stops the target's processes even after a panic.
-func (t *trial) exercise(ctx context.Context, logs string) (err error) {
+// whileTargetRuns prepares the target's processes, arms the faults, and calls play. It then stops the processes, even after a panic.
+func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(context.Context) error) (err error) {
 	stopNemesis := t.nemesis.Start(ctx)
 	defer func() {
-		stopNemesis() // first, or it would restart the processes that are killed now
+		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
 		err = errors.Join(err, t.instances.Stop())
 		t.workload.Wait()
 	}()
@@ -87,29 +100,14 @@ func (t *trial) exercise(ctx context.Context, logs string) (err error) {
 	if err := t.board.Arm(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
-	play := t.playAndDrain
-	if t.dryRun != nil {
-		play = t.playDryRun
-	}
 	if err := t.unlessGivenUp(ctx, play); err != nil {
 		return err
 	}
 	return t.connections.RecordBypasses(ctx)
 }
 
-// playAndDrain plays the segments and waits for the outbox. It then waits for the evidence that the target's
-// claims about replication slots need.
-func (t *trial) playAndDrain(ctx context.Context) error {
-	if err := t.playSegments(ctx); err != nil || t.drainRecorded {
-		return err
-	}
-	if t.skipReason != "" {
-		t.rec.Add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.skipReason}})
-		return nil
-	}
-	if complete, err := t.awaitFinalDrain(ctx); err != nil || !complete {
-		return err
-	}
+// awaitSlotEvidence waits until the history shows what is needed to judge the target's claims about replication slots.
+func (t *trial) awaitSlotEvidence(ctx context.Context) error {
 	claims := t.launcher.Target.Claims
 	if !t.policy.HasFaults && slices.Contains(claims, properties.PositionNeverPassesDelivery) {
 		if err := t.drain.AwaitConfirmedPosition(ctx); err != nil {
@@ -122,8 +120,12 @@ func (t *trial) playAndDrain(ctx context.Context) error {
 	return nil
 }
 
-// awaitFinalDrain waits for the outbox after the last segment, and records the result.
+// awaitFinalDrain waits for the outbox after the last segment, and records the result. It does not wait if segments were left out.
 func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) {
+	if t.skipReason != "" {
+		t.rec.Add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.skipReason}})
+		return false, nil
+	}
 	w := t.drain.NewFinalWait()
 	result, complete, err := w.Run(ctx)
 	if err != nil {
