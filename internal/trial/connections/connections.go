@@ -1,5 +1,5 @@
-// Package connections watches the target's connections from the side of the servers: which transactions are
-// open, which backend waits for a lock, and which connections bypass the proxies.
+// Package connections asks the servers about the target's connections. It finds out which transactions are open,
+// which backend waits for a lock, and which connections bypass the proxies.
 package connections
 
 import (
@@ -24,7 +24,8 @@ import (
 // LockPollInterval is how often PostgreSQL is asked whether one backend waits for another.
 const LockPollInterval = 50 * time.Millisecond
 
-// Monitor compares what the servers of one trial report with what its proxies carry.
+// Monitor compares the connections that the servers report with the connections that go through the trial's
+// proxies.
 type Monitor struct {
 	DB        *postgres.Database
 	Broker    broker.Broker
@@ -39,8 +40,8 @@ func (m *Monitor) Backends(id faults.Instance) []uint64 {
 	return m.Board.State(id.To(faults.Postgres)).Backends
 }
 
-// Quiesce waits until no backend of the trial's database is in a transaction, and records that.
-// A backend can commit seconds after its client has died.
+// Quiesce waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to
+// the history. The wait is needed because a backend can commit seconds after its client has died.
 func (m *Monitor) Quiesce(ctx context.Context) error {
 	const timeout = 60 * time.Second
 	busy, err := m.AwaitNone(ctx, timeout, func(b postgres.Backend) bool { return b.XactStart != nil })
@@ -70,8 +71,8 @@ func (m *Monitor) CountPrepared(ctx context.Context) (int, error) {
 	return len(prepared), nil
 }
 
-// HasOrphanTransaction reports whether a backend whose connection a fault has broken is still in a
-// transaction. That transaction may still commit.
+// HasOrphanTransaction reports whether a backend is still in a transaction after a fault has broken its
+// connection. That transaction may still commit.
 func (m *Monitor) HasOrphanTransaction(ctx context.Context) (bool, error) {
 	backends, err := m.DB.Backends(ctx)
 	if err != nil {
@@ -96,7 +97,8 @@ func (m *Monitor) AwaitGone(ctx context.Context, pids []uint64) error {
 	return nil
 }
 
-// AwaitNone waits until no backend of the trial's database matches. After the timeout it returns how many still do.
+// AwaitNone waits until the function matches returns false for every backend of the trial's database. If the
+// timeout expires first, AwaitNone returns the number of backends that still match.
 func (m *Monitor) AwaitNone(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
 	for clock := m.Recorder.NewStopwatch(); ; clock.Tick() {
 		backends, err := m.DB.Backends(ctx)
@@ -113,8 +115,9 @@ func (m *Monitor) AwaitNone(ctx context.Context, timeout time.Duration, matches 
 	}
 }
 
-// AwaitBlocked waits until another instance, for which isWaiter is true, waits for a lock of the holder.
-// It returns false if the context ends or keepWaiting returns false first.
+// AwaitBlocked waits until another instance is blocked by a PostgreSQL lock of the instance holder. Only instances
+// for which isWaiter returns true are checked. AwaitBlocked returns false if the context ends first, or if
+// keepWaiting returns false.
 func (m *Monitor) AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool {
 	for wait.Sleep(ctx, LockPollInterval) == nil && keepWaiting() {
 		var waiters []uint64
@@ -134,10 +137,10 @@ func (m *Monitor) AwaitBlocked(ctx context.Context, isWaiter func(faults.Instanc
 	return false
 }
 
-// RecordBypasses records the connections to the servers that no proxy carries.
+// RecordBypasses records the connections to the servers that do not go through a proxy.
 func (m *Monitor) RecordBypasses(ctx context.Context) error {
-	// If a client dies during its handshake, the proxy never learns the server's id for that connection, so it
-	// looks like a bypass. NATS closes such a connection after two seconds.
+	// If a client dies during its handshake, the proxy never learns the server's id for that connection. The
+	// connection then seems to bypass the proxy. NATS closes such a connection after two seconds.
 	const handshakeTimeout = 3 * time.Second
 	begin := m.Recorder.Now()
 	return m.Recorder.Until(ctx, func() (bool, error) {

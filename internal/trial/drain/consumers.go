@@ -13,24 +13,29 @@ import (
 const (
 	// minApplyTime is the minimum time that a consumer gets to apply an event that it has acknowledged.
 	minApplyTime = time.Second
-	// forceAfter is how long nothing must change at the consumers before the harness forces a redelivery.
+	// forceAfter is how long the consumers' effects and backlog must stay unchanged before the harness forces a
+	// redelivery.
 	forceAfter = 500 * time.Millisecond
-	// forcedAckWait is the minimum time between a delivery and its forced redelivery. The clients' default
-	// is 30 seconds.
+	// forcedAckWait is the minimum time between a delivery and its forced redelivery. For comparison, the default
+	// acknowledgement timeout of client libraries is 30 seconds.
 	forcedAckWait = time.Second
 )
 
-// consumerTimers are the times from which a [Wait] measures the consumers. A zero time is a timer that is not running.
+// consumerTimers holds the start times of the timers that a [Wait] runs for the consumers. A zero time means that
+// the timer is not running.
 type consumerTimers struct {
-	// availableSince is since when the target has been healthy and all consumers have been connected.
+	// availableSince is the start of the period in which the target is healthy and all consumers are connected.
 	availableSince time.Time
-	// emptySince is since when the broker has held nothing, and the effects and the backlog have been emptyState.
+	// emptySince is the start of the period in which the broker holds no messages for the consumers.
+	// stateWhileEmpty describes the effects and the backlog, which are unchanged in that period.
 	emptySince time.Time
 	emptyState string
-	// unackedSince is since when a message has been unacknowledged, and the effects and the backlog have been unackedState.
+	// unackedSince is the start of the period in which a message is unacknowledged. stateWhileUnacked describes
+	// the effects and the backlog, which are unchanged in that period.
 	unackedSince time.Time
 	unackedState string
-	// stuckSince is since when the target has been healthy and this many effects have been missing.
+	// stuckSince is the start of the period in which the target is healthy and the number of missing effects is
+	// unchanged.
 	stuckSince time.Time
 	unapplied  int
 	// forcedAfter is the end of the unhealthy period for which a redelivery was last forced.
@@ -42,9 +47,10 @@ func (w *Wait) consumerState() string {
 	return fmt.Sprint(w.Ledgers.Last.Applied, w.Ledgers.Last.Backlog)
 }
 
-// forceRedelivery asks the broker, once after each unhealthy period, to redeliver the unacknowledged messages
-// soon. The trial then sees whether they are applied twice, or at all, without waiting as long as production
-// would. The result proves no violation. It can only confirm one that is already proven.
+// forceRedelivery asks the broker to redeliver the unacknowledged messages early. It asks once after each period
+// in which the target was unhealthy. The trial then shows whether those messages are applied twice or never,
+// without waiting for the full acknowledgement timeout. A trial with a forced redelivery cannot prove a new
+// violation. It can only confirm a violation that is already proven.
 func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, healthy bool) error {
 	c, last := &w.consumers, &w.Ledgers.Last
 	unacked := int64(0)
@@ -70,8 +76,8 @@ func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, hea
 	return w.redeliver(ctx, forcedAckWait-forceAfter)
 }
 
-// noteConsumersAvailable starts the consumers' time when the target is healthy and each of them has connected
-// to the broker. The time that a consumer needs to start depends on the machine, so it does not count.
+// noteConsumersAvailable starts the timer availableSince when the target is healthy and every consumer has
+// connected to the broker. A consumer's startup time depends on the machine, so the timer excludes it.
 func (w *Wait) noteConsumersAvailable() {
 	c := &w.consumers
 	if c.availableSince.Before(w.clock.HealthySince) {
@@ -89,9 +95,9 @@ func (w *Wait) consumersAvailableTime() time.Duration {
 	return w.clock.Since(w.consumers.availableSince)
 }
 
-// redeliveryTimeout returns how long an otherwise complete wait continues for unacknowledged messages. That is
-// long enough for their redelivery, unless the consumer's acknowledgement timeout is too long for a trial.
-// After a redelivery the wait is longer, because a slow consumer may be about to apply the duplicate.
+// redeliveryTimeout returns how long to wait for unacknowledged messages when no event and no effect is missing.
+// The timeout is long enough for a redelivery, unless the consumer's acknowledgement timeout is too long for a
+// trial. After a redelivery the timeout is longer, because a slow consumer may be about to apply the duplicate.
 func (w *Wait) redeliveryTimeout() time.Duration {
 	const affordable = 3 * time.Second
 	timeout := 2 * w.Ledgers.Last.AckWait
@@ -105,9 +111,10 @@ func (w *Wait) redeliveryTimeout() time.Duration {
 	return timeout
 }
 
-// consumersStuck reports whether healthy consumers have applied none of the messages that the broker holds for
-// them, for longer than any lease, redelivery, delayed retry or timeout can take. The time is shorter in a
-// recheck, and after a forced redelivery, when only a trial with FullAckWait can prove the violation.
+// consumersStuck reports whether healthy consumers have stopped applying the messages that the broker holds for
+// them. The consumers must have made no progress for longer than any lease, redelivery, delayed retry or timeout
+// can take. This limit is shorter in a recheck. It is also shorter after a forced redelivery, because the
+// violation must then be proven by another trial with FullAckWait.
 func (w *Wait) consumersStuck(unapplied int) bool {
 	c, last := &w.consumers, &w.Ledgers.Last
 	if unapplied != c.unapplied || c.stuckSince.Before(w.clock.HealthySince) || last.OpenTransaction {
@@ -121,9 +128,10 @@ func (w *Wait) consumersStuck(unapplied int) bool {
 		!w.Instances.AnyLate(faults.Consumer) && w.Ledgers.DescribeBacklog() != ""
 }
 
-// consumersTimedOut reports whether the consumers have had their time to apply the events. They were available,
-// the broker held nothing for them, and their effects did not change, for as long as a relay gets for a missing
-// event. They need that time because a consumer may acknowledge an event and apply it later from an inbox table.
+// consumersTimedOut reports whether the consumers' time to apply the events has expired. The timer runs while the
+// consumers are connected, the broker holds no messages for them, and their effects do not change. The timeout is
+// as long as a relay's timeout for a missing event. Consumers need this time because they may acknowledge an event
+// first and apply it later from an inbox table.
 func (w *Wait) consumersTimedOut(healthy bool) bool {
 	c, state := &w.consumers, w.consumerState()
 	if !healthy || w.Instances.AnyLate(faults.Consumer) || c.availableSince.IsZero() || !w.Ledgers.BacklogEmpty() || state != c.emptyState {

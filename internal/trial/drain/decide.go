@@ -19,7 +19,7 @@ func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) 
 		return false, err
 	}
 	missing, unapplied := w.Ledgers.Outstanding()
-	// An overdue event stays overdue when the next wait starts counting from zero.
+	// An event that has missed its delivery deadline stays overdue, although the next wait restarts the deadline.
 	overdue := &w.drain.Overdue
 	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().Longest) > w.Policy.Deadline.Time))
 	if w.clock.Now.Sub(w.loggedAt) > time.Second {
@@ -48,7 +48,7 @@ func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) 
 			}
 			out.Basis = properties.BasisNone
 			out.Why = fmt.Sprintf("every event and effect arrived, but the relays and consumers did not become idle within %v: a duplicate may still have been due", 2*budget)
-			w.Recorder.AddProblem(out.Why) // the ledgers alone would pass
+			w.Recorder.AddProblem(out.Why) // without this problem the trial would pass, because the ledgers are complete
 			return true, nil
 		}
 		if w.consumersStuck(unapplied) {
@@ -70,9 +70,10 @@ func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) 
 	return w.givesUp(out, budget, missing, unapplied), nil
 }
 
-// budget returns how long the wait may take before it ends without evidence.
+// budget returns the maximum duration of the wait. After this time the wait ends, and the verdict is unknown.
 func (w *Wait) budget() time.Duration {
-	// With the clients' defaults, the broker aborts the open transaction of a dead client after a minute.
+	// With the default settings of client libraries, the broker aborts the open transaction of a dead client after
+	// a minute.
 	const openTransactionTimeout = 70 * time.Second
 	last := &w.Ledgers.Last
 	budget := max(minBudget, 20*w.Policy.Deadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().Longest
@@ -82,7 +83,7 @@ func (w *Wait) budget() time.Duration {
 	return budget + min(last.Delay, ledger.MaxBrokerDelay) + w.Health.SilenceTimeout(w.Publisher) + w.Health.SilenceTimeout(faults.Consumer)
 }
 
-// givesUp reports whether the wait ends without evidence, and writes the reason into out.
+// givesUp reports whether the wait must end without a result, and writes the reason into out.
 func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
 	elapsed, stuckSince := w.clock.Elapsed(), w.consumers.stuckSince
 	switch {
@@ -90,7 +91,7 @@ func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, una
 		out.Why = "no relay has talked to Postgres or to the broker through its proxy: the relay is not running correctly, or it does not use the addresses that the harness gave it" + w.Instances.DescribeProblems()
 	case w.clock.TooManyStalls():
 		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.MinStall)
-	// The time until a consumer counts as stuck restarts with each effect, and at the end of a fault.
+	// The timer that detects a stuck consumer restarts with each new effect, and at the end of a fault.
 	case elapsed > budget && (stuckSince.IsZero() || w.clock.Since(stuckSince) > budget || elapsed > 2*budget):
 		out.Why = fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and no evidence shows why", budget, missing, unapplied) + w.Instances.DescribeProblems()
 		if needed := wait.DeadlineFactor * w.Policy.Deadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
@@ -104,13 +105,15 @@ func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, una
 	return true
 }
 
-// isSettled is asked when nothing is missing. It reports whether the relays are idle and the broker holds
-// nothing for the consumers. The wait lasts until then because duplicates come late. If a row stays pending
-// forever, or a request is never answered, the delivery deadline ends the wait.
+// isSettled reports whether the relays are idle and the broker holds no messages for the consumers. Call it when
+// no event and no effect is missing. The wait continues until this state because a duplicate can arrive after all
+// events are complete. If a row stays pending forever, or a request is never answered, the delivery deadline ends
+// the wait.
 func (w *Wait) isSettled(out properties.Drain) bool {
 	tally, deadline, pending := w.Recorder.Activity.Tally(), w.Policy.Deadline, w.Ledgers.Last.Pending
 	silence, minSilence := w.clock.Since(tally.LastExchange), max(history.MinSilence, deadline.Time)
-	// If the relay shows no polls, only time can tell. A slow machine needs extra time, for the start too.
+	// If the relay does not poll, only the elapsed time shows that the deadline has passed. A slow machine needs extra
+	// time, also for starting the relay.
 	long := max(history.MinSilence, 3*deadline.Time)
 	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
 		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
@@ -134,8 +137,9 @@ func (w *Wait) isSettled(out properties.Drain) bool {
 	return (idle || deadlinePassed) && (w.Ledgers.BacklogEmpty() || w.consumersAvailableTime() > w.redeliveryTimeout())
 }
 
-// confirmComplete checks a wait that looks complete. No backend of a dead process may still be able to commit,
-// and every order that has committed until now must have its events and effects too.
+// confirmComplete makes two last checks before a wait ends as complete. First, no backend of a dead process may
+// still have an open transaction. Second, a new read of the ledgers must show the events and effects of every
+// committed order.
 func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool, error) {
 	if !w.Policy.HasFaults || w.clock.Elapsed() > budget {
 		return true, nil
@@ -150,10 +154,10 @@ func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool,
 	return missing == 0 && unapplied == 0, nil
 }
 
-// lossEvidence returns the evidence that a missing event is lost, or an empty basis if there is none yet.
-//
-// Only a recheck trusts a pending count of 0 after a single deadline. A pending query can easily overlook rows
-// that a relay has claimed. If that relay has died, another one publishes them when their lease expires.
+// lossEvidence returns the kind of evidence that a missing event is lost, or an empty string if there is no
+// evidence yet. The manifest's `pending` query must normally return 0 for ten delivery deadlines. One deadline is
+// enough only in a recheck. The long wait is needed because the query can easily overlook rows that a relay has
+// claimed. If that relay has died, another relay publishes the rows when their lease expires.
 func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis {
 	deadline, tally, last := w.Policy.ScaledDeadline(), w.Recorder.Activity.Tally(), &w.Ledgers.Last
 	empty := last.Pending != nil && *last.Pending == 0 && w.relays.publishesInFlight() == 0 &&
@@ -180,15 +184,15 @@ func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis
 	if !w.Policy.Recheck && w.clock.Since(tally.LastDial) < timeout {
 		timeout = max(timeout, wait.MinDialTime)
 	}
-	// The outlook reads the whole history, so the cheap conditions come first.
+	// checkerOutlook reads the whole history, so the cheap conditions come first.
 	if out.Time >= timeout && w.relayUptime() >= timeout && w.outlook(out).Shortfall() == history.NoShortfall {
 		return properties.BasisPromise
 	}
 	return ""
 }
 
-// outlook returns what the checker will see of the wait if it ends now. The checker counts back from the end
-// of this round, so the outlook has a margin for the longest time that a round can take.
+// outlook returns the data that the property checker will see if the wait ends now. The checker measures backwards
+// from the end of the current round. The result therefore includes a margin for the longest possible round.
 func (w *Wait) outlook(out properties.Drain) history.Outlook {
 	return history.Outlook{
 		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
@@ -196,22 +200,24 @@ func (w *Wait) outlook(out properties.Drain) history.Outlook {
 	}
 }
 
-// relayUptime returns how long all relays have been able to work since they were started.
+// relayUptime returns how long all relays have been able to work after their start.
 func (w *Wait) relayUptime() time.Duration {
 	return history.TimeAtWork(w.Recorder.History(), w.clock.Stalls, w.Publisher, w.clock.Now.Sub(w.Recorder.Start))
 }
 
-// republishing returns the id of an event that the relays will never stop publishing, if there is one.
-// While they have recently published a duplicate, or are about to, it also returns when to check again.
-// It applies only at the end of a segment.
+// republishing returns the id of an event that the relays keep publishing forever, or an empty string. If a relay
+// has recently published a duplicate or is about to publish one, the second result is the delay until the next
+// check. The check runs only at the end of a segment.
 func (w *Wait) republishing() (endless string, checkAgainIn time.Duration) {
 	const (
-		// minDuration is how long the duplicates must continue. A relay that looks a few seconds back for
-		// late commits publishes the events in that window again.
+		// minDuration is how long the duplicates must continue before they count as endless. A correct relay may
+		// rescan the last few seconds for late commits, and publish those events again.
 		minDuration = 15 * time.Second
-		// After so many duplicates one delivery deadline is enough, because the history is almost full.
+		// After this many duplicates the history is almost full. The duplicates then count as endless if they have
+		// continued for one delivery deadline.
 		flood = recorder.MaxEvents / 40
-		// readInterval slows down the readings of a growing log, because each is recorded in full.
+		// readInterval is the pause between two reads of the broker's log while the log grows. Each read adds the
+		// whole log to the history.
 		readInterval = 250 * time.Millisecond
 	)
 	if w.occasion != endOfSegment {

@@ -1,5 +1,6 @@
-// Package drain waits until the outbox has drained, or until there is evidence that it never will. It holds
-// all decisions about when to stop waiting for an event or an effect. It records the evidence and judges nothing.
+// Package drain waits until the outbox has drained, or until there is evidence that it will never drain. This
+// package makes all decisions about when to stop waiting for an event or an effect. It records the evidence, and
+// leaves the verdict to the property checker.
 package drain
 
 import (
@@ -23,16 +24,18 @@ import (
 )
 
 const (
-	// quietTime is for a relay that does not poll, such as one that listens for notifications. If nothing is
-	// missing and its links were silent for this long, it counts as idle. This never fails a target.
+	// quietTime is how long a relay must have no traffic before it counts as idle, if no event is missing. The
+	// value matters for a relay that does not poll, such as one that listens for notifications. No target fails
+	// because of this timeout.
 	quietTime = 150 * time.Millisecond
-	// minStepWait is the minimum time that a fault-free step gets to drain, so that a busy machine does not
-	// change the order of a recording. No verdict depends on it.
+	// minStepWait is the minimum timeout for the outbox to drain after a step of a fault-free trial. The minimum
+	// prevents a busy machine from changing the order of exchanges in a recorded run. No verdict depends on the
+	// value.
 	minStepWait = 3 * time.Second
 	// faultStepWait is how long the workload waits between two steps while a fault is active.
 	faultStepWait = 100 * time.Millisecond
-	// minBudget is the minimum for the total time of one wait. A wait that exceeds its budget has no evidence,
-	// and the verdict is unknown. The budget has room for [history.AbsentMost] and ten delivery deadlines.
+	// minBudget is the lower limit for the overall timeout of one wait. If the overall timeout expires, the
+	// verdict is unknown. That timeout is long enough for [history.MaxAbsence] plus ten delivery deadlines.
 	minBudget = 90 * time.Second
 )
 
@@ -43,11 +46,11 @@ type Config struct {
 	Publisher faults.Role
 	// ConnectsOnDemand is true if the broker's clients connect only when they have something to send.
 	ConnectsOnDemand bool
-	// ApplyDelay is how long after its acknowledgement the consumers applied an event in the fault-free run. It is 0
-	// unless they apply events from an inbox table.
+	// ApplyDelay is the time between a consumer's acknowledgement of an event and the event's effect, as measured
+	// in the fault-free run. The delay is 0 unless the consumers apply events from an inbox table.
 	ApplyDelay time.Duration
-	// IsUnreadable may be nil. Otherwise it reports whether the history so far already shows that the trial
-	// cannot be judged. For idle and resting, see notes.Observations.
+	// IsUnreadable reports whether the history so far already shows that the trial cannot get a verdict. The
+	// function may be nil. The parameters idle and resting are explained in notes.Observations.
 	IsUnreadable func(events []properties.Event, idle, resting bool) bool
 	// SkipsNextWait reports whether the workload wants to place its next order at once.
 	SkipsNextWait func() bool
@@ -62,13 +65,13 @@ type Config struct {
 	Log         *slog.Logger
 }
 
-// Drain starts the waits of one trial, and holds the state that lasts from one wait to the next.
+// Drain creates each [Wait] of one trial, and holds the state that these waits share.
 type Drain struct {
 	Config
-	// Overdue is true while an event or an effect has been missing for longer than the delivery deadline.
-	// It is the only field that another goroutine may read.
+	// Overdue is true while an event or an effect has been missing for longer than the delivery deadline. Other
+	// goroutines may read this field, but no other field.
 	Overdue atomic.Bool
-	// Unreadable is true once the trial is known to be impossible to judge. Every wait then ends at once.
+	// Unreadable is true once it is clear that the trial cannot get a verdict. Every wait then ends immediately.
 	Unreadable bool
 
 	relays *relays
@@ -83,13 +86,13 @@ func New(c Config) *Drain {
 	}}
 }
 
-// HasUnfiredFault reports whether an armed fault is still waiting for its point.
+// HasUnfiredFault reports whether a scheduled fault has not fired yet.
 func (d *Drain) HasUnfiredFault() bool {
 	return slices.ContainsFunc(d.Board.Faults(), func(s wire.Status) bool { return !s.Fired() })
 }
 
-// BetweenSteps waits between two steps of the workload. It reports whether the remaining steps are pointless,
-// because the trial cannot be judged.
+// BetweenSteps waits for the outbox between two steps of the workload. It returns true if the remaining steps
+// should be skipped because the trial cannot get a verdict.
 func (d *Drain) BetweenSteps(ctx context.Context) (giveUp bool, err error) {
 	_, _, err = d.newWait(betweenSteps).Run(ctx)
 	return d.Unreadable, err
@@ -103,11 +106,13 @@ func (d *Drain) NewFinalWait() *Wait {
 	return d.newWait(endOfSegment)
 }
 
-// AwaitEvent waits until the order's event is published and the relay has moved on. It also returns when
-// the relay has polled many times without publishing the event: a relay may correctly wait for older
-// transactions to end. blockedByCaller reports that the relay cannot continue until the caller does.
+// AwaitEvent waits until the order's event is published and the relay is idle again. It also returns when the
+// relay has polled many times without publishing the event, because a correct relay may wait for older
+// transactions to end. The function blockedByCaller reports whether the relay is waiting for the caller, which
+// also ends the wait.
 func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error {
-	// A relay that has published an event more often than this will go on until the caller continues.
+	// If a relay has published one event more than maxCopies times, assume that it will not stop while the caller
+	// waits.
 	const maxCopies = 10
 	deadline, last := d.Policy.Deadline, &d.Ledgers.Last
 	begin, pollsBefore := time.Now(), d.Recorder.Activity.Tally().IdlePolls
@@ -134,9 +139,9 @@ func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller fu
 	})
 }
 
-// AwaitFirstPoll waits until the relays have polled the empty outbox. So every recording shows their start
-// without any order, however fast the machine is. The wait is short for a relay that never connects, or
-// that never finishes a poll.
+// AwaitFirstPoll waits until the relays have polled the empty outbox. Every recorded run then shows the relays
+// starting before the first order, on a fast machine and on a slow one. The wait times out after a few seconds if
+// a relay never connects or never finishes a poll.
 func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 	const pollTimeout, connectTimeout = time.Second, 5 * time.Second
 	if len(d.Instances.WithRole(d.Publisher)) == 0 {
@@ -145,7 +150,7 @@ func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 	end, connected := time.Now().Add(connectTimeout), false
 	return d.Recorder.Until(ctx, func() (bool, error) {
 		if d.IsUnreadable != nil {
-			d.relays.restingTime() // starts the measurement that a later wait reads
+			d.relays.restingTime() // takes the first sample of CPU usage, which a later wait needs
 		}
 		tally := d.Recorder.Activity.Tally()
 		if tally.Seen && !connected {

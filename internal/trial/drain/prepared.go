@@ -14,18 +14,18 @@ import (
 // preparedState is what a [Wait] knows about prepared transactions (two-phase commit).
 type preparedState struct {
 	scanned int       // how many events of the history were searched
-	used    bool      // the target may have prepared a transaction
-	open    bool      // one existed in the last round
-	since   time.Time // when one was first seen while the target was healthy
+	used    bool      // true if the target may have prepared a transaction
+	open    bool      // true if a prepared transaction existed in the last round
+	since   time.Time // when a prepared transaction was first seen while the target was healthy
 }
 
-// awaitsPrepared reports whether the wait must continue because of a prepared transaction. The target's recovery
-// gets as long to end the transaction as an event gets to arrive. The delivery deadline then starts again,
-// because no relay could see the transaction's rows before.
+// awaitsPrepared reports whether the wait must continue because of a prepared transaction. The target must commit
+// or roll back the transaction within the same timeout that applies to a missing event. The delivery deadline
+// restarts when the transaction ends, because no relay could see the transaction's rows before.
 func (w *Wait) awaitsPrepared(ctx context.Context, healthy bool) (bool, error) {
 	p, events := &w.prepared, w.Recorder.History()
 	p.used = p.used || slices.ContainsFunc(events[p.scanned:], func(e properties.Event) bool {
-		// A label that was cut short may hide the statement.
+		// A truncated label may hide a PREPARE TRANSACTION statement.
 		return e.Wire != nil && (strings.Contains(e.Wire.Label, string(label.PrepareTransaction)) || strings.HasSuffix(e.Wire.Label, "; ..."))
 	})
 	if p.scanned = len(events); !p.used || !healthy || w.occasion == betweenSteps {

@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// relays answers questions about the instances that publish events, from their processes and their links.
+// relays reports the state of the instances that publish events, based on their processes and their links.
 type relays struct {
 	role             faults.Role
 	connectsOnDemand bool
@@ -20,12 +20,13 @@ type relays struct {
 	usage            map[faults.Instance]*processorUsage
 }
 
-// areUp reports whether every relay is running and ready, and a relay has used its proxies. A relay that has
-// used them and does not reconnect after a fault has the kind of bug that the harness looks for. A relay that
-// never used them may be bypassing them.
+// areUp reports whether every relay is running and ready, and at least one relay has ever used its proxies. A
+// relay need not be connected now, because a failure to reconnect after a fault is a bug that the harness must
+// report. If no relay has ever used its proxies, the relays may be connecting directly to the servers.
 func (r *relays) areUp() bool { return r.rec.Activity.Tally().Seen && r.instances.AllReady(r.role) }
 
-// haveBegun reports whether every relay has begun to work. Only such a relay can publish a duplicate.
+// haveBegun reports whether every relay has begun to work. A relay cannot publish a duplicate before it has begun
+// to work.
 func (r *relays) haveBegun() bool {
 	return !r.instances.Any(r.role, func(in *target.Instance) bool {
 		toPostgres := in.Link(faults.Postgres)
@@ -36,8 +37,9 @@ func (r *relays) haveBegun() bool {
 	})
 }
 
-// hasBegun reports whether both links of a relay have completed an exchange. Some relays connect to the broker
-// only when they have an event. For them, an idle poll is enough.
+// hasBegun reports whether a relay has completed an exchange with both PostgreSQL and the broker. Some relays
+// connect to the broker only when they have an event. Such a relay counts as working after a poll that found
+// nothing.
 func hasBegun(toPostgres, toBroker wire.LinkState, idle bool) bool {
 	return len(toPostgres.Completed) > 0 && (len(toBroker.Completed) > 0 || idle && !everConnected(toBroker))
 }
@@ -51,10 +53,10 @@ func (r *relays) haveResumed() bool {
 	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.rec.Activity.Of(in.ID).HasResumed() })
 }
 
-// inFlight counts the relays' requests that have no reply yet.
+// inFlight returns the number of the relays' requests that have no reply yet.
 func (r *relays) inFlight() int { return r.instances.Board.InFlight(string(r.role)) }
 
-// publishesInFlight counts the relays' requests to the broker that have no reply yet.
+// publishesInFlight returns the number of the relays' requests to the broker that have no reply yet.
 func (r *relays) publishesInFlight() (n int) {
 	for _, in := range r.instances.WithRole(r.role) {
 		n += in.Link(faults.Broker).InFlight
@@ -62,10 +64,10 @@ func (r *relays) publishesInFlight() (n int) {
 	return n
 }
 
-// restingTime returns for how long all relays that have not connected to PostgreSQL have used almost no
-// processor time. It returns 0 if all have connected, or if their usage is unknown. A process that only starts
-// slowly is busy, or waits for a processor or a disk. A process that waits for anything else before it
-// connects needs a readiness rule, and its time counts from when it is ready.
+// restingTime returns how long the relays that have not connected to PostgreSQL have all used almost no CPU time.
+// It returns 0 if all relays have connected, or if their CPU usage is unknown. A relay that is only slow to start
+// does not count as idle, because it uses a CPU or waits for a CPU or a disk. A relay that waits for anything else
+// before it connects needs a readiness rule. The measurement for such a relay starts when the relay is ready.
 func (r *relays) restingTime() time.Duration {
 	var times []time.Duration
 	for _, in := range r.instances.WithRole(r.role) {
@@ -90,9 +92,9 @@ type processorUsage struct {
 	restingSince time.Time
 }
 
-// sample measures the process, unless the last sample is recent.
+// sample measures the CPU usage of the process, unless the last sample is recent.
 func (u *processorUsage) sample(in *target.Instance, now time.Time) {
-	// After a gap of maxInterval the harness may have been stalled, and the process too.
+	// If two samples are more than maxInterval apart, the harness and the process may both have got no CPU time.
 	const minInterval, maxInterval = 250 * time.Millisecond, time.Second
 	passed := now.Sub(u.sampledAt)
 	if passed < minInterval {

@@ -10,16 +10,17 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// AwaitConfirmedPosition waits until a relay has confirmed a replication position after a delivery.
-// It gives up after ten delivery deadlines.
+// AwaitConfirmedPosition waits until a relay has received data by replication and then confirmed a WAL position.
+// It times out after ten delivery deadlines.
 func (d *Drain) AwaitConfirmedPosition(ctx context.Context) error {
 	return d.awaitCondition(ctx, func() bool { return properties.PositionShown(d.Recorder.History()) })
 }
 
 // AwaitSlots checks that the target's replication slots do not retain the WAL. Call it after the outbox has
-// drained and the faults are disarmed. writeElsewhere writes to another database and returns the position in
-// the WAL. AwaitSlots then waits, for up to ten delivery deadlines, until every slot has passed that position.
-// It records a reading of the slots before and after the wait, or the reason why they could not be read.
+// drained and no more faults can fire. The function writeElsewhere must write to another database and return the
+// WAL position of that write. AwaitSlots then waits, for up to ten delivery deadlines, until every slot has passed
+// that position. It records the state of the slots before and after the wait, or the reason why they could not be
+// read.
 func (d *Drain) AwaitSlots(ctx context.Context, db *postgres.Database, writeElsewhere func(context.Context) (int64, error)) error {
 	s := &slotWait{drain: d, db: db}
 	err := s.run(ctx, writeElsewhere)
@@ -49,21 +50,22 @@ type slotQueryError struct{ error }
 
 func (e slotQueryError) Unwrap() error { return e.error }
 
-// slotWait is one wait for the replication slots, with its last reading.
+// slotWait holds the state of one wait for the replication slots to advance.
 type slotWait struct {
 	drain   *Drain
 	db      *postgres.Database
 	written int64 // the position in the WAL that every slot must pass
 	slots   []postgres.Slot
-	// own are the trial's transactions that have been open since the wait began. foreign are the transactions of
-	// other trials that may have pinned the slots too.
+	// own holds the trial's transactions that have been open from the start of the wait until now.
+	// otherTrialsTransactions holds the transactions of other trials that may also keep the slots from advancing.
 	own, foreign []postgres.OpenTransaction
 	checkpointed bool
 }
 
-// run waits until the slots have confirmed the position. The server keeps its WAL from restart_lsn on. restart_lsn
-// follows the confirmed position at the next checkpoint, unless a transaction is open. So only an open transaction
-// of this trial needs a closer look. Those of other trials must not delay or fail this one.
+// run waits until the slots have confirmed the required WAL position. PostgreSQL retains the WAL from a slot's
+// restart_lsn onward. At the next checkpoint, restart_lsn advances to the confirmed position, unless a transaction
+// is open. Further checks are therefore needed only if this trial has an open transaction. The transactions of
+// other trials must not delay or fail this trial.
 func (s *slotWait) run(ctx context.Context, writeElsewhere func(context.Context) (int64, error)) (err error) {
 	if s.written, err = writeElsewhere(ctx); err != nil {
 		return slotQueryError{err}
@@ -81,8 +83,8 @@ func (s *slotWait) run(ctx context.Context, writeElsewhere func(context.Context)
 	return s.awaitTransactions(ctx)
 }
 
-// awaitTransactions gives the trial's open transactions time to end. If they do not, checkpoints show whether they
-// pin a slot. A transaction that has an id and wrote nothing does not pin one.
+// awaitTransactions gives the trial's open transactions time to end. If they stay open, it runs checkpoints to see
+// whether they keep a slot from advancing. A transaction that has an id but wrote nothing does not block a slot.
 func (s *slotWait) awaitTransactions(ctx context.Context) (err error) {
 	_, checkpointErr := s.db.Checkpoint(ctx) // this error does not matter if the transactions end
 	if s.foreign, err = s.holders(ctx, func(h postgres.OpenTransaction) bool { return h.Foreign }); err != nil {
@@ -97,7 +99,7 @@ func (s *slotWait) awaitTransactions(ctx context.Context) (err error) {
 	if s.foreign, err = s.stillOpen(ctx, s.foreign); err != nil {
 		return err
 	}
-	// A slot skips a checkpoint while an earlier one is still unconfirmed, so two are needed.
+	// Run two checkpoints, because a slot ignores a checkpoint while an earlier checkpoint is still unconfirmed.
 	for range 2 {
 		position, err := s.db.Checkpoint(ctx)
 		if err != nil {
@@ -149,14 +151,14 @@ func (s *slotWait) stillOpen(ctx context.Context, before []postgres.OpenTransact
 	})
 }
 
-// confirmed reports whether every slot that retains WAL has confirmed the position. Without any slot it returns
-// false, because it is too early to tell. If there is nothing to publish, the outbox drains before the relay has
-// created its slot, which has to wait for open transactions.
+// confirmed reports whether every slot that retains WAL has confirmed the WAL position. It returns false if no
+// slot exists yet. Creating a slot has to wait for open transactions, so an outbox with nothing to publish can
+// drain before the relay has its slot.
 func (s *slotWait) confirmed(position int64) bool {
 	return len(s.slots) > 0 && !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.Restart != 0 && slot.Confirmed < position })
 }
 
-// unpinned reports whether no transaction of the trial keeps a slot before the written position.
+// unpinned reports whether no transaction of the trial keeps a slot from advancing to the required WAL position.
 func (s *slotWait) unpinned() bool {
 	return len(s.own) == 0 || !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.Restart != 0 && slot.Restart < s.written })
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// unreadableCheck is the time and the result of the last call of [Config.IsUnreadable].
+// unreadableCheck is the time and the result of the last call of [Config.CannotBeJudged].
 type unreadableCheck struct {
 	at        time.Time
 	suspected bool
@@ -21,15 +21,16 @@ func (w *Wait) isUnreadable(healthy bool) bool {
 	}
 	idle, resting := healthy && w.relaysFinished(), w.relays.restingTime() >= max(history.MinSilence, w.Policy.Deadline.Time)
 	suspected := w.IsUnreadable(w.Ledgers.HistoryWithTokens(), idle, resting)
-	// Two checks in a row must agree. The ledgers are read one after another, so an entry that one of them
-	// lacked may be in the next reading.
+	// Two consecutive checks must agree. The ledgers are read one after another, so an entry that seems to be
+	// missing may appear in the next read.
 	w.drain.Unreadable = check.suspected && suspected
 	check.at, check.suspected = w.clock.Now, suspected
 	return w.drain.Unreadable
 }
 
-// relaysFinished reports whether the relays have done all the work that they found. Nothing is in flight, and
-// since their last work they have polled, or have been silent, for a whole delivery deadline.
+// relaysFinished reports whether the relays have done all the work that they found. The relays must have no
+// request in flight. After their last work, they must also have made only idle polls, or had no traffic, for a
+// whole delivery deadline.
 func (w *Wait) relaysFinished() bool {
 	tally, deadline := w.Recorder.Activity.Tally(), w.Policy.Deadline
 	silence := min(w.clock.Since(tally.LastExchange), w.clock.HealthyTime())

@@ -12,19 +12,23 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// occasion says at which point of a trial a wait happens.
+// occasion says in which phase of a trial a wait happens.
 type occasion uint8
 
 const (
-	// endOfSegment must prove that whatever is missing will stay missing.
+	// endOfSegment is the last wait of a segment. This wait must prove that any missing event or effect will never
+	// arrive.
 	endOfSegment occasion = iota
-	// betweenSteps ends after one delivery deadline, or sooner if a fault is active.
+	// betweenSteps is a wait between two steps of the workload. It ends after one delivery deadline, or sooner if
+	// a fault is active.
 	betweenSteps
-	// endOfDryRun ends after one delivery deadline, because a dry run is not judged.
+	// endOfDryRun is the last wait of a dry run. It ends after one delivery deadline, because a dry run gets no
+	// verdict.
 	endOfDryRun
 )
 
-// Wait is one wait for the outbox. In each round it reads the ledgers and decides whether to end.
+// Wait is a polling loop that waits for the outbox to drain. In each round, the loop reads the ledgers and decides
+// whether to end.
 type Wait struct {
 	Config
 	drain    *Drain
@@ -36,14 +40,16 @@ type Wait struct {
 	redeliver          func(ctx context.Context, within time.Duration) error
 	consumersConnected func() bool
 
-	// emptySince is the start of an unbroken series of readings in which pending was 0, the log did not grow,
-	// no publish was in flight, and the relays only made idle polls. pollsBeforeEmpty counts the polls before it.
+	// emptySince is the start of the current period in which the outbox looks empty. In that period the manifest's
+	// `pending` query returns 0, the broker's log does not grow, no publish is in flight, and all polls are idle.
+	// pollsBeforeEmpty is the number of idle polls before that period.
 	emptySince       time.Time
 	pollsBeforeEmpty int
-	// These are the values of the previous round.
+	// These two fields are kept from the previous round, to detect new messages and new work of the relays.
 	logLength int
 	lastWork  time.Time
-	// lastClaim is the result of [recorder.Activity.LastUnpublishedClaim] before the current reading.
+	// lastClaim is the result of [recorder.Activity.LastUnpublishedClaim] just before the ledgers were read in
+	// this round.
 	lastClaim time.Time
 
 	consumers  consumerTimers
@@ -62,8 +68,8 @@ func (d *Drain) newWait(o occasion) *Wait {
 	}
 }
 
-// Run waits, and returns the evidence on which the wait ended. complete is true if no event and no effect is
-// missing, and the target has nothing left to do.
+// Run waits until the outbox has drained or the wait must end, and returns the evidence for that decision. The
+// result complete is true if no event and no effect is missing, and the target has nothing left to do.
 func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool, err error) {
 	var unhealthySince time.Time
 	for {
@@ -77,14 +83,15 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		if loop := w.Health.CrashLoop(); loop.GaveUp != "" {
 			return properties.Drain{Basis: properties.BasisNone, Why: loop.GaveUp, Looping: loop.Instance}, false, nil
 		}
-		// In production the broker removes a dead member when its session times out. With the clients' defaults
-		// that takes most of a minute, and waiting for it would show nothing new.
+		// In production the broker removes a dead member of a consumer group when the member's session times out.
+		// With default client settings that takes almost a minute. The wait would show nothing new, so the harness
+		// removes dead members immediately.
 		if dead := w.Recorder.Deliveries.TakeDeadMembers(); len(dead) > 0 {
 			if err := w.Stream.RemoveMembers(ctx, dead); err != nil {
 				return properties.Drain{}, false, err
 			}
 		}
-		w.lastClaim = w.Recorder.Activity.LastUnpublishedClaim() // first, so that the reading has all earlier publishes
+		w.lastClaim = w.Recorder.Activity.LastUnpublishedClaim() // before the refresh, so that the ledgers include all earlier publishes
 		if err := w.refresh(ctx); err != nil {
 			return properties.Drain{}, false, err
 		}
@@ -97,7 +104,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		out := properties.Drain{Polls: w.clock.HealthyPolls(), Time: w.clock.HealthyTime(), Healthy: healthy && w.relays.areUp()}
 		done, err := w.decide(ctx, &out, healthy)
 		if err == nil && done && w.clock.StalledInRound() {
-			continue // the decision rests on facts from before the stall
+			continue // the decision used data from before the stall, so decide again
 		}
 		if err == nil && done && w.occasion == endOfSegment {
 			done, err = w.disarmFaults(lastUnhealthy)
@@ -115,7 +122,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 			out.Basis = properties.BasisNone
 			return out, false, nil
 		}
-		// Do not throttle between two steps if the next step may have to follow a fault at once.
+		// Do not throttle between two steps if the next step may have to start immediately after a fault.
 		if err = wait.NextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.occasion == endOfSegment || !w.drain.HasUnfiredFault() && !w.SkipsNextWait()) {
 			err = w.Ledgers.Throttle(ctx)
 		}
@@ -129,10 +136,10 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 func (w *Wait) Record(result properties.Drain) {
 	result.Hastened = w.drain.shortenedAckWait
 	w.Recorder.Add(properties.Event{Kind: properties.KindDrain, Drain: &result})
-	w.clock.Tick() // records a stall since the last round, which the checker must not count as waiting
+	w.clock.Tick() // records a stall after the last round, because the checker must not count a stall as waiting time
 }
 
-// endsEarly reports whether a wait that proves nothing has lasted long enough.
+// endsEarly reports whether a wait between steps, or at the end of a dry run, has lasted long enough.
 func (w *Wait) endsEarly(out properties.Drain, unhealthySince time.Time) bool {
 	// A dry run waits this long for roles that have not connected yet. Without a readiness rule the harness
 	// cannot tell when they have started.
@@ -151,8 +158,9 @@ func (w *Wait) endsEarly(out properties.Drain, unhealthySince time.Time) bool {
 	return w.occasion == betweenSteps && (w.SkipsNextWait() || !unhealthySince.IsZero() && w.clock.Since(unhealthySince) > faultStepWait)
 }
 
-// disarmFaults prevents any further fault from firing, and reports whether the target has stayed healthy
-// since the round began. If not, the wait must go on: a fault has fired, and its recovery must be watched.
+// disarmFaults prevents any further fault from firing, and reports whether the target has stayed healthy during
+// this round. A result of false means that a fault has just fired. The wait must then continue, to observe the
+// target's recovery.
 func (w *Wait) disarmFaults(lastUnhealthy time.Time) (stayedHealthy bool, err error) {
 	if err := w.Board.Next(nil); err != nil {
 		return false, fmt.Errorf("disarm the faults: %w", err)

@@ -10,10 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// CommitLog reads a trial's transactions from PostgreSQL's own log, by logical decoding.
+// CommitLog reads a trial's transactions from PostgreSQL's write-ahead log, by logical decoding.
 type CommitLog struct {
 	DB *postgres.Database
-	// OrderTable is the result of [OrderTable].
+	// OrderTable is the name of the table that holds the orders, as the function [OrderTable] returns it.
 	OrderTable string
 	Consumers  []string
 	Recorder   *recorder.Recorder
@@ -22,7 +22,7 @@ type CommitLog struct {
 	Available bool
 }
 
-// Start makes the server keep the commits from now on.
+// Start tells PostgreSQL to retain all later commits for logical decoding.
 func (c *CommitLog) Start(ctx context.Context) error {
 	c.Available = c.DB.WatchCommits(ctx) == nil
 	return ctx.Err()

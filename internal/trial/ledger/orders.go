@@ -12,7 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// orderIndex finds the order that a value names. It caches its answers, because the ledgers are read many times.
+// orderIndex finds the order that a value refers to. The results are cached, because the ledgers are read many
+// times.
 type orderIndex struct {
 	finder *manifest.OrderFinder
 
@@ -29,7 +30,7 @@ func newOrderIndex(finder *manifest.OrderFinder) *orderIndex {
 	return &orderIndex{finder: finder, cache: map[string]lookup{}}
 }
 
-// find returns the token of the order that the value names, or an empty string. The error is a
+// find returns the token (such as "o1") of the order that the value refers to, or an empty string. The error is a
 // [*manifest.AmbiguousError].
 func (o *orderIndex) find(value string) (string, error) {
 	o.mu.Lock()
@@ -42,8 +43,8 @@ func (o *orderIndex) find(value string) (string, error) {
 	return n.token, n.err
 }
 
-// rowIDs maps the id of each committed row to the row's order. An id that several orders share maps to an empty
-// string.
+// rowIDs is a map from the id of each committed row to the row's order. If several orders share an id, the value
+// for that id is an empty string.
 type rowIDs map[string]string
 
 func (r rowIDs) add(id, order string) {
@@ -56,8 +57,9 @@ func (r rowIDs) add(id, order string) {
 	r[id] = order
 }
 
-// resolve returns the token of the order that an event names by its token, its UUID or its row id. A value that
-// names no order is returned unchanged. The error is a [*manifest.AmbiguousError].
+// resolve returns the token (such as "o1") of the order that the value refers to. The value may be the order's
+// token, its UUID or its row id. A value that refers to no order is returned unchanged. The error is a
+// [*manifest.AmbiguousError].
 func (o *orderIndex) resolve(value string, ids rowIDs) (string, error) {
 	token, err := o.find(value)
 	if err != nil {
@@ -72,16 +74,16 @@ func (o *orderIndex) resolve(value string, ids rowIDs) (string, error) {
 	case order == "" || order == token:
 		return token, nil
 	}
-	// The value is ambiguous only if the row also belongs to an order of this trial. The first column of the
-	// committed query may contain anything.
+	// The value is ambiguous only if the row also belongs to an order of this trial. This check is needed because
+	// the first column of the manifest's `committed` query may contain any value.
 	if other, err := o.find(order); err == nil && other == order {
 		return "", &manifest.AmbiguousError{Value: value, Tokens: []string{token, other}}
 	}
 	return token, nil
 }
 
-// logEntry converts an event in the broker's log. The entry is marked as unread if one of the manifest's rules
-// fails on the event.
+// logEntry converts an event in the broker's log to its form in the history. If one of the manifest's rules cannot
+// parse the event, the entry's Unread field holds the error.
 func (r *Reader) logEntry(from broker.Message, part int, e manifest.EventReading) properties.Message {
 	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.BrokerID}
 	if e.Err == nil {
@@ -96,7 +98,8 @@ func (r *Reader) logEntry(from broker.Message, part int, e manifest.EventReading
 	return m
 }
 
-// Token returns the token of the order that the value names. An ambiguous value is returned unchanged.
+// Token returns the token (such as "o1") of the order that the value refers to. An ambiguous value is returned
+// unchanged.
 func (r *Reader) Token(value string) string {
 	token, err := r.orders.resolve(value, r.rowIDs)
 	if err != nil {
@@ -105,8 +108,8 @@ func (r *Reader) Token(value string) string {
 	return token
 }
 
-// ResolveTokens replaces the names of orders in an event of the history with their tokens. The result is final
-// only when all rows are known.
+// ResolveTokens replaces each reference to an order in the event with the order's token, such as "o1". The result
+// is final only after all committed rows have been read.
 func (r *Reader) ResolveTokens(e properties.Event) {
 	if w := e.Wire; w != nil {
 		w.Order = r.Token(w.Order)
@@ -139,8 +142,8 @@ func explainAmbiguity(err error) error {
 	return err
 }
 
-// HistoryWithTokens returns a copy of the history so far, in which the events of the broker's log name their
-// orders by token.
+// HistoryWithTokens returns a copy of the history so far. In the copy, the events of the broker's log refer to
+// their orders by tokens such as "o1".
 func (r *Reader) HistoryWithTokens() []properties.Event {
 	events := slices.Clone(r.Recorder.History())
 	for i, e := range events {

@@ -15,7 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
 )
 
-// maxRows limits how much of a ledger is read. A trial has few orders, so a query that returns more is wrong.
+// maxRows is the maximum number of rows that are read from a ledger. A trial has few orders, so a query that
+// returns more rows is wrong.
 const maxRows = 100_000
 
 // query is one of the manifest's queries.
@@ -56,7 +57,7 @@ func (q query) forEachRow(ctx context.Context, conn *postgres.Conn, take func(va
 	return nil
 }
 
-// asText formats a column's value as the fields of an event would spell it.
+// asText formats a column's value in the same way as the value appears in a field of an event.
 func asText(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -99,14 +100,14 @@ func asCount(v any) (int64, bool) {
 }
 
 var (
-	// severalTables matches the keywords of a query that may read more than one table.
+	// severalTables is a pattern for the SQL keywords with which a query may read more than one table.
 	severalTables = regexp.MustCompile(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
 	fromKeyword   = regexp.MustCompile(`(?i)\bfrom\b`)
 	afterFrom     = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
 )
 
-// OrderTable returns the table that the committed query reads, spelled as in labels. It returns an empty string if
-// the query reads several tables, or if that is hard to tell.
+// OrderTable returns the table that the manifest's `committed` query reads. The name has the same form as in the
+// label of an exchange. The result is empty if the query reads several tables, or is too complex to analyse.
 func OrderTable(committed string) string {
 	if severalTables.MatchString(committed) {
 		return ""

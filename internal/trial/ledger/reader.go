@@ -1,5 +1,6 @@
-// Package ledger reads the evidence of a trial directly from the servers, without proxies: the committed
-// orders, the broker's log, the consumers' effects, and the transactions in PostgreSQL's own log.
+// Package ledger reads the evidence of a trial directly from the servers, without proxies. The evidence is the
+// committed orders, the broker's log, the consumers' effects, and the transactions in PostgreSQL's write-ahead
+// log.
 package ledger
 
 import (
@@ -18,7 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MaxBrokerDelay is the longest delay of a redelivery for which a trial waits.
+// MaxBrokerDelay is the longest time that a trial waits for a delayed redelivery.
 const MaxBrokerDelay = 5 * time.Minute
 
 // Config is what a [Reader] needs.
@@ -31,26 +32,28 @@ type Config struct {
 	Consumers []string
 	Events    *manifest.EventReader
 	Orders    *manifest.OrderFinder
-	// EventsPerOrder is how many event ids each order must have. 0 means that one is enough.
+	// EventsPerOrder is how many different event ids each order must have. The value 0 means that one event per
+	// order is enough.
 	EventsPerOrder int
 	Recorder       *recorder.Recorder
 	Notes          *notes.Collector
 }
 
-// Reader reads the ledgers, and records each reading that shows something new.
-// Only [Reader.CommittedRows] may be called concurrently with other methods.
+// Reader reads the ledgers. It adds a ledger's content to the history whenever that content is new. Only
+// [Reader.CommittedRows] may be called concurrently with other methods.
 type Reader struct {
 	Config
-	// Last is the latest reading.
+	// Last is the content of the ledgers when they were last read.
 	Last Reading
 
 	orders   *orderIndex
 	rowIDs   rowIDs          // from all readings so far
 	recorded map[string]bool // the content of each recorded reading
-	// changes is the recorder's count of ledger changes at the last reading, which was taken at readAt.
+	// changes is the recorder's count of ledger changes when the ledgers were last read. lastReadAt is the time of
+	// that read.
 	changes int
 	readAt  time.Time
-	// changedAt is when that count last changed.
+	// changedAt is when the recorder's count of ledger changes last increased.
 	changedAt time.Time
 }
 
@@ -59,9 +62,9 @@ func NewReader(c Config) *Reader {
 	return &Reader{Config: c, orders: newOrderIndex(c.Orders), rowIDs: rowIDs{}, recorded: map[string]bool{}}
 }
 
-// Refresh takes a reading if the proxies saw something that may have changed a ledger, or if the last reading
-// is old: not every change passes a proxy. The longer nothing has happened, the older a reading may be,
-// because many trials may be waiting for a lease to expire at the same time.
+// Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
+// if the last result is old, because not every change goes through a proxy. While nothing happens, Refresh reads
+// less and less often. This saves load when many trials wait for a lease to expire at the same time.
 func (r *Reader) Refresh(ctx context.Context) error {
 	const minAge, maxAge = 50 * time.Millisecond, 500 * time.Millisecond
 	changes := r.Recorder.LedgerChanges()
@@ -77,19 +80,20 @@ func (r *Reader) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// ReadNow takes a reading, whatever the proxies saw, and records what is new in it.
+// ReadNow reads the ledgers even if the proxies saw no change, and records the ledgers that have new content.
 func (r *Reader) ReadNow(ctx context.Context) error { return r.readAndRecord(ctx, false) }
 
-// ReadFinal takes and records the last reading of a trial. It reads the broker's log from the beginning.
-// The other readings continue where the previous one ended, so they miss messages that the broker has lost.
+// ReadFinal reads and records the ledgers for the last time in a trial. It reads the broker's log from the
+// beginning. Earlier reads only fetch new messages, so they do not notice when the broker loses an old message.
 func (r *Reader) ReadFinal(ctx context.Context) error {
 	l := &r.Last
 	l.Log, l.unroutable, l.lastPosition, l.lostByBroker, l.nonEvents = nil, nil, 0, 0, 0
 	return r.readAndRecord(ctx, true)
 }
 
-// Throttle waits until another reading is worth its cost. It waits for a gap in the traffic, because a reading
-// taken while an event is in flight cannot end a wait. It waits longer if nothing has happened for a long time.
+// Throttle delays the next read of the ledgers, to reduce the load. It waits for a pause in the traffic, because
+// the outbox cannot be drained while an event is in flight. The delay is longer if nothing has happened for a long
+// time.
 func (r *Reader) Throttle(ctx context.Context) error {
 	const gap, maxWait = 4 * time.Millisecond, 40 * time.Millisecond
 	seen := r.Recorder.LedgerChanges()
@@ -105,7 +109,8 @@ func (r *Reader) Throttle(ctx context.Context) error {
 	return nil
 }
 
-// readAndRecord records every ledger if the reading is final, and otherwise only those with new content.
+// readAndRecord reads the ledgers. If final is true, it records every ledger. Otherwise it records only the
+// ledgers that have new content.
 func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 	if err := r.read(ctx); err != nil {
 		return err
@@ -118,7 +123,7 @@ func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 	return nil
 }
 
-// isNew reports whether this is the first call with that content.
+// isNew reports whether the ledger's content has not been seen before, and remembers the content.
 func (r *Reader) isNew(l properties.Ledger) bool {
 	key := fmt.Sprint(l.Name, l.Committed, l.Log, l.Applied, l.Broker, l.Unroutable)
 	if l.Pending != nil {
@@ -129,8 +134,8 @@ func (r *Reader) isNew(l properties.Ledger) bool {
 	return !known
 }
 
-// read reads all ledgers. A pending count of 0 is valid only if the query returns it both before and after
-// the other ledgers are read.
+// read reads all ledgers. A result of 0 from the manifest's `pending` query is valid only if the query returns 0
+// both before and after the other ledgers are read.
 func (r *Reader) read(ctx context.Context) error {
 	before, err := r.readPending(ctx)
 	if err != nil {
@@ -164,7 +169,8 @@ func (r *Reader) readCommitted(ctx context.Context) error {
 	return nil
 }
 
-// CommittedRows runs the committed query. The rows of the trial's orders have the orders' tokens.
+// CommittedRows runs the manifest's `committed` query. In the result, each order of the trial is identified by its
+// token, such as "o1".
 func (r *Reader) CommittedRows(ctx context.Context) (rows Rows, err error) {
 	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
 	err = q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {

@@ -18,19 +18,19 @@ type Reading struct {
 	Committed Rows
 	Log       []properties.Message
 	Applied   []properties.Effect
-	// Pending is the result of the pending query, or nil if there is no valid result.
+	// Pending is the result of the manifest's `pending` query, or nil if there is no valid result.
 	Pending *int64
 	// Backlog is what the broker still holds for each consumer.
 	Backlog []properties.Backlog
 	// OpenTransaction is true if an open transaction on the broker may hide messages of the log.
 	OpenTransaction bool
-	// Redelivered counts the unacknowledged messages that consumers have received more than once.
+	// Redelivered is the number of unacknowledged messages that consumers have received more than once.
 	Redelivered int
 	// AckWait is the longest time for which the broker waits for an acknowledgement.
 	AckWait time.Duration
-	// Backoff is the longest backoff step that a message has reached.
+	// Backoff is the longest redelivery backoff that the broker has applied to a message.
 	Backoff time.Duration
-	// Delay is the longest time for which the broker has delayed a message that it later sends by itself.
+	// Delay is the longest time for which the broker has held back a message before delivering it automatically.
 	Delay time.Duration
 
 	lastPosition uint64
@@ -39,7 +39,7 @@ type Reading struct {
 	unroutable   []properties.Message // events for which the broker had no queue
 }
 
-// Rows are the result of the committed query.
+// Rows are the result of the manifest's `committed` query.
 type Rows []properties.Row
 
 // Has reports whether the order is committed.
@@ -61,9 +61,9 @@ func (r *Reading) ledgers() []properties.Ledger {
 	return list
 }
 
-// BacklogEmpty reports whether the broker knows a consumer, and every consumer has acknowledged all its
-// messages. If the broker uses the manifest's names for the consumers, it must know all of them: a consumer
-// that has not subscribed yet has still to receive everything.
+// BacklogEmpty reports whether the broker has at least one consumer, and every consumer has acknowledged all its
+// messages. If the broker uses the same consumer names as the manifest, all of the manifest's consumers must have
+// subscribed. A consumer that has not subscribed yet still has to receive every message.
 func (r *Reader) BacklogEmpty() bool {
 	known := 0
 	for _, b := range r.Last.Backlog {
@@ -91,7 +91,8 @@ func (r *Reader) DescribeBacklog() string {
 	return "the broker still held " + strings.Join(list, ", ")
 }
 
-// Outstanding counts the committed orders that lack an event, and the effects that are missing.
+// Outstanding returns the number of committed orders that have no event or too few events, and the number of
+// missing effects.
 func (r *Reader) Outstanding() (missing, unapplied int) {
 	eventsOfOrder, ordersOfEvent := setMap{}, setMap{}
 	for _, m := range r.Last.Log {
@@ -127,11 +128,11 @@ func (s setMap) add(key, value string) {
 	s[key][value] = true
 }
 
-// volatileValues matches the values that may differ each time an event is published: generated ids, dates,
-// and Unix timestamps.
+// volatileValues is a pattern for the values that may differ each time an event is published: generated ids,
+// dates, and Unix timestamps.
 var volatileValues = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
 
-// contentHash identifies the content of a message, whenever and under whichever id it was published.
+// contentHash returns a hash of the message's topic and body. The hash ignores generated ids and timestamps.
 func contentHash(m broker.Message) string {
 	sum := sha256.Sum256(append([]byte(m.Topic+"\n"), volatileValues.ReplaceAll(m.Data, []byte("*"))...))
 	return hex.EncodeToString(sum[:6])

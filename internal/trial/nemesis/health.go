@@ -16,7 +16,8 @@ import (
 // Health says whether the target is healthy: no fault is active, and every instance is running and ready.
 // It also holds the error that ends the trial. It is safe for concurrent use.
 type Health struct {
-	// AwaitingRedelivery is true while a fault stays active only until the broker redelivers a message.
+	// AwaitingRedelivery is true while the harness waits for the broker to redeliver a message before it ends a
+	// fault.
 	AwaitingRedelivery atomic.Bool
 
 	rec       *recorder.Recorder
@@ -26,7 +27,7 @@ type Health struct {
 	mu            sync.Mutex
 	active        map[int]faults.Fault // the faults that have fired and not yet ended, by index
 	anyFired      bool
-	silentConns   map[faults.Instance]int // dead connections of which the instance is never told
+	silentConns   map[faults.Instance]int // the number of dead connections that the instance believes to be open
 	down          int                     // instances that have exited and await their restart
 	lastUnhealthy time.Time
 	failure       error
@@ -37,14 +38,16 @@ type Health struct {
 type CrashLoop struct {
 	// Longest is the duration of the longest loop so far.
 	Longest time.Duration
-	// GaveUp says why an instance is no longer restarted. It is empty while all instances are restarted.
+	// GaveUp is the reason why the harness has stopped restarting an instance. The text is empty if the harness
+	// still restarts all instances.
 	GaveUp string
-	// Instance names the instance that is no longer restarted. It is empty if the harness implements that role.
+	// Instance is the name of the instance that is no longer restarted. The name is empty if that instance is a
+	// built-in role of the harness.
 	Instance string
 }
 
-// NewHealth returns the health of the instances. Each error passes through postpone before it ends the trial,
-// and is ignored if postpone returns nil.
+// NewHealth returns a Health that tracks the instances. [Health.Fail] passes each error to the function postpone,
+// and ignores the error if that function returns nil.
 func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(error) error) *Health {
 	return &Health{
 		rec: rec, instances: instances, postpone: postpone,
@@ -52,9 +55,9 @@ func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(er
 	}
 }
 
-// Status returns when the target was last unhealthy, whether it is healthy now, and [Health.Err]. An instance
-// that is still starting makes the target unhealthy. An instance that has missed its readiness timeout does
-// not: it counts as an instance that runs and does nothing.
+// Status returns when the target was last unhealthy, whether it is healthy now, and [Health.Err]. An instance that
+// is still starting makes the target unhealthy. After its readiness timeout has expired, the instance counts as
+// healthy but inactive.
 func (h *Health) Status() (lastUnhealthy time.Time, healthy bool, err error) {
 	starting := slices.ContainsFunc(h.instances.All(), func(in *target.Instance) bool { return in.Status().Starting })
 	h.mu.Lock()
@@ -73,7 +76,8 @@ func (h *Health) change(apply func()) {
 	h.lastUnhealthy = h.rec.Now()
 }
 
-// Fail ends the trial with the error, unless it is nil. The first error wins.
+// Fail ends the trial with the error, unless the error is nil. If Fail is called several times, the trial reports
+// the first error.
 func (h *Health) Fail(err error) {
 	if err = h.postpone(err); err == nil {
 		return
@@ -121,11 +125,12 @@ func (h *Health) anyActive(matches func(index int, f faults.Fault) bool) bool {
 	return false
 }
 
-// SilenceTimeout returns how long the instances of the role may need to detect their silent connections.
-// It returns 0 if they have none.
+// SilenceTimeout returns how long the instances of the role may need to notice that a silence fault has broken
+// their connections. It returns 0 if they have no such connections.
 func (h *Health) SilenceTimeout(role faults.Role) (timeout time.Duration) {
-	// A pool tries its connections one after another, and 30 seconds is a common timeout for each. A client
-	// gets this time at least twice, because 60 seconds is common too, and at most four times.
+	// A connection pool tries its connections one after another, often with a timeout of 30 seconds for each. A
+	// client gets time for at least two connections, because a timeout of 60 seconds is also common. It gets time
+	// for at most four connections.
 	const perConnection = 35 * time.Second
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -137,9 +142,10 @@ func (h *Health) SilenceTimeout(role faults.Role) (timeout time.Duration) {
 	return timeout
 }
 
-// AwaitReady waits until each instance of the roles is ready or has missed its timeout. Faults may fire
-// meanwhile. It does not wait for a relay or a consumer that a hold blocks, because the release of the hold
-// may depend on an order. It also returns when an instance is no longer restarted: the drain reports that.
+// AwaitReady waits until each instance of the roles is ready or has missed its readiness timeout. Faults may fire
+// during this wait. AwaitReady skips a relay or a consumer that is blocked by a hold fault, because that fault may
+// end only after an order is placed. It also returns when the harness stops restarting an instance, which package
+// drain reports later.
 func (h *Health) AwaitReady(ctx context.Context, roles ...faults.Role) error {
 	awaited := func(in *target.Instance) bool {
 		isHold := func(_ int, f faults.Fault) bool {

@@ -15,8 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// These durations only pace the trial. No verdict depends on them, because the delivery deadline counts from
-// the end of the last fault.
+// These durations only affect the timing of the trial. No verdict depends on them, because the delivery deadline
+// starts at the end of the last fault.
 const (
 	// hangTime is how long a hung link stays blocked.
 	hangTime = 250 * time.Millisecond
@@ -27,13 +27,14 @@ const (
 	// stopTimeout is the time between SIGTERM and SIGKILL, as in Docker. A longer time would not protect an
 	// outbox, because SIGKILL can come at any moment.
 	stopTimeout = 10 * time.Second
-	// stopRequestDelay is how long the proxy holds the request that is in flight at SIGTERM. It holds a reply
+	// stopRequestDelay is how long the proxy delays a request that is in flight at SIGTERM. A reply is delayed
 	// only for stopReplyDelay, so that a call with a timeout of one second still succeeds after the signal.
 	stopRequestDelay, stopReplyDelay = time.Second, 200 * time.Millisecond
 )
 
-// inject does what the board cannot do for a fault that has fired, and arranges for the fault to end.
-// A new kind of fault needs a case here, and no other change below internal/trial.
+// inject performs the part of a fault that the proxies cannot perform, such as killing a process. It also
+// schedules the end of the fault. A new kind of fault needs a case in this method, and no other change in
+// internal/trial.
 func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	in := n.Instances.Get(f.Instance)
 	if in == nil && f.Fault.Do.OnProcess() {
@@ -61,7 +62,7 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	case faults.Silence:
 		n.healAfter(ctx, f, silenceTime)
 	case faults.Hold:
-		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the release point may come after a step that waits
+		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the request that ends the hold may come after a workload step that waits
 		n.after(ctx, timeout, func() {
 			n.Board.Heal(f.Index)
 			n.end(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
@@ -92,8 +93,9 @@ func (n *Nemesis) healAfter(ctx context.Context, f wire.Firing, delay time.Durat
 	})
 }
 
-// releaseOnDeadlock ends a hold if its release point waits for a PostgreSQL lock of the held instance.
-// The lock has then decided which of the two comes first.
+// releaseOnDeadlock ends a hold fault that causes a deadlock. The deadlock happens if the request that should end
+// the hold is blocked by a PostgreSQL lock of the held instance. In that case the lock already forces the held
+// request to run first.
 func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
 	waiter := f.Fault.Until.Link
 	if waiter.Server != faults.Postgres || f.Link.Server != faults.Postgres || waiter.Instance == f.Instance {
@@ -140,8 +142,8 @@ func (n *Nemesis) kill(ctx context.Context, f wire.Firing, in *target.Instance) 
 	}
 }
 
-// pause suspends the process for the fault's duration. The board has already frozen the instance's links,
-// so for the servers the pause began exactly at the fault's point.
+// pause suspends the process for the fault's duration. The proxies have already blocked the instance's links, so
+// the servers see the pause begin exactly when the fault fired.
 func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance) {
 	p, _ := in.Process(false)
 	n.signal(in, p, syscall.SIGSTOP)
@@ -150,8 +152,9 @@ func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance)
 	resumed := n.Recorder.Now()
 	n.signal(in, p, syscall.SIGCONT)
 	if in.ID.Is(faults.Consumer) {
-		// Another instance may have done all the work, so the ledgers look complete while this one is about
-		// to apply its event again. A relay needs no wait here, because the drain waits for it.
+		// Wait for the resumed consumer, which may be about to apply its event again. The ledgers may already look
+		// complete, because another instance may have done all the work. A resumed relay needs no wait here,
+		// because package drain waits for relays.
 		timeout := max(resumeTimeout, n.Policy.Deadline.Time) + n.slowMachineMargin()
 		n.await(ctx, timeout, func() bool { return n.Recorder.Activity.Of(in.ID).LastActive.After(resumed) })
 	}
@@ -160,7 +163,8 @@ func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance)
 	}
 }
 
-// stop sends SIGTERM. When the process has exited, or after stopTimeout, it continues as for a kill.
+// stop sends SIGTERM to the process. When the process has exited or stopTimeout has expired, the instance is
+// killed and restarted as in a kill fault.
 func (n *Nemesis) stop(ctx context.Context, f wire.Firing, in *target.Instance) {
 	p, exited := in.Process(true)
 	n.signal(in, p, syscall.SIGTERM)

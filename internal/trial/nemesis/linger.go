@@ -11,20 +11,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// These durations only pace the trial. No verdict depends on them.
+// These durations only affect the timing of the trial. No verdict depends on them.
 const (
-	// minLingerTime is how long the backends of a killed process stay open, at least, after its restart.
+	// minLingerTime is the minimum time for which the backends of a killed process stay open after the process is
+	// restarted.
 	minLingerTime = 250 * time.Millisecond
-	// lockedLingerTime is how long they stay open after a consumer has received its event again.
-	// It is longer than a lock timeout of one second.
+	// lockedLingerTime is how long the backends of a killed consumer stay open after the consumer has received its
+	// event again. The value is chosen to exceed a lock timeout of one second.
 	lockedLingerTime = 1500 * time.Millisecond
 	// resumeTimeout limits the wait for a restarted relay to poll or work. The relay may be blocked by a lock
 	// that its old backends hold.
 	resumeTimeout = time.Second
 	// nextOrderTimeout limits the wait for the next order, or for a redelivery.
 	nextOrderTimeout = 3 * time.Second
-	// startupFactor times the measured duration of a start is added to these timeouts, because everything takes
-	// longer on a busy machine or in a large program.
+	// startupFactor is multiplied by the target's measured startup time, and the product is added to the timeouts
+	// above. The extra time is for busy machines and large programs, where everything takes longer.
 	startupFactor = 3
 )
 
@@ -32,14 +33,16 @@ func (n *Nemesis) slowMachineMargin() time.Duration {
 	return startupFactor * n.Recorder.Activity.Tally().FirstReply
 }
 
-// closeLingeringBackends closes the backends that a kill left open, after the restarted process has had the
-// chance to run into their locks. A relay must first resume its work, and then see the first order that was
-// placed after the kill, if there is one. That order is the one that can overtake the locked rows.
+// closeLingeringBackends closes the backends that a kill left open. It first gives the restarted process time to
+// be blocked by the locks of those backends. A relay must resume its work, and then see the first order that was
+// placed after the kill, if there is one. The event of that order is the one that the relay could publish before
+// the locked rows.
 func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
 	activity := n.Recorder.Activity
 	begin, linger := n.Recorder.Now(), minLingerTime
 	if !in.ID.Is(n.Publisher) {
-		// For other roles the harness only sees that they have started, and the old backends may block even that.
+		// For an app or a consumer, the harness can only see that the process has started. The old backends may
+		// even block the start, so the wait has a timeout.
 		firstStartup, _ := n.startup(in)
 		n.await(ctx, startupFactor*firstStartup, func() bool {
 			_, done := n.startup(in)
@@ -61,8 +64,9 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 	})
 }
 
-// awaitRedelivery waits until a consumer again receives an event that was delivered before the fault. Only then
-// does the consumer run into the locks. Meanwhile the drain may force the redelivery.
+// awaitRedelivery waits until a consumer again receives an event that was delivered before the fault. The consumer
+// needs the locks of its old backends only when it handles that event. During this wait, package drain may force
+// the redelivery.
 func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
 	firstDelivery, _ := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
 	timeout := nextOrderTimeout + startupFactor*firstDelivery
@@ -77,8 +81,9 @@ func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
 	})
 }
 
-// startup returns how long the instance's first startup took, and whether its current startup is done.
-// A startup ends when the instance is ready or, without a readiness rule, at its first connection to a server.
+// startup returns how long the instance's first startup took, and whether its current startup is done. A startup
+// ends when the instance is ready. If the instance has no readiness rule, a startup ends at the first connection
+// to a server.
 func (n *Nemesis) startup(in *target.Instance) (first time.Duration, done bool) {
 	for _, life := range history.NewView(n.Recorder.History()).Lives {
 		if life.Instance != in.ID.String() {

@@ -1,6 +1,6 @@
-// Package nemesis carries out the faults of a trial after the proxies have fired them: it kills, pauses and
-// stops processes, and heals links. It also acts as the supervisor, and is the only part that restarts an
-// instance. [Health] tells the other parts of the trial what state the target is in.
+// Package nemesis carries out the faults that the proxies trigger: it kills, pauses and stops processes, and
+// restores broken links. It is also the only package that restarts an instance, as a process supervisor would.
+// [Health] tells the other parts of the trial what state the target is in.
 package nemesis
 
 import (
@@ -35,14 +35,15 @@ type Config struct {
 	Workload  Workload
 }
 
-// Backends tells what the target's connections do inside PostgreSQL. connections.Monitor implements it.
+// Backends reports the state of the target's PostgreSQL backends. connections.Monitor implements this interface.
 type Backends interface {
 	Backends(faults.Instance) []uint64
 	AwaitGone(ctx context.Context, pids []uint64) error
 	AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool
 }
 
-// Workload tells how far the orders have come. workload.Progress implements it.
+// Workload reports how many steps of the workload have begun and finished. workload.Progress implements this
+// interface.
 type Workload interface {
 	SkipNextWait()
 	StepsBegun() int
@@ -50,7 +51,7 @@ type Workload interface {
 	LastStepEnd() time.Time
 }
 
-// Nemesis reacts to the faults that fire and the instances that exit in one trial.
+// Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
 	firings chan wire.Firing
@@ -70,7 +71,8 @@ func (n *Nemesis) Start(ctx context.Context) (stop func()) {
 	}
 }
 
-// run ignores the faults and exits that are still queued when ctx ends, because the trial then kills every process.
+// run handles fired faults and exited instances until ctx ends. Anything that is still queued then is ignored,
+// because the trial is about to kill every process.
 func (n *Nemesis) run(ctx context.Context) {
 	for {
 		select {
@@ -88,8 +90,8 @@ func (n *Nemesis) run(ctx context.Context) {
 	}
 }
 
-// OnFired records that a fault has fired, and queues it. The board calls it under its lock, before anything
-// can see the fault's effects.
+// OnFired records that a fault has fired, and queues the fault for injection. [wire.Board] calls this method while
+// it holds its mutex, before the fault has any visible effect.
 func (n *Nemesis) OnFired(f wire.Firing) {
 	h := n.Health
 	h.change(func() {
@@ -105,7 +107,7 @@ func (n *Nemesis) OnFired(f wire.Firing) {
 	n.firings <- f
 }
 
-// OnReleased records that the board has released a hold. The board calls it under its lock.
+// OnReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
 func (n *Nemesis) OnReleased(f wire.Firing) { n.end(f, history.FaultReleased, "") }
 
 // end records that a fault was healed or released, unless it has already ended.
@@ -120,7 +122,8 @@ func (n *Nemesis) end(f wire.Firing, what, why string) {
 	}
 }
 
-// record completes the event with the fault and the instance or link that it hit, and adds it to the history.
+// record adds the event e to the history. It first fills in the fault, and the instance or link that the fault
+// hit.
 func (n *Nemesis) record(f wire.Firing, e properties.Fault) {
 	e.Index, e.Text, e.Do, e.On = f.Index, f.Fault.String(), string(f.Fault.Do), f.Link.String()
 	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
@@ -129,7 +132,7 @@ func (n *Nemesis) record(f wire.Firing, e properties.Fault) {
 	n.Recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &e})
 }
 
-// after runs do in the background after the delay, unless the trial ends first.
+// after calls the function in a goroutine after the delay, unless the trial ends first.
 func (n *Nemesis) after(ctx context.Context, delay time.Duration, do func()) {
 	n.tasks.Go(func() {
 		if wait.Sleep(ctx, delay) == nil && ctx.Err() == nil {

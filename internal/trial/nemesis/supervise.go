@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 )
 
-// maxExits is how often in a row an instance may exit by itself. It matches the delivery limit of a quorum
-// queue, which drops a message after it has crashed its consumer that many times.
+// maxExits is how many times in a row an instance may exit by itself. The value matches the delivery limit of a
+// RabbitMQ quorum queue. Such a queue drops a message that has crashed its consumer this many times.
 const maxExits = 20
 
 // restartAfterExit restarts an instance that has exited by itself, as a supervisor would. In a fault-free
@@ -63,9 +63,10 @@ func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless b
 	return c.GaveUp == ""
 }
 
-// isEndless reports whether a crash loop has lasted as long as the drain would wait for a running instance.
-// A correct instance may keep exiting until the lease of its dead predecessor has expired. The loop must also
-// have enough exits, so that a slow machine cannot fail a target.
+// isEndless reports whether a crash loop has lasted so long that the harness should stop restarting the instance.
+// The time limit is as long as package drain would wait for a running instance. The limit is long because a
+// correct instance may keep exiting until the lease of its previous process has expired. The loop must also have a
+// minimum number of exits, so that a target does not fail just because the machine is slow.
 func (n *Nemesis) isEndless(loop history.CrashLoop, role faults.Role) bool {
 	exits, minTime := maxExits, wait.MinDialTime
 	if n.Policy.Recheck {

@@ -1,5 +1,5 @@
-// Package notes collects what a fault-free trial sees in addition to its history: sample messages,
-// settings of the broker, and errors of the target. A diagnosis uses them to say why a target does not work.
+// Package notes collects what a fault-free trial sees in addition to its history: sample messages, settings of the
+// broker, and errors of the target. The harness uses these notes to explain why a target does not work.
 package notes
 
 import (
@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// maxSamples is how many published messages, and how many stored ones, are kept.
+	// maxSamples is the maximum number of sample messages in each of the two lists, the published messages and the
+	// stored messages.
 	maxSamples = 8
 	// maxSampleBytes is how much of each message body is kept.
 	maxSampleBytes = 64 << 10
@@ -29,20 +30,21 @@ type Observations struct {
 	// Published are the first messages that the target sent to the broker. Stored are the first
 	// messages in the broker's log.
 	Published, Stored []history.RawMessage
-	// Subjects are the subjects of the trial's stream, on a broker that stores no others.
+	// Subjects are the subjects that the trial's stream stores. The field is set only for a broker that does not
+	// store messages with other subjects.
 	Subjects []string
 	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if there was none.
 	AckWait time.Duration
 	// Errors are the errors of the target that did not end a dry run.
 	Errors []*target.TargetError
-	// Idle is true if the relays have finished all the work that they found. Resting is true if they have
-	// not connected to PostgreSQL, and have used almost no processor time for a whole delivery deadline.
+	// Idle is true if the relays have finished all the work that they found. Resting is true if the relays have
+	// not connected to PostgreSQL and have used almost no CPU time for a whole delivery deadline.
 	Idle, Resting bool
 }
 
 // Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.
 type Collector struct {
-	// DryRun turns on [Collector.Postpone].
+	// DryRun is true if [Collector.Postpone] may collect errors instead of returning them.
 	DryRun bool
 
 	mu   sync.Mutex
@@ -96,9 +98,9 @@ func (c *Collector) AddStored(m broker.Message) {
 
 func bodyStart(data []byte) []byte { return bytes.Clone(data[:min(len(data), maxSampleBytes)]) }
 
-// Postpone lets a dry run continue after an error of a consumer, of the pending query or of the applied
-// query. It notes the first such error of each stage and instance, and returns nil. It returns every
-// other error unchanged, and outside a dry run it returns all errors.
+// Postpone lets a dry run continue after an error of a consumer, of the manifest's `pending` query or of its
+// `applied` query. For such an error Postpone returns nil, and saves the first error of each stage and instance.
+// Every other error is returned unchanged. Outside a dry run, all errors are returned unchanged.
 func (c *Collector) Postpone(err error) error {
 	e, ok := errors.AsType[*target.TargetError](err)
 	if c == nil || !c.DryRun || !ok || e.Stage != target.StagePending && e.Stage != target.StageApplied && faults.Role(e.Role()) != faults.Consumer {

@@ -12,15 +12,18 @@ import (
 	"time"
 )
 
-// Pool hands out ports, never the same port to two instances at a time. The jobs of a run share one pool.
+// Pool assigns ports to instances, and never gives one port to two instances at the same time. The jobs of a run
+// share one pool.
 //
-// A listener holds each port until just before its instance starts. After that only the number is reserved,
-// because our listener would block programs that do not set SO_REUSEADDR, and would accept connections that should
-// be refused. A JVM then needs seconds to start, and the harness opens many connections in that time. So the pool
-// takes its ports from below the ephemeral range, where the system never picks a port by itself.
+// The pool listens on each port until just before the instance starts. The listener must then be closed, because
+// it would block programs that do not set SO_REUSEADDR. It would also accept connections that should be refused.
+//
+// A JVM needs seconds to open its port, and meanwhile the system could give that port to an outgoing connection of
+// the harness. To prevent this, the pool uses ports below the ephemeral range, which the system never assigns by
+// itself.
 type Pool struct {
-	// low and high bound the port numbers. They are equal if the ephemeral range is unknown or leaves too few
-	// ports below it. The system then chooses the port.
+	// low and high are the limits of the pool's port range. The two are equal if the ephemeral range is unknown or
+	// leaves too few ports below it. In that case the system chooses the port.
 	low, high int
 
 	mu    sync.Mutex
@@ -32,7 +35,8 @@ const (
 	minPort = 10240
 	// minRangeSize is the smallest range from which the pool picks ports itself.
 	minRangeSize = 2048
-	// maxTries limits the search for a free port. If so many ports are busy, the machine has a problem.
+	// maxTries is the maximum number of ports that the pool tries when it looks for a free one. If all of these
+	// ports are busy, the machine has a problem.
 	maxTries = 100
 )
 
@@ -134,8 +138,8 @@ func (p *Port) Release() error {
 	return err
 }
 
-// TakenError says that another program listens on the port of an instance. That is a problem of the machine, and
-// not a verdict on the target.
+// TakenError says that another program listens on the port of an instance. A port conflict is a problem of the
+// machine, and not a verdict on the target.
 type TakenError struct {
 	Instance string
 	Port     int

@@ -19,7 +19,7 @@ type Activity struct {
 	start     time.Time
 	now       func() time.Time
 
-	mu          *sync.Mutex // the recorder's; the unexported methods need it held
+	mu          *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
 	tally       Tally
 	instances   map[faults.Instance]*InstanceActivity
 	unmarked    unmarkedEvents
@@ -28,17 +28,18 @@ type Activity struct {
 	duplicates  duplicates
 }
 
-// Tally counts the exchanges of all relays together.
+// Tally holds counts and times for the exchanges of all relays together.
 type Tally struct {
-	// IdlePolls counts the polls that found nothing. IdlePollsSinceWork counts those since LastWork.
+	// IdlePolls is the number of polls that found nothing. IdlePollsSinceWork is the number of such polls after
+	// the time LastWork.
 	IdlePolls, IdlePollsSinceWork int
 	// LastExchange is the time of the last exchange of any kind. LastWork is the time of the last exchange
 	// that returned rows, changed rows or published. LastDial is the time of the last new connection.
 	LastExchange, LastWork, LastDial time.Time
 	// Seen is true after the first exchange of a relay.
 	Seen bool
-	// FirstReply is how long after the trial's start a server first replied to a relay, or 0 before that.
-	// It measures how fast the target starts on this machine.
+	// FirstReply is the time from the trial's start until a server first replied to a relay. The value is 0 until
+	// that reply. It shows how fast the target starts on this machine.
 	FirstReply time.Duration
 }
 
@@ -55,7 +56,7 @@ func (a *Activity) instance(id faults.Instance) *InstanceActivity {
 	return a.instances[id]
 }
 
-// add takes an event that does not come from a proxy.
+// add updates the summary with an event that does not come from a proxy.
 func (a *Activity) add(e properties.Event) {
 	a.duplicates.add(e)
 	if e.Fault == nil || e.Fault.On == "" {
@@ -96,7 +97,8 @@ func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 	}
 }
 
-// countExchange counts a relay's completed exchange as an idle poll, as work, or (a handshake) as neither.
+// countExchange counts a relay's completed exchange as an idle poll or as work. Some exchanges, such as a
+// handshake, count as neither.
 func (a *Activity) countExchange(o wire.Observation, now time.Time) {
 	a.tally.FirstReply = cmp.Or(a.tally.FirstReply, now.Sub(a.start))
 	switch relay := a.instance(o.Link.Instance); {
@@ -129,14 +131,15 @@ func (a *Activity) Of(id faults.Instance) InstanceActivity {
 type InstanceActivity struct {
 	// LastActive is when a relay last polled or worked, or when a consumer last acknowledged a message.
 	LastActive time.Time
-	// Idle is true for a relay whose last poll found nothing, and that has not worked since.
+	// Idle is true for a relay whose last poll found nothing, and that has done no work after that poll.
 	Idle bool
 	// lastDisturbed is when a fault last began or ended on the instance, or when the instance was restarted.
 	lastDisturbed time.Time
 }
 
-// HasResumed reports whether the instance has polled or worked since its last fault or restart. Until then
-// it may be about to publish a duplicate. On a slow machine a process that is still starting looks idle.
+// HasResumed reports whether the instance has polled or worked after its last fault or restart. An instance that
+// has not resumed may be about to publish a duplicate. On a slow machine a process that is still starting looks
+// idle.
 func (i InstanceActivity) HasResumed() bool {
 	return i.lastDisturbed.IsZero() || i.LastActive.After(i.lastDisturbed)
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Deliveries summarises which process has received what from the broker. The broker alone cannot say that
-// one of its consumers belongs to a process that has died.
+// Deliveries tracks which process has received which messages from the broker. The harness needs this because the
+// broker does not know that a consumer's process has died.
 type Deliveries struct {
 	now func() time.Time
 
-	mu           *sync.Mutex // the recorder's; the unexported methods need it held
+	mu           *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
 	starts       map[faults.Instance]int
 	lastReceiver map[string]life // by the broker's name for the consumer
 	members      map[broker.Member]life
@@ -34,7 +34,7 @@ type life struct {
 	number   int
 }
 
-// consumedPartition is a partition as one consumer group reads it.
+// consumedPartition identifies one partition of a topic, together with the consumer group that reads it.
 type consumedPartition struct {
 	consumer, topic string
 	partition       int32
@@ -88,9 +88,9 @@ func (d *Deliveries) LastDelivery() time.Time {
 	return d.lastDelivery
 }
 
-// IsAbandoned reports whether no process will ever take the messages that the broker holds for c. That is so
-// if c is not durable, no client waits on it, its process has died, and the restarted process has created
-// another consumer that is not durable.
+// IsAbandoned reports whether the messages that the broker holds for the consumer c will never be fetched. An
+// abandoned consumer is not durable, has no waiting client, and belongs to a process that has died. In addition,
+// the restarted process must have created another non-durable consumer.
 func (d *Deliveries) IsAbandoned(c broker.Consumer, all []broker.Consumer) bool {
 	if c.Durable || c.HasReader {
 		return false
@@ -118,9 +118,10 @@ func (d *Deliveries) TakeDeadMembers() (dead []broker.Member) {
 	return dead
 }
 
-// CountSkipped counts the messages that the broker holds for c and that c will never fetch. Such a message
-// was meant for a process that died before it committed an offset, and the next process began after the
-// message. A message from before the first fetch does not count: in that case the consumer only came late.
+// CountSkipped returns the number of messages that the broker holds for the consumer c and that c will never
+// fetch. A message is skipped if the process that should fetch it died before committing an offset, and the next
+// process started at a later offset. Messages before the consumer's very first fetch are not counted, because they
+// only show that the consumer subscribed late.
 func (d *Deliveries) CountSkipped(c broker.Consumer) (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -143,11 +144,12 @@ func (d *Deliveries) CountSkipped(c broker.Consumer) (n int) {
 	return n
 }
 
-// retryTopics tracks the topics to which consumers publish and the topics from which any role fetches. A topic in
-// both sets holds retries. The zero value is ready to use.
+// retryTopics tracks the topics to which consumers publish and the topics from which any role fetches. A topic
+// that is in both sets is a retry topic. The zero value is ready to use.
 type retryTopics struct {
 	published, fetched map[string]bool
-	// notFound holds the topics that a client has not found yet, and will fetch from as soon as it finds them.
+	// notFound holds the topics that each client is still looking for. The client will fetch from such a topic as
+	// soon as it finds the topic.
 	notFound map[faults.Link][]string
 	// longestDelay is the longest time for which a consumer has asked the broker to delay a message.
 	longestDelay time.Duration
@@ -192,7 +194,8 @@ func (d *Deliveries) LongestRetryDelay() time.Duration {
 	return d.retries.longestDelay
 }
 
-// ConsumerTopics returns the topics to which consumers have published, each with whether a client reads it.
+// ConsumerTopics returns the topics to which consumers have published. The value for a topic is true if a client
+// reads that topic.
 func (d *Deliveries) ConsumerTopics() map[string]bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

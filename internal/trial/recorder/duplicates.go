@@ -7,7 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// duplicates counts, since the last fault, how often the relays publish an event that the broker's log already has.
+// duplicates tracks how often the relays publish an event that is already in the broker's log. Each fault resets
+// the counts.
 type duplicates struct {
 	inLog   map[string]bool // by event id
 	streaks map[destination]*PublishStreak
@@ -17,15 +18,16 @@ type duplicates struct {
 // destination identifies an event on one topic. An event that is sent to several topics is not a duplicate.
 type destination struct{ eventID, topic, key string }
 
-// PublishStreak describes the publishes of one event to one topic since the last fault.
+// PublishStreak describes how often and when one event was published to one topic after the last fault.
 type PublishStreak struct {
 	EventID string
-	// Duplicates counts the publishes after the first.
+	// Duplicates is the number of publishes after the first one.
 	Duplicates  int
 	First, Last time.Time
 	// LastGap is the time between the last two publishes.
 	LastGap time.Duration
-	// WasInLog is true if the log had the event even before the first publish, as it can after a fault.
+	// WasInLog is true if the broker's log already had the event before the first publish of this streak. This can
+	// happen after a fault.
 	WasInLog bool
 }
 
@@ -45,7 +47,7 @@ func (d *duplicates) add(e properties.Event) {
 	}
 }
 
-// observe takes an observation on a relay's link.
+// observe updates the counts with an observation from a relay's link.
 func (d *duplicates) observe(o wire.Observation, w *properties.Wire, now time.Time) {
 	if !IsPublish(o) {
 		return
@@ -61,8 +63,8 @@ func (d *duplicates) observe(o wire.Observation, w *properties.Wire, now time.Ti
 	}
 }
 
-// PublishStreaks returns the streaks since the last fault and the total number of duplicates in them.
-// It also reports whether a relay has a published message that it has not yet marked.
+// PublishStreaks returns a [PublishStreak] for each event and topic after the last fault, and the total number of
+// duplicates. It also reports whether a relay has published a message and not yet marked it as sent.
 func (a *Activity) PublishStreaks() (streaks []PublishStreak, duplicates int, unmarked bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

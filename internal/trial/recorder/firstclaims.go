@@ -13,11 +13,12 @@ import (
 // may need seconds to connect to the broker. Meanwhile another relay can finish the same rows, and the outbox
 // looks drained.
 type firstClaims struct {
-	// claiming holds the statements that are known to claim rows, because a relay published after them.
+	// claiming is the set of SQL statements that are known to claim rows, because a relay published right after
+	// running them.
 	claiming map[string]bool
-	// foundRows holds, for each relay that has not yet published, when each statement first returned rows.
-	// lastStatement is the latest of those statements. Only the first time counts, because a connection pool's
-	// ping or reset always returns a row.
+	// foundRows holds the time at which each statement first returned rows, for each relay that has not yet
+	// published. lastStatementByRelay holds the most recent of those statements. Only a statement's first result
+	// counts, because a connection pool's ping or reset returns a row every time.
 	foundRows     map[faults.Instance]map[string]time.Time
 	lastStatement map[faults.Instance]string
 	hasPublished  map[faults.Instance]bool
@@ -27,7 +28,7 @@ func newFirstClaims() firstClaims {
 	return firstClaims{map[string]bool{}, map[faults.Instance]map[string]time.Time{}, map[faults.Instance]string{}, map[faults.Instance]bool{}}
 }
 
-// observe takes a relay's completed exchange that is not an idle poll.
+// observe updates the state with a relay's completed exchange. The exchange must not be an idle poll.
 func (c firstClaims) observe(o wire.Observation, now time.Time) {
 	switch relay := o.Link.Instance; {
 	case c.hasPublished[relay]:
@@ -47,8 +48,8 @@ func (c firstClaims) reset(relay faults.Instance) {
 	delete(c.hasPublished, relay)
 }
 
-// LastUnpublishedClaim returns when a relay last claimed rows before its first publish. The time is zero if no
-// relay is in that state.
+// LastUnpublishedClaim returns the last time at which rows were claimed by a relay that has not published anything
+// yet. The time is zero if there is no such relay.
 func (a *Activity) LastUnpublishedClaim() (last time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -8,12 +8,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// publishResults tells a stream what the clients' connections show about each message that was sent to it. A
-// broker that only traces incoming messages does not say whether a queue accepted them.
+// publishResults tells a stream whether the broker accepted each published message, based on the traffic that the
+// proxies see. This is needed for a broker whose log is only a trace of incoming messages. Such a trace does not
+// show whether a queue accepted a message.
 type publishResults struct {
 	stream broker.PublishObserver // nil if the broker's own log shows what it accepted
-	// unconfirmed holds the publishes that the broker has yet to confirm, by connection and exchange. transactions
-	// holds the open transactions, by connection and name.
+	// unconfirmed holds the publishes that the broker has not confirmed yet, by connection and exchange number.
+	// transactionsByConn holds the open transactions, by connection and transaction name.
 	unconfirmed  map[int]map[uint64]func(taken bool)
 	transactions map[int]map[string]*transaction
 }
@@ -29,8 +30,8 @@ func newPublishResults(stream broker.Stream) publishResults {
 	return publishResults{stream: watched, unconfirmed: map[int]map[uint64]func(bool){}, transactions: map[int]map[string]*transaction{}}
 }
 
-// observe takes an observation on a link to the broker. A reply of the broker counts even if the client never gets
-// it.
+// observe updates the results with an observation from a link to the broker. A reply of the broker counts even if
+// the client never receives the reply.
 func (p publishResults) observe(o wire.Observation) {
 	if p.stream == nil {
 		return
@@ -72,7 +73,7 @@ func (p publishResults) notePublish(o wire.Observation, m *frame.Message) {
 	}
 }
 
-// end reports the transaction's messages as accepted if it has committed.
+// end reports the transaction's messages as accepted if the transaction has committed.
 func (t *transaction) end(succeeded bool) {
 	for _, report := range t.messages {
 		if t.commitSent && succeeded {
@@ -81,7 +82,7 @@ func (t *transaction) end(succeeded bool) {
 	}
 }
 
-// closeConn reports the messages that a closed connection leaves without a reply. The broker still processes
+// closeConn reports the unconfirmed messages of a closed connection as accepted. The broker still processes
 // everything that it has received, including a commit.
 func (p publishResults) closeConn(conn int) {
 	for _, report := range p.unconfirmed[conn] {

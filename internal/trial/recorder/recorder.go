@@ -1,5 +1,5 @@
-// Package recorder writes the history of a trial. It puts all events in one total order, and keeps
-// running summaries of them, [Activity] and [Deliveries], so that a wait need not read the whole history.
+// Package recorder writes the history of a trial, with all events in one total order. It also maintains two
+// summaries, [Activity] and [Deliveries], so that polling loops do not have to read the whole history.
 package recorder
 
 import (
@@ -20,13 +20,14 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MaxEvents limits the size of a history, so that a target that floods its links cannot fill our memory.
-// Past the limit the recorder drops wire events, and the trial records that as a problem.
+// MaxEvents is the maximum number of events in a history. The limit prevents a target with very heavy traffic from
+// using up the harness's memory. Above the limit the recorder drops the events that come from proxies, and the
+// trial records a problem.
 const MaxEvents = 200_000
 
 // Recorder holds the history of one trial. It is safe for concurrent use.
 type Recorder struct {
-	// Now reads the trial's clock. The times in the history count from Start.
+	// Now returns the current time on the trial's clock. The times in the history are relative to the field Start.
 	Now   func() time.Time
 	Start time.Time
 	// The summaries share the recorder's lock, so they always agree with the history.
@@ -41,20 +42,21 @@ type Recorder struct {
 	wall      wallClock
 	changed   chan struct{}
 	publishes publishResults
-	// ledgerChanges counts the events that may have changed a ledger.
+	// ledgerChanges is the number of events that may have changed a ledger.
 	ledgerChanges int
 }
 
-// New returns an empty recorder. The reader finds events in broker messages, and orders finds the trial's
-// orders in database rows. The publisher is the role that takes events from the outbox to the broker.
+// New returns an empty recorder. The recorder uses reader to find events in broker messages, and uses orders to
+// find the trial's orders in database rows. The publisher is the role that takes events from the outbox to the
+// broker.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, publisher faults.Role, now func() time.Time) *Recorder {
 	r := &Recorder{Now: now, Start: now(), reader: reader, orders: orders, changed: make(chan struct{})}
 	r.Activity, r.Deliveries = newActivity(&r.mu, publisher, r.Start, now), newDeliveries(&r.mu, now)
 	return r
 }
 
-// ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream needs that.
-// Call it before the first [Recorder.Observe].
+// ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream implements
+// [broker.PublishObserver]. Call this method before the first [Recorder.Observe].
 func (r *Recorder) ReportPublishesTo(stream broker.Stream) { r.publishes = newPublishResults(stream) }
 
 // Add appends an event to the history.
@@ -73,7 +75,8 @@ func (r *Recorder) Add(e properties.Event) {
 	}
 }
 
-// append needs the lock. It wakes the goroutines that wait for a change, even if it drops the event.
+// append adds the event to the history. The caller must hold the mutex. The goroutines that wait for a change are
+// woken even if the event is dropped.
 func (r *Recorder) append(e properties.Event) {
 	close(r.changed)
 	r.changed = make(chan struct{})
@@ -91,7 +94,7 @@ func (r *Recorder) AddProblem(text string) {
 	r.Add(properties.Event{Kind: properties.KindProblem, Problem: text})
 }
 
-// AddLedger records a reading of a ledger.
+// AddLedger adds the current content of a ledger to the history.
 func (r *Recorder) AddLedger(reading properties.Ledger) {
 	r.Add(properties.Event{Kind: properties.KindLedger, Ledger: &reading})
 }
@@ -110,7 +113,8 @@ func (r *Recorder) Changed() <-chan struct{} {
 	return r.changed
 }
 
-// Until calls done after new events and at short intervals, until done returns true or an error.
+// Until calls the function done after new events and at short intervals. It returns when that function returns
+// true or an error.
 func (r *Recorder) Until(ctx context.Context, done func() (bool, error)) error {
 	for {
 		changed := r.Changed()
@@ -123,21 +127,22 @@ func (r *Recorder) Until(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// LedgerChanges counts the events so far that may have changed a ledger.
+// LedgerChanges returns the number of events so far that may have changed a ledger.
 func (r *Recorder) LedgerChanges() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.ledgerChanges
 }
 
-// TimeOf converts a time of day to a time in the history.
+// TimeOf converts a wall-clock time to the time since the start of the trial.
 func (r *Recorder) TimeOf(wall time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.wall.at(wall)
 }
 
-// Observe records what a proxy saw. It runs under the board's lock, so it must not call the board.
+// Observe records what a proxy saw. It runs while [wire.Board] holds its mutex, so it must not call any method of
+// wire.Board.
 func (r *Recorder) Observe(o wire.Observation) {
 	w := r.wireEvent(o)
 	r.mu.Lock()
@@ -151,8 +156,8 @@ func (r *Recorder) Observe(o wire.Observation) {
 	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
 }
 
-// wireEvent converts an observation to its form in the history. Of a message or a replicated row it keeps
-// only the orders and events that they name.
+// wireEvent converts an observation to its form in the history. The content of a message or a replicated row is
+// dropped, except for the orders and events that the content refers to.
 func (r *Recorder) wireEvent(o wire.Observation) *properties.Wire {
 	w := &properties.Wire{
 		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,

@@ -6,16 +6,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// rereads distinguishes a relay that polls and ignores the same rows each time from a relay that works on them. A
-// repeated read is not an idle poll if, since the previous read, the relay has published or has changed rows on
-// another connection. Such a relay is about to do the same again.
+// rereads tracks polls that return the same rows as the previous poll. Such a poll is idle if the relay ignores
+// those rows. The poll is not idle if the relay has published, or changed rows on another connection, after the
+// previous poll. In that case the relay is about to process the rows again.
 type rereads map[faults.Instance]map[int]connProgress
 
-// connProgress holds two exchange numbers of one connection: the last one that was answered, and the last one that
-// was answered before the relay's latest work.
+// connProgress holds two exchange numbers of one connection. The first is the last exchange that was answered. The
+// second is the last exchange that was answered before the relay last published or changed rows.
 type connProgress struct{ lastAnswered, lastBeforeWork uint64 }
 
-// isIdlePoll takes a relay's completed exchange, and reports whether it is a poll that found nothing to do.
+// isIdlePoll records a relay's completed exchange, and reports whether the exchange is a poll that found nothing
+// to do.
 func (r rereads) isIdlePoll(o wire.Observation) (idle bool) {
 	conns := innerMap(r, o.Link.Instance)
 	if o.Link.Server == faults.Postgres {
@@ -24,7 +25,7 @@ func (r rereads) isIdlePoll(o wire.Observation) (idle bool) {
 		s.lastAnswered = max(s.lastAnswered, o.Exchange)
 		conns[o.Conn] = s
 	}
-	// The codec already accounts for changes on the same connection.
+	// The PostgreSQL protocol decoder already handles changes on the same connection.
 	if label.Of(o.Label) == label.Publish || o.Event.Write && !o.Event.Idle {
 		for conn, s := range conns {
 			if conn != o.Conn {

@@ -7,17 +7,20 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// maxStalls is how often the harness may stall during one wait. With more stalls the machine is too busy
-// for the trial to show anything.
+// maxStalls is how often the harness may stall (get no CPU time) during one wait. With more stalls, the machine is
+// too busy for a reliable result.
 const maxStalls = 30
 
-// Stopwatch measures a wait that runs in rounds. It reads the clock once at the start of each round, so the
-// work of a round does not count as waiting until the next round. A stall of the harness does not count at
-// all, because the target may have been stalled too. The stopwatch records each stall in the history.
+// Stopwatch measures the time that a polling loop has waited. One iteration of the loop is called a round. The
+// stopwatch reads the clock only at the start of each round, so the measured time does not change during a round.
+//
+// A stall is a period in which the harness got no CPU time. Stalls do not count as waiting time, because the
+// target may have got no CPU time either. The stopwatch records each stall in the history.
 type Stopwatch struct {
 	// Now is when the current round began.
 	Now time.Time
-	// HealthySince is since when the target has been healthy and the harness has not stalled.
+	// HealthySince is the start of the current period in which the target is healthy and the harness has not
+	// stalled.
 	HealthySince time.Time
 	Stalls       []properties.Stall
 
@@ -36,7 +39,7 @@ func (r *Recorder) NewStopwatch() *Stopwatch {
 	return s
 }
 
-// ResetHealthy makes the healthy time, and so the delivery deadline, count from the current round.
+// ResetHealthy sets HealthySince to the start of the current round. This also restarts the delivery deadline.
 func (s *Stopwatch) ResetHealthy() {
 	s.HealthySince, s.pollsBefore = s.Now, s.rec.Activity.Tally().IdlePolls
 }
@@ -52,14 +55,15 @@ func (s *Stopwatch) Tick() (stalled bool) {
 	return stalled
 }
 
-// BeginRound is like Tick. It also resets the healthy time after a stall, or if the target was unhealthy.
+// BeginRound calls Tick. It also calls ResetHealthy if the harness stalled or the target was unhealthy.
 func (s *Stopwatch) BeginRound(lastUnhealthy time.Time, healthy bool) {
 	if stalled := s.Tick(); stalled || !healthy || lastUnhealthy.After(s.HealthySince) {
 		s.ResetHealthy()
 	}
 }
 
-// StalledInRound reports whether the harness has stalled in the current round, which makes its result stale.
+// StalledInRound reports whether the harness has stalled in the current round. After a stall, the data that was
+// read in this round is out of date.
 func (s *Stopwatch) StalledInRound() bool {
 	return !s.TooManyStalls() && s.rec.Now().Sub(s.Now) > history.MinStall
 }
@@ -67,7 +71,7 @@ func (s *Stopwatch) StalledInRound() bool {
 // TooManyStalls reports whether the harness stalls so often that the wait should end.
 func (s *Stopwatch) TooManyStalls() bool { return len(s.Stalls) > maxStalls }
 
-// Since returns the time from then to the start of the current round, without stalls.
+// Since returns the duration from the given time to the start of the current round, excluding stalls.
 func (s *Stopwatch) Since(then time.Time) time.Duration {
 	return history.CountedTime(s.Stalls, then.Sub(s.rec.Start), s.Now.Sub(s.rec.Start))
 }
@@ -75,7 +79,7 @@ func (s *Stopwatch) Since(then time.Time) time.Duration {
 // HealthyTime returns how long the target has been healthy.
 func (s *Stopwatch) HealthyTime() time.Duration { return s.Since(s.HealthySince) }
 
-// HealthyPolls counts the relays' idle polls during the healthy time.
+// HealthyPolls returns the number of idle polls that the relays have made after the time HealthySince.
 func (s *Stopwatch) HealthyPolls() int { return s.rec.Activity.Tally().IdlePolls - s.pollsBefore }
 
 // Expired reports whether the wait has taken longer than the timeout, or has had too many stalls.

@@ -13,10 +13,11 @@ import (
 )
 
 // unmarkedEvents tracks the messages that relays have published and not yet marked as sent. If a fault hits a
-// relay between those two steps, the message is published again when the lease on its row expires. Until then the
-// relays look idle.
+// relay between those two steps, the message is published again when the lease on its row expires. The relays look
+// idle until the lease expires.
 type unmarkedEvents struct {
-	// byRelay holds the unmarked messages of each relay. A fault or a restart moves them to interrupted.
+	// byRelay holds the unmarked messages of each relay. A fault or a restart moves the relay's messages to the
+	// set interruptedMessages.
 	byRelay     map[faults.Instance]map[string]bool
 	interrupted map[string]bool
 	// wrote is true for a connection whose open transaction has changed rows.
@@ -27,7 +28,8 @@ func newUnmarkedEvents() unmarkedEvents {
 	return unmarkedEvents{byRelay: map[faults.Instance]map[string]bool{}, interrupted: map[string]bool{}, wrote: map[int]bool{}}
 }
 
-// observe takes an observation on a relay's link. A reply of the server counts even if the relay never gets it.
+// observe updates the state with an observation from a relay's link. A reply of the server counts even if the
+// relay never receives the reply.
 func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 	relay := o.Link.Instance
 	if o.Link.Server == faults.Broker {
@@ -40,7 +42,7 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 	}
 	switch o.What {
 	case properties.WireOneWay:
-		// The relay confirms a position of its replication slot.
+		// The relay confirms a WAL position for its replication slot, which marks its messages as sent.
 		if !o.Event.Idle {
 			delete(u.byRelay, relay)
 		}
@@ -53,7 +55,8 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 	}
 }
 
-// messageKey returns a key that is the same for all duplicates of a message: its events, or a hash of its body.
+// messageKey returns a key that is the same for all duplicates of a message. The key consists of the message's
+// event ids, or of a hash of its body if it has none.
 func messageKey(w *properties.Wire, m *frame.Message) string {
 	if w.EventID != "" {
 		return fmt.Sprint(w.EventID, w.More)
@@ -68,7 +71,7 @@ func (u unmarkedEvents) interrupt(relay faults.Instance) {
 }
 
 // MayRepublish reports whether a fault or a restart has interrupted a relay between publishing a message and
-// marking it. With anyRelay, an unmarked message counts even if its relay was not interrupted.
+// marking it. If anyRelay is true, an unmarked message counts even if its relay was not interrupted.
 func (a *Activity) MayRepublish(anyRelay bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

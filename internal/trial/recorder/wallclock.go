@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// wallClock converts a time of day, such as PostgreSQL's timestamp of a commit, to a time in the history. The
-// history's clock is monotonic, and the time of day can jump. A drift of one millisecond would put a commit
-// outside its exchange.
+// wallClock converts a wall-clock time, such as PostgreSQL's timestamp of a commit, to a time in the history. The
+// history's clock is monotonic, but the wall clock can jump. With an error of just one millisecond, a commit could
+// appear to happen before its request or after its reply.
 type wallClock []clockReading
 
 type clockReading struct {
@@ -15,7 +15,7 @@ type clockReading struct {
 	at   time.Duration
 }
 
-// note stores a reading of both clocks if they have drifted apart since the last one.
+// note stores the current time of both clocks if they have drifted apart after the last stored pair.
 func (c *wallClock) note(now time.Time, at time.Duration) {
 	const maxDrift = 50 * time.Microsecond
 	if wall := now.Round(0); len(*c) == 0 || ((*c)[len(*c)-1].historyTime(wall)-at).Abs() > maxDrift {
@@ -25,7 +25,8 @@ func (c *wallClock) note(now time.Time, at time.Duration) {
 
 func (r clockReading) historyTime(wall time.Time) time.Duration { return r.at + wall.Sub(r.wall) }
 
-// at converts by the last reading before the given time. The first event of a history always stores a reading.
+// at converts a wall-clock time by using the last pair of clock values before that time. At least one pair exists,
+// because the first event of a history stores one.
 func (c wallClock) at(wall time.Time) time.Duration {
 	for _, r := range slices.Backward(c) {
 		if !r.wall.After(wall) {

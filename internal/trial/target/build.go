@@ -13,9 +13,10 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Build runs the target's build commands one after another. Each gets its own process group, which ends with the
-// context. Their output goes to logs in dir, which Build creates. If progress is not nil, Build calls it before
-// each command. If a command fails, the error is a [*TargetError] with the end of its log.
+// Build runs the target's build commands one after another. Each command gets its own process group, which is
+// killed when the context ends. The commands' output goes to log files in dir, which Build creates. If progress is
+// not nil, Build calls progress before each command. If a command fails, the error is a [*TargetError] that
+// includes the end of the command's log.
 func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir string, progress func(done, total int)) error {
 	if len(target.Build) == 0 {
 		return nil

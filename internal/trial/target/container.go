@@ -29,7 +29,7 @@ type Process interface {
 	Tail() string
 }
 
-// startProcess starts a run, in the container if c is not nil.
+// startProcess starts the process in the container c, or locally if c is nil.
 func startProcess(ctx context.Context, s proc.Spec, c *container) (Process, error) {
 	if c != nil {
 		return c.start(ctx, s)
@@ -41,7 +41,8 @@ func startProcess(ctx context.Context, s proc.Spec, c *container) (Process, erro
 	return p, nil
 }
 
-// container is the container of one instance, with its network. Each restart of the instance reuses it.
+// container is the container of one instance, with its network. Each restart of the instance reuses the same
+// container.
 type container struct {
 	shared  *Containers
 	engine  *engine.Engine
@@ -49,7 +50,7 @@ type container struct {
 	role    targets.Container
 	image   string
 	files   folder            // the path is inside the container
-	hosts   map[string]string // the address of each host name
+	hosts   map[string]string // a map from host name to IP address
 
 	created *engine.Container // nil before the first start
 	watch   atomic.Pointer[func(line string)]
@@ -114,8 +115,8 @@ func (c *container) onLine(line string) {
 	}
 }
 
-// dial connects to the container's port from this machine's address on the container's network. If that network is
-// gone, the dial fails and cannot reach another host by mistake.
+// dial connects to the container's port. The source address is this machine's address on the container's network.
+// If that network has been removed, the dial therefore fails and cannot reach another host by mistake.
 func (c *container) dial(ctx context.Context) (net.Conn, error) {
 	ip := c.ip.Load()
 	if ip == nil || *ip == "" {
@@ -174,7 +175,7 @@ func (r *containerRun) State() proc.State {
 	return r.Container.State()
 }
 
-// Kill does nothing after this run has ended, so it cannot hit the next run.
+// Kill does nothing after this run has ended, so that it cannot kill the restarted container.
 func (r *containerRun) Kill() error {
 	if r.hasEnded() {
 		return nil

@@ -13,25 +13,25 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Containers holds what trials share when roles run in containers: the engine, the built images and a pool of
-// networks. Only one instance uses a network at a time. The jobs of a run share one Containers. Closing the engine
-// removes everything that it created.
+// Containers holds the resources that trials share when roles run in containers: the container engine, the built
+// images and a pool of networks. Only one instance uses a network at a time. All jobs of a run share one
+// Containers value. Closing the engine removes everything that the engine created.
 type Containers struct {
 	connect func(ctx context.Context) (*engine.Engine, error)
 
 	mu           sync.Mutex
 	freeNetworks []*engine.Network
-	images       map[string]string // by build folder, Dockerfile and arguments
+	images       map[string]string // the key is the build folder, the Dockerfile and the build arguments
 }
 
-// NewContainers creates nothing yet. It calls connect each time that a role needs a container. connect must return
-// the same engine until that engine is closed.
+// NewContainers returns a Containers that has no images and no networks yet. The function connect is called each
+// time that a role needs a container. That function must return the same engine until the engine is closed.
 func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *Containers {
 	return &Containers{connect: connect, images: map[string]string{}}
 }
 
-// prepareImage detects, before the first trial, that no engine is available or that the role's image cannot be
-// built.
+// prepareImage checks, before the first trial, that a container engine is available and that the role's image can
+// be built.
 func (l *Launcher) prepareImage(ctx context.Context, role string) error {
 	config := l.Target.Process(role).Container
 	if !config.InContainer() {
@@ -78,8 +78,8 @@ func (c *Containers) image(ctx context.Context, target targets.Target, role stri
 	return name, nil
 }
 
-// buildCommand returns the docker command with which a user can repeat the build. It leaves out the values of the
-// arguments, which may be secret. Docker then reads them from the environment.
+// buildCommand returns the docker command with which a user can repeat the build. The command omits the values of
+// the build arguments, because they may be secret. Docker then reads the values from the environment.
 func buildCommand(dir, file string, arguments map[string]string) string {
 	words := []string{"docker", "build", "--file", filepath.Join(dir, filepath.FromSlash(file))}
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {

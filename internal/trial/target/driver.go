@@ -8,19 +8,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// OpIntroduce sends the requests that make an order's customer known to the app. The other operations of a
-// [Call] are [history.OpPlace] and [history.OpAbort].
+// OpIntroduce is the operation that registers an order's customer with the app. The other operations of a [Call]
+// are [history.OpPlace] and [history.OpAbort].
 const OpIntroduce = "introduce"
 
-// Driver sends orders to one run of the app.
+// Driver sends orders to one process of the app.
 type Driver interface {
 	// Open prepares a call. It returns an error if the process does not take orders at the moment.
 	Open(ctx context.Context) (Call, error)
-	// OutputClosed reports, after a call has ended without an answer, whether the process is still alive
-	// and has only closed its output.
+	// OutputClosed reports whether the process is still alive and has only closed its standard output. Use it
+	// after a call has ended without an answer.
 	OutputClosed() bool
-	// close is called when the process has died. It waits for the answers that the process sent before that.
-	// All other calls end with an unknown outcome.
+	// close is called when the process has died. It waits for the answers that the process sent before it died.
+	// The calls that remain unanswered end with an unknown outcome.
 	close()
 }
 
@@ -37,7 +37,8 @@ type Answer struct {
 	Reason  string
 	// Accepted is true if the app has taken the order and may commit it later.
 	Accepted bool
-	// TargetError is the error to report if the trial has no fault that could explain this answer. It may be nil.
+	// TargetError is the error to report if the trial has no fault that could explain this answer. The field may
+	// be nil.
 	TargetError *TargetError
 }
 
@@ -66,8 +67,9 @@ func (in *Instance) Driver() (Driver, <-chan struct{}) {
 	return in.driver, in.ready
 }
 
-// RecordCall records a call that is about to be sent through d. If the process of d has died, it records
-// nothing and returns false. So the death of a process always follows its calls in the history.
+// RecordCall records a call that is about to be sent through the driver d. If the driver's process has died,
+// RecordCall records nothing and returns false. In the history, the calls to a process therefore always come
+// before the death of that process.
 func (in *Instance) RecordCall(d Driver, call properties.Event) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()

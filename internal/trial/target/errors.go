@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// TargetError says that the target or its manifest is unfit for a trial. It reports bad input, and is not a verdict.
+// TargetError says that the target or its manifest has a problem that prevents a trial. Such an error means bad
+// input, and is not a verdict.
 type TargetError struct {
 	Stage    Stage
 	Instance string // may be empty
@@ -59,13 +60,15 @@ const (
 	StageApplied   Stage = "applied"   // the applied query fails
 )
 
-// RunInForeground is the fix for a role that leaves a process behind.
+// RunInForeground is the suggested fix for a role whose child process keeps running after the role's main process
+// has ended.
 const RunInForeground = "start it in the foreground: it must not daemonize, or hand its work to a process outside its process group"
 
 // maxTailBytes is how much of the end of a log an error shows.
 const maxTailBytes = 2000
 
-// deepFrames matches the frames of a stack trace after the first three. They would push the error message out of view.
+// deepFrames is a pattern for the frames of a stack trace after the first three. These frames would push the error
+// message out of the part of the log that is shown.
 var deepFrames = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
 
 func logTail(path string) string {
@@ -78,7 +81,8 @@ func formatTail(name string, text []byte) string {
 		return "its log is empty"
 	}
 	lines := bytes.SplitAfter(deepFrames.ReplaceAll(text, []byte("$1\t...\n")), []byte("\n"))
-	// A crash loop writes the same line many times, so show it once. Keep indented lines: they are the frames of a recursion.
+	// A process that keeps crashing writes the same line many times, so show that line once. Keep repeated lines
+	// that are indented, because they are the stack frames of a recursive function.
 	lines = slices.CompactFunc(lines, func(a, b []byte) bool { return bytes.Equal(a, b) && !bytes.ContainsAny(a[:min(1, len(a))], " \t") })
 	if text = bytes.Join(lines, nil); len(text) > maxTailBytes {
 		text = text[len(text)-maxTailBytes:]

@@ -19,7 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Health takes the news of a group that matters for the whole trial.
+// Health receives a group's reports that the target is unhealthy or has failed.
 type Health interface {
 	// MarkUnhealthy notes that the target was not healthy until now.
 	MarkUnhealthy()
@@ -29,7 +29,7 @@ type Health interface {
 
 // Group holds the instances of one trial. The caller sets the exported fields before it starts an instance.
 type Group struct {
-	// Board holds the instances' proxies.
+	// Board manages the proxies of all instances.
 	Board *wire.Board
 	// Record adds an event to the history.
 	Record func(properties.Event)
@@ -37,10 +37,11 @@ type Group struct {
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger
-	// Exited receives each instance that exits although the harness did not end it. [NewGroup] sets it.
+	// Exited is a channel that receives each instance that exits without being killed or stopped by the harness.
+	// [NewGroup] creates the channel.
 	Exited chan *Instance
 
-	ctx       context.Context // of the whole trial
+	ctx       context.Context // lasts for the whole trial
 	http      *httpApp        // nil if the app does not take orders by HTTP
 	filesDir  string
 	instances []*Instance // in the order in which they start
@@ -72,7 +73,7 @@ func (l *Launcher) Populate(g *Group, s scenario.Scenario, database string, stre
 	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
 		for i := range Replicas(l.Target, s)[string(role)] {
 			in := &Instance{ID: role.Instance(i)}
-			g.Add(in) // now, so that Release finds its container and its port after an error
+			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
 				return err
 			}
@@ -146,8 +147,8 @@ func (g *Group) AnyLate(role faults.Role) bool {
 	return g.Any(role, func(in *Instance) bool { return in.Status().LateReason != "" })
 }
 
-// DescribeProblems lists the instances that are late or keep exiting. Each entry begins with a semicolon,
-// so that the text can be appended to a sentence.
+// DescribeProblems lists the instances that were not ready in time or that keep exiting. Each entry begins with a
+// semicolon, so that the text can be appended to a sentence.
 func (g *Group) DescribeProblems() (text string) {
 	for _, in := range g.instances {
 		s := in.Status()
@@ -183,11 +184,11 @@ func (in *Instance) IsConnected(server faults.Server) bool {
 	return s.Readable+s.Opaque > 0
 }
 
-// AwaitDisconnected waits until the connections of dead instances are closed. If one stays open, the instance
-// has left a process behind that a kill does not reach. No fault would then do what its name says, so the
-// error is a [*TargetError].
+// AwaitDisconnected waits until the connections of dead instances are closed. If a connection stays open, the
+// instance has started a child process that survives a kill. Faults cannot work correctly on such an instance, so
+// the error is a [*TargetError].
 func (g *Group) AwaitDisconnected(dead []*Instance) error {
-	const timeout = 10 * time.Second // the kernel closes the connections at once, and the proxy sees that at once
+	const timeout = 10 * time.Second // generous, because the kernel closes the connections immediately
 	timedOut := time.After(timeout)
 	for _, in := range dead {
 		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
@@ -206,7 +207,7 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 	return nil
 }
 
-// Stop kills all instances, closes the board, and waits for the goroutines that watch the instances.
+// Stop kills all instances, closes the proxies, and waits for the goroutines that watch the instances.
 func (g *Group) Stop() (err error) {
 	for _, in := range g.instances {
 		err = errors.Join(err, in.Kill())

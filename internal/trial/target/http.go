@@ -22,12 +22,12 @@ import (
 const (
 	// maxBodyBytes limits how much of a response is read.
 	maxBodyBytes = 1 << 20
-	// lastAnswerTimeout is how long a response may still arrive after the process has died. A child process may
-	// keep its connections open.
+	// lastAnswerTimeout is how long a response may still arrive after the app's process has died. The limit is
+	// needed because a child process may keep the app's connections open.
 	lastAnswerTimeout = time.Second
 )
 
-// httpDriver sends orders by HTTP to one run of the app, directly to its port. A caller that times out does not
+// httpDriver sends orders by HTTP to one process of the app, without a proxy. A caller that times out does not
 // close its connection, so the app's behaviour does not depend on how long the caller waits.
 type httpDriver struct {
 	app *httpApp
@@ -113,7 +113,7 @@ func (c *httpCall) Send(op string, o scenario.Order) <-chan Answer {
 // run sends the requests of an operation, and stops at the first one that fails.
 func (c *httpCall) run(op string, o scenario.Order) Answer {
 	// Each request gets a new connection, so net/http never retries a request by itself. Redirects are not
-	// followed, because a 3xx is an answer.
+	// followed, because a 3xx status counts as the app's answer.
 	transport := &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			if conn := c.takeConn(); conn != nil {
@@ -215,7 +215,7 @@ func (c *httpCall) refusal(r httpRequest, response httpResponse, addresses manif
 	return c.withError(Answer{Outcome: properties.Failed, Reason: text}, fmt.Sprintf("answered %s with %s", r.HTTP, text), fix)
 }
 
-// withError adds the error that the user gets if the trial has no fault.
+// withError adds an error to the answer. The user sees that error only in a fault-free trial.
 func (c *httpCall) withError(a Answer, what, fix string) Answer {
 	a.TargetError = c.driver.in.NewError(StageOrder, what, fix)
 	return a

@@ -12,14 +12,14 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// httpApp holds the requests that place an order by HTTP, and the values that the app has given to each customer
-// during the trial.
+// httpApp holds the HTTP requests that place an order. It also holds the values, such as a login token, that the
+// app has returned for each customer.
 type httpApp struct {
 	place, abort    []httpRequest
-	hasIntroduction bool // a request is sent only before a customer's first order
+	hasIntroduction bool // true if the manifest has a request that is sent only before a customer's first order
 
 	mu        sync.Mutex
-	customers map[string]map[string]string // the values that those requests saved
+	customers map[string]map[string]string // the values that were saved from the responses to those requests
 }
 
 // httpRequest is a request of the manifest, with the reader for the values that it saves.
@@ -87,7 +87,8 @@ func (h *httpApp) saveCustomerVars(customer string, vars map[string]string) {
 	h.customers[customer] = vars
 }
 
-// noteRefusal forgets the customer after a 401 or 403, so that the next order begins with a new introduction.
+// noteRefusal deletes the customer's saved values after the status 401 or 403. The customer is then registered
+// with the app again before the next order.
 func (h *httpApp) noteRefusal(customer string, status int) {
 	if status != http.StatusUnauthorized && status != http.StatusForbidden {
 		return

@@ -37,12 +37,14 @@ type Instance struct {
 
 	mu      sync.Mutex
 	process Process
-	launch  chan struct{} // closed when the start that is in progress has finished; nil if none is
+	launch  chan struct{} // closed when the current start has finished; nil if no start is in progress
 	driver  Driver        // nil unless the instance is a running app
-	// exits counts the exits that the harness did not cause, since the last [Instance.ResetExits].
+	// exits is the number of exits that the harness did not cause, counted from the last call of
+	// [Instance.ResetExits].
 	exits    int
 	lastExit string // how the last run ended
-	// exitExpected is set before the harness ends the process, so that this exit does not count as the target's own.
+	// exitExpected is set before the harness kills or stops the process, so that the exit does not count as a
+	// crash.
 	exitExpected bool
 	isReady      bool
 	ready        chan struct{} // closed while isReady is true
@@ -89,8 +91,9 @@ func (in *Instance) Start() error {
 	return nil
 }
 
-// lockAfterLaunch takes the lock at a time when no start is in progress. A start does not hold the lock itself,
-// because a container starts slowly, and callers that only read the state must not wait for it.
+// lockAfterLaunch waits until no start is in progress, and then locks the mutex. [Instance.Start] does not hold
+// the mutex while the process starts. A container starts slowly, and callers that only read the state must not be
+// blocked for so long.
 func (in *Instance) lockAfterLaunch() {
 	in.mu.Lock()
 	for in.launch != nil {
@@ -115,7 +118,8 @@ func (in *Instance) launchProcess() (Process, *probe, error) {
 	return p, probe, nil
 }
 
-// prepareStart writes the instance's files and frees its port. It returns the spec and the probe for one run.
+// prepareStart writes the instance's files and frees its port. It returns the process spec and the readiness probe
+// for this start.
 func (in *Instance) prepareStart() (proc.Spec, *probe, error) {
 	spec := in.Spec
 	if err := in.files.write(); err != nil {
@@ -164,8 +168,8 @@ func (in *Instance) watchExit(p Process, probe *probe, exitRecorded chan struct{
 	in.group.Exited <- in
 }
 
-// Process returns the running process, or nil, and a channel that is closed when its exit has been recorded.
-// With expectExit, that exit will count as caused by the harness.
+// Process returns the running process, or nil. It also returns a channel that is closed when the exit of the
+// process has been recorded. If expectExit is true, that exit will count as caused by the harness.
 func (in *Instance) Process(expectExit bool) (Process, <-chan struct{}) {
 	in.lockAfterLaunch()
 	defer in.mu.Unlock()
@@ -192,12 +196,13 @@ type Status struct {
 	Running bool
 	// Starting is true while the instance is not ready and its timeout has not passed.
 	Starting bool
-	// StartOver is true if there is no reason to wait for the instance to become ready: it is ready, or it
-	// has missed its timeout, or it has no readiness rule.
+	// StartOver is true if there is no reason to wait for the instance to become ready. Either the instance is
+	// ready, or its readiness timeout has expired, or it has no readiness rule.
 	StartOver bool
-	// LateReason says how the instance has missed its timeout. It is empty again when the instance is ready.
+	// LateReason is a message that says why the instance was not ready within its timeout. The message is cleared
+	// when the instance becomes ready.
 	LateReason string
-	// Exits counts the exits that the harness did not cause. LastExit says how the last run ended.
+	// Exits is the number of exits that the harness did not cause. LastExit describes how the last process ended.
 	Exits    int
 	LastExit string
 
@@ -244,8 +249,8 @@ func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
 	return &TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix, Log: in.LogTail()}
 }
 
-// CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on
-// its port. That may be why the instance exited.
+// CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on its
+// port. Such a port conflict may be the reason why the instance exited.
 func (in *Instance) CheckPortFree() error {
 	if in.Port == nil || in.Status().Running {
 		return nil
@@ -286,8 +291,9 @@ func (in *Instance) watchReadiness(p Process, probe *probe) {
 	in.group.Health.MarkUnhealthy() // the delivery deadline counts from now
 }
 
-// reportLate notes that the process has missed its timeout. It keeps running, and may still become ready.
-// In a fault-free trial this is an error of the target. With faults, the drain decides what it means.
+// reportLate reports that the process was not ready within its timeout. The process keeps running, and may still
+// become ready. In a fault-free trial, a missed timeout is an error of the target. In a trial with faults, package
+// drain decides how the missed timeout affects the result.
 func (in *Instance) reportLate(p Process, probe *probe) {
 	late := in.notReadyError(probe)
 	isCurrent := func() bool { return in.process == p && !in.exitExpected }
@@ -297,7 +303,8 @@ func (in *Instance) reportLate(p Process, probe *probe) {
 	if !current {
 		return
 	}
-	// Health must know first: a wait that ends because an instance is late must also find the failure.
+	// Report to Health before setting the instance's notReadyReason. A goroutine that stops waiting because of
+	// that field must also see the failure in Health.
 	if g := in.group; g.HasFaults {
 		g.Log.Info("an instance is not ready in time", "instance", in.ID, "why", late.What)
 		g.Health.MarkUnhealthy()
@@ -316,5 +323,5 @@ func (in *Instance) notReadyError(p *probe) *TargetError {
 		fmt.Sprintf("check that it starts and that %[1]s.ready in the manifest describes when it is ready, or raise %[1]s.ready-within", in.ID.Role))
 }
 
-// describe says what the probe waits for. It masks the passwords that a response may contain.
+// describe returns a description of what the probe waits for. It masks the passwords that a response may contain.
 func (in *Instance) describe(p *probe) string { return maskSecrets(p.String(), in.Spec.Secrets) }

@@ -1,5 +1,5 @@
-// Package target runs the system under test. A [Launcher] prepares its schema and images once, a [Group]
-// holds the processes or containers of one trial, and a [Driver] sends orders to the app.
+// Package target runs the system under test. A [Launcher] prepares the target's schema and images once. A [Group]
+// holds the processes or containers of one trial. A [Driver] sends orders to the app.
 package target
 
 import (
@@ -21,8 +21,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Launcher knows how to start the roles of one target on one stack of servers.
-// Its fields are those of the same names in trial.Config.
+// Launcher starts the roles of one target against one PostgreSQL server and one broker. Its fields are documented
+// in trial.Config, under the same names.
 type Launcher struct {
 	Target     targets.Target
 	Stack      *stack.Stack
@@ -47,7 +47,8 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// TestedRoles returns the names of the roles that are under test. The harness's built-in consumer is not.
+// TestedRoles returns the names of the roles that are under test. The result does not include the harness's
+// built-in consumer.
 func (l *Launcher) TestedRoles() []string {
 	list := []string{targets.RoleApp}
 	if !l.Target.Relay.InApp {
@@ -95,8 +96,8 @@ func (l *Launcher) Layout() broker.Layout {
 	return layout
 }
 
-// EmptyLogFolder creates an empty folder for logs below Dir. The job of another target may have left one
-// with the same name.
+// EmptyLogFolder creates an empty folder for logs below Dir. It first removes any folder of that name, which a job
+// for another target may have left there.
 func (l *Launcher) EmptyLogFolder(name string) (string, error) {
 	dir := filepath.Join(l.Dir, name)
 	if err := os.RemoveAll(dir); err != nil {

@@ -18,24 +18,24 @@ import (
 )
 
 const (
-	// The time between two tries grows from minProbeInterval to maxProbeInterval, because each try may cost the
-	// process a query.
+	// The time between two readiness checks grows from minProbeInterval to maxProbeInterval, because each check
+	// may make the process run a database query.
 	minProbeInterval = 10 * time.Millisecond
 	maxProbeInterval = 250 * time.Millisecond
-	// probeTimeout is how long one try waits for an answer.
+	// probeTimeout is how long one readiness check waits for a response.
 	probeTimeout = 5 * time.Second
 	// maxShownBytes is how much of a response body an error shows.
 	maxShownBytes = 200
-	// readyTick is how often the start time of a process is counted.
+	// readyTick is the interval at which the probe measures how long a process has been starting.
 	readyTick = 50 * time.Millisecond
-	// A process that waits for a processor may take up to maxStarvedFactor times its timeout to start.
-	// starvedCheckInterval is how often the probe asks how long the process has waited.
+	// A process that is short of CPU time may take up to maxTimeoutFactor times its readiness timeout to start.
+	// cpuWaitCheckInterval is how often the probe checks how long the process has waited for a CPU.
 	maxStarvedFactor     = 5
 	starvedCheckInterval = time.Second
 )
 
-// probe finds out whether one run of a process is ready. It talks to the process directly, so the history does not
-// contain its requests.
+// probe checks whether a started process is ready. The probe does not use a proxy, so its requests are not in the
+// history.
 type probe struct {
 	ready   targets.Ready
 	pattern *regexp.Regexp
@@ -166,7 +166,7 @@ func (p *probe) get(ctx context.Context) (result string, up bool) {
 	return result, false
 }
 
-// probeFailure says why a try got no answer, without the address.
+// probeFailure describes why a readiness check got no response. The text omits the network address.
 func probeFailure(err error) string {
 	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
 		return fmt.Sprintf("no answer within %v", probeTimeout)
@@ -174,10 +174,11 @@ func probeFailure(err error) string {
 	return failureReason(err)
 }
 
-// awaitReady waits until the process is ready. It returns false if the process or the context ends first. When the
-// timeout has passed, it calls onLate once, if that is not nil, and keeps waiting. Stalls of the harness do not
-// count toward the timeout, because the process may have stalled too. Time in which the process waited for a
-// processor does not count either, up to a limit.
+// awaitReady waits until the process is ready. It returns false if the process exits or the context ends first.
+// When the timeout expires, awaitReady calls onLate once (unless onLate is nil) and keeps waiting.
+//
+// Time in which the harness got no CPU does not count toward the timeout, because the process may have got none
+// either. Time in which the process waited for a CPU is also excluded, up to a limit.
 func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Duration, onLate func()) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	up := make(chan struct{})

@@ -16,8 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
 )
 
-// addProxies creates the instance's proxies and returns their addresses. They listen on loopback, or for a
-// container on this machine's address in the container's network.
+// addProxies creates the instance's proxies and returns their addresses. For a local process, the proxies listen
+// on the loopback address. For a container, they listen on this machine's address in the container's network.
 func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, brokerAddr string, err error) {
 	add := func(server faults.Server, usualPort, upstream string, protocol wire.Protocol) (string, error) {
 		if in.container == nil {
@@ -34,9 +34,10 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 	return postgresAddr, brokerAddr, nil
 }
 
-// addProxy creates one proxy on the container's network. The proxy listens on the server's usual port, so that the
-// host names in the manifest lead to it. If a local program already listens on that port on all interfaces, the
-// proxy takes any free port, unless a host name needs the usual one.
+// addProxy creates one proxy on the container's network. The proxy listens on the server's default port, such as
+// 5432, so that the container can reach the proxy by a host name alone. A local program may already listen on that
+// port on all interfaces. The proxy then takes any free port, or addProxy fails if the manifest's hosts key needs
+// the default port.
 func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream string, protocol wire.Protocol) (string, error) {
 	server := manifest.HostPostgres
 	if name.Server == faults.Broker {

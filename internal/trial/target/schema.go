@@ -28,7 +28,8 @@ const (
 	migrationTimeout = 10 * time.Minute
 	// terminateTimeout is how long the app that created the schema gets to exit after SIGTERM.
 	terminateTimeout = 10 * time.Second
-	// disconnectTimeout is how long the backends of the migration, or of that app, get to end after it has exited.
+	// disconnectTimeout is how long PostgreSQL backends may stay alive after the program that created the schema
+	// has exited.
 	disconnectTimeout = 30 * time.Second
 )
 
@@ -69,7 +70,8 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 	return awaitOnlyConnection(ctx, conn)
 }
 
-// migrate runs the migration command. It connects without a proxy, because no trial has begun.
+// migrate runs the migration command. The command connects to PostgreSQL without a proxy, because no trial has
+// begun.
 func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	c := l.Target.Schema.Command()
 	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}

@@ -18,7 +18,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// addresses returns what an instance is told about the servers. postgresAddr and brokerAddr are host:port.
+// addresses returns the server addresses and credentials that are passed to an instance. postgresAddr and
+// brokerAddr have the form host:port.
 func (l *Launcher) addresses(id faults.Instance, database, postgresAddr, brokerAddr string, stream broker.Stream) manifest.Addresses {
 	host, port, _ := net.SplitHostPort(brokerAddr)
 	b := stream.Address(brokerAddr)
@@ -35,8 +36,8 @@ func (l *Launcher) databaseAddress(database, addr string) manifest.PostgresAddre
 		URL: l.Stack.Postgres.URL(database, addr), Host: host, Port: port, User: user, Password: password, Database: database}
 }
 
-// configure completes an instance that has its ID, its addresses and its container, if any. The instance
-// gets its port, its files, its readiness rule and its command. The caller must release the port, even after an error.
+// configure sets the instance's port, files, readiness rule and command. The instance must already have its ID,
+// its addresses and its container, if it uses one. The caller must release the port, even after an error.
 func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
 	p := l.Target.Process(in.ID.Role)
 	in.Ready, in.ReadyTimeout = p.Ready, p.StartBudget()
@@ -85,14 +86,14 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	return "", nil
 }
 
-// runSelf makes s start the harness's own binary as the named role.
+// runSelf changes the spec s so that it starts the harness's own binary in the named role.
 func (l *Launcher) runSelf(s *proc.Spec, role string) {
 	argv, env := l.Self(role)
 	s.Argv, s.Dir, s.Env = argv, "", append(s.Env, env...)
 }
 
-// assignPortAndFiles gives the instance a port and its files, and adds both to its addresses. A container
-// has a fixed port of its own, and gets the files inside.
+// assignPortAndFiles gives the instance a port and its files, and adds both to its addresses. An instance in a
+// container uses a fixed port, and its files are written inside the container.
 func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string, dir string) (err error) {
 	files := &in.files
 	if c := in.container; c != nil {
@@ -128,8 +129,8 @@ func secrets(a manifest.Addresses) []string {
 	return list
 }
 
-// expandCommand fills in the templates of a command's arguments and environment variables, and appends the
-// results to s. argsKey and envKey are their keys in the manifest, for errors.
+// expandCommand fills in the templates of a command's arguments and environment variables, and appends the results
+// to s. argsKey and envKey are the manifest keys that an error message names.
 func expandCommand(s *proc.Spec, argsKey string, args []string, envKey string, env map[string]string, a manifest.Addresses) error {
 	for _, arg := range args {
 		expanded, err := manifest.Expand(arg, a)
@@ -148,7 +149,8 @@ func expandCommand(s *proc.Spec, argsKey string, args []string, envKey string, e
 	return nil
 }
 
-// cleanEnvironment returns this process's environment without the variables that an outer harness may have set.
+// cleanEnvironment returns this process's environment without the OUTBOXTEST_ variables, which a parent outboxtest
+// process may have set.
 func cleanEnvironment() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 }

@@ -18,7 +18,7 @@ type stdioRequest struct {
 	Customer string `json:"customer,omitempty"`
 }
 
-// stdioResponse is one line from such an app.
+// stdioResponse is one line from an app that speaks the stdio protocol.
 type stdioResponse struct {
 	ID    int    `json:"id"`
 	OK    *bool  `json:"ok"`
@@ -97,7 +97,7 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 	return ch
 }
 
-// Discard has nothing to close.
+// Discard does nothing, because a call on standard input has no connection to close.
 func (d *stdioDriver) Discard() {}
 
 func (d *stdioDriver) close() { <-d.done }
@@ -113,8 +113,8 @@ func (d *stdioDriver) endCalls() {
 	}
 }
 
-// OutputClosed implements [Driver]. It waits a moment, because a dying process also closes its output shortly
-// before it exits.
+// OutputClosed implements [Driver]. It waits up to five seconds for the process to exit, because a dying process
+// closes its output shortly before the exit.
 func (d *stdioDriver) OutputClosed() bool {
 	const exitTimeout = 5 * time.Second
 	select {

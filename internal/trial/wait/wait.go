@@ -1,5 +1,5 @@
-// Package wait holds what all parts of a trial need in order to wait: the [Policy] that says how long
-// this trial waits for the target, and sleeps that end with their context.
+// Package wait provides timeouts and sleep functions for all parts of a trial. A [Policy] says how long one trial
+// waits for the target. The sleep functions return early when their context ends.
 package wait
 
 import (
@@ -13,13 +13,15 @@ const (
 	// DeadlineFactor is how many delivery deadlines must pass before a missing event counts as lost,
 	// unless other evidence proves the loss earlier.
 	DeadlineFactor = 10
-	// RecheckDivisor shortens the waits of a trial that only checks whether a proven violation comes back.
+	// RecheckDivisor is the number by which a recheck divides its timeouts. A recheck is a trial that only tests
+	// whether an already proven violation happens again.
 	RecheckDivisor = 5
-	// BackoffFactor multiplies the length of an outage to give the minimum wait after it. A client with
-	// exponential backoff can pause for a few times the length of the outage before it retries.
+	// BackoffFactor is used to compute the minimum wait after an outage: the length of the outage times this
+	// factor. A client with exponential backoff can pause for a few times the length of the outage before it
+	// retries.
 	BackoffFactor = 3
-	// MinDialTime is the minimum wait for a relay that is still connecting to a server. On a slow machine
-	// that can take longer than ten short delivery deadlines.
+	// MinDialTime is the minimum wait for a relay that is still connecting to a server. On a slow machine,
+	// connecting can take longer than ten delivery deadlines if the deadline is short.
 	MinDialTime = 10 * time.Second
 	// MinStuckTime is the minimum wait for a consumer to apply a message that the broker holds for it.
 	// The lease of a dead process usually expires within a minute.
@@ -32,9 +34,11 @@ type Policy struct {
 	Deadline history.Promise
 	// Outage is the longest time for which the scenario makes a server unreachable.
 	Outage time.Duration
-	// HasFaults is true if the scenario has a fault. Without one, any misbehaviour is an error of the target.
+	// HasFaults is true if the scenario has a fault. In a fault-free trial, any misbehaviour is an error of the
+	// target.
 	HasFaults bool
-	// Recheck and FullAckWait are the trial's options of the same names.
+	// Recheck is true if the trial only tests whether a proven violation happens again. FullAckWait is true if the
+	// trial waits for the consumers' full acknowledgement timeout and forces no redelivery.
 	Recheck, FullAckWait bool
 	// DryRun is true if the trial only shows how far the target gets, and is not judged.
 	DryRun bool
@@ -43,7 +47,7 @@ type Policy struct {
 // LossTimeout returns the delivery deadline multiplied by [DeadlineFactor].
 func (p Policy) LossTimeout() time.Duration { return DeadlineFactor * p.Deadline.Time }
 
-// Scale returns how much of the time that a proof needs this trial waits: all of it, or less in a recheck.
+// Scale returns the given timeout unchanged, or divided by [RecheckDivisor] if the trial is a recheck.
 func (p Policy) Scale(proof time.Duration) time.Duration {
 	if p.Recheck {
 		return proof / RecheckDivisor
@@ -66,8 +70,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// NextPoll waits between two rounds of a polling loop, until changed is closed or a short time has passed.
-// It always sleeps a little, so that a busy target cannot make the loop spin.
+// NextPoll waits between two iterations of a polling loop, until the channel is closed or a short time has passed.
+// It always sleeps a little, so that a busy target cannot turn the loop into a busy loop.
 func NextPoll(ctx context.Context, changed <-chan struct{}) error {
 	const minPause, maxPause = 2 * time.Millisecond, 25 * time.Millisecond
 	if err := Sleep(ctx, minPause); err != nil {

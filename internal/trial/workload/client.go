@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// answerTimeout limits the wait for an answer. An app that is silent for so long makes the verdict unknown.
-	// It never causes a violation.
+	// answerTimeout limits the wait for the app's answer. If the timeout expires, the verdict is unknown. An
+	// expired timeout never causes a violation.
 	answerTimeout = 30 * time.Second
 	// faultTimeout is how long a caller waits while a fault is active on its app. The outcome is then unknown,
 	// as it is for any client that times out.
 	faultTimeout = 200 * time.Millisecond
-	// silenceTimeout is how long a caller waits for an app that has a silent connection. An order that hangs is
-	// not committed, so it breaks no rule.
+	// silenceTimeout is how long a caller waits for an app after a silence fault has broken one of the app's
+	// connections. An order that hangs is not committed, so it violates no property.
 	silenceTimeout = 3 * time.Second
 )
 
-// client plays the app's user: it sends one request, waits for the answer, and records both.
+// client simulates a user of the app. It sends one request, waits for the answer, and records both.
 type client struct {
 	Config
 	// isHeld reports whether the harness is holding one of the app's requests to PostgreSQL.
@@ -66,7 +66,8 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 	return target.Answer{Outcome: properties.OK, Accepted: true}
 }
 
-// introduce makes the order's customer known to the app, if the app needs that and does not know the customer yet.
+// introduce registers the order's customer with the app, if the app requires registration and does not know the
+// customer yet.
 func (c *client) introduce(ctx context.Context, in *target.Instance, o scenario.Order, timeout *time.Timer) target.Answer {
 	if !c.Instances.NeedsIntroduction(o.Customer) {
 		return target.Answer{Outcome: properties.OK}
@@ -82,8 +83,9 @@ func (c *client) introduce(ctx context.Context, in *target.Instance, o scenario.
 	return a
 }
 
-// introduceBoth introduces the customers of two concurrent orders in advance, so that a hold cannot catch an
-// introduction in place of an order. If an introduction fails, the order's own call reports that.
+// introduceBoth registers the customers of two concurrent orders in advance. Otherwise the harness might delay the
+// commit of a registration instead of the commit of an order. If a registration fails, the call that places the
+// order reports the failure.
 func (c *client) introduceBoth(ctx context.Context, firstApp faults.Instance, first scenario.Order, secondApp faults.Instance, second scenario.Order) {
 	timeout := time.NewTimer(answerTimeout)
 	defer timeout.Stop()
@@ -98,8 +100,9 @@ func (c *client) failIfUnexplained(ctx context.Context, o scenario.Order, a targ
 	}
 }
 
-// hasCompetitor reports whether the app may refuse the order because of another one. That is so if both are
-// sent together, or if they overlap for a long time or for the same customer.
+// hasCompetitor reports whether the app may correctly refuse the order because of a concurrent order. The app may
+// refuse one of two orders that are sent together. It may also refuse one of two orders whose transactions overlap
+// for a long time, or overlap and have the same customer.
 func hasCompetitor(s scenario.Scenario, o scenario.Order) bool {
 	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
 		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool {
@@ -108,9 +111,9 @@ func hasCompetitor(s scenario.Scenario, o scenario.Order) bool {
 	})
 }
 
-// open waits until the instance has a process that takes a call. If event is not nil, open records it as a call
-// to that process. The timeout does not run out while the instance is starting: each start has its own timeout,
-// and a fault can cause a second start.
+// open waits until the instance has a process that accepts a call. If event is not nil, open records the event as
+// a call to that process. The timeout does not expire while the instance is starting. Each start has its own
+// timeout, and a fault can cause a second start.
 func (c *client) open(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
 	const retryInterval = 10 * time.Millisecond
 	for {
@@ -163,7 +166,7 @@ func (c *client) trialEnded() error {
 	return err
 }
 
-// awaitAnswer waits for the answer to a call. what names the call in errors.
+// awaitAnswer waits for the answer to a call. The parameter what describes the call in error messages.
 func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver target.Driver, what string, answers <-chan target.Answer, timeout *time.Timer) target.Answer {
 	var faultSince time.Time
 	for {
@@ -202,7 +205,8 @@ func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver ta
 	}
 }
 
-// timeoutUnderFault returns how long a caller waits for an app that a fault blocks, or 0 if no fault does.
+// timeoutUnderFault returns how long a caller waits for an app that is blocked by a fault. It returns 0 if no
+// fault blocks the app.
 func (c *client) timeoutUnderFault(app faults.Instance) time.Duration {
 	switch {
 	case c.Health.SilenceTimeout(faults.App) > 0:
@@ -222,9 +226,9 @@ func (c *client) reportNoAnswer(in *target.Instance, what string) {
 	}
 }
 
-// awaitCommitted waits until an order that the app has accepted is committed. The error says why it stopped
-// waiting. The timeout is ten delivery deadlines, or one in a dry run or if a fault may have made the app
-// drop the order.
+// awaitCommitted waits until an order that the app has accepted is committed. The error gives the reason if the
+// wait ended without a commit. The timeout is normally ten delivery deadlines. It is one deadline in a dry run, or
+// if a fault may have made the app drop the order.
 func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order string) error {
 	begin, deadline := time.Now(), c.Policy.Deadline.Time
 	var faultSince time.Time
@@ -259,8 +263,9 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 	})
 }
 
-// mayHaveDropped reports whether the app was restarted after the call for the order, or whether a fault has
-// fired since the start of the process that took the call.
+// mayHaveDropped reports whether the app may have lost the order. The order may be lost if the app was restarted
+// after it received the order. The order may also be lost if any fault fired after the start of the process that
+// received it.
 func mayHaveDropped(events []properties.Event, app faults.Instance, order string) (dropped bool) {
 	called := false
 	for _, e := range events {

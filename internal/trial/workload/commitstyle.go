@@ -10,24 +10,27 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// CommitStyle describes how the app commits an order, so that the commit can be recognised and held.
+// CommitStyle describes how the app commits an order, so that the harness can recognise and delay the commit.
 type CommitStyle struct {
-	// label is the label of the request that commits. skip counts the earlier requests with that label in one call.
+	// label is the label of the request that commits the order. requestsToSkip is the number of earlier requests
+	// with the same label that the app sends for one order.
 	label string
 	skip  int
-	// change and table identify a write of the transaction, such as an insert into the order table.
+	// change and changedTable identify one write of the transaction, such as an insert into the order table.
 	change, table string
-	// racy is true if another connection of the app sends a request with the same label, so either may come first.
+	// racy is true if another connection of the app sends a request with the same label as the commit. The two
+	// requests may then arrive in either order.
 	racy bool
-	// confirmed is true if the style was seen on the late order of an overlap. Other orders then do not change it.
+	// confirmed is true if the style was observed on an order whose commit the harness tried to delay. A confirmed
+	// style is not replaced by the style of other orders.
 	confirmed bool
 }
 
 // NewCommitStyle returns the style to assume before any order was seen: a plain COMMIT.
 func NewCommitStyle() *CommitStyle { return &CommitStyle{label: string(label.Commit)} }
 
-// findStyle finds out how the order was committed. If order is empty, it uses the last order during whose call
-// there was no other call and no fault.
+// findStyle finds out how the order was committed. If the parameter order is empty, findStyle uses the last order
+// that was placed without a concurrent call and without a fault.
 func (h *commitHolder) findStyle(view *history.View, commits []history.Transaction, order string) (style CommitStyle, found bool) {
 	undisturbed := ""
 	calledAt := map[string]int{} // the index in the history of each unanswered call
@@ -53,9 +56,9 @@ func (h *commitHolder) findStyle(view *history.View, commits []history.Transacti
 	return style, found
 }
 
-// eventTransaction returns the app's transaction that wrote the order's event, or else the one that wrote the
-// order. If they differ, the event's transaction is the one that the relay sees. It returns nil if the server's
-// log does not name the order.
+// eventTransaction returns the app's transaction that wrote the order's event, or else the transaction that wrote
+// the order. The event's transaction is preferred because the relay reads the event. The result is nil if the
+// order does not appear in PostgreSQL's write-ahead log.
 func (h *commitHolder) eventTransaction(view *history.View, commits []history.Transaction, order string) *history.Transaction {
 	tables := view.Tables(h.Commits.OrderTable, h.PendingQuery)
 	own := make([]properties.Commit, len(commits))
@@ -76,16 +79,16 @@ func (h *commitHolder) eventTransaction(view *history.View, commits []history.Tr
 	return &commits[at]
 }
 
-// styleOfCall finds out how the app committed tx in the events from a call to its answer. If tx is nil, it takes
-// the first reply that reports a commit.
+// styleOfCall finds out how the app committed the transaction tx. The parameter call holds the history from the
+// call to its answer. If tx is nil, styleOfCall uses the first reply that reports a commit.
 func styleOfCall(call []properties.Event, tx *history.Transaction, orderTable string) CommitStyle {
 	link := call[0].Call.Instance + "/" + string(faults.Postgres)
 	style := CommitStyle{change: history.ChangeInsert, table: orderTable}
 	var commit *properties.Wire
 	if tx != nil && tx.By.Request.Wire.Link == link {
 		commit = tx.By.Request.Wire
-		// Later candidates win. A relay inside the app also updates rows, and other transactions of the call
-		// may insert into an audit table.
+		// The last matching candidate in this list is used, so the list goes from least to most specific. A relay
+		// inside the app also updates rows, and other transactions of the call may insert into an audit table.
 		for _, candidate := range []properties.Changed{{Kind: history.ChangeUpdate}, {Kind: history.ChangeInsert}, {Kind: history.ChangeInsert, Table: orderTable}} {
 			if at := slices.IndexFunc(tx.Rows, func(r properties.Changed) bool {
 				return r.Kind == candidate.Kind && r.Table == cmp.Or(candidate.Table, r.Table)

@@ -15,21 +15,21 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// hold delays one request, at a proxy or inside PostgreSQL.
+// hold is a delay of one request, at a proxy or inside PostgreSQL.
 type hold interface {
 	// Held returns a channel that is closed when the request is waiting.
 	Held() <-chan struct{}
 	Release()
 }
 
-// commitHolder holds the commit of the late order in an overlap.
+// commitHolder delays the commit of one order, so that a second order can commit first.
 type commitHolder struct {
 	Config
 	tasks *sync.WaitGroup
 
 	gatedBackend atomic.Uint64 // the backend whose commit is held inside the server, or 0
 	heldAtProxy  []string      // the orders whose commits the proxy was asked to hold
-	missed       string        // a late order whose commit was not held
+	missed       string        // an order whose commit should have been held but was not
 }
 
 // isHolding reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
@@ -38,14 +38,15 @@ func (h *commitHolder) isHolding(app faults.Instance) bool {
 	return link.Held > 0 || slices.Contains(link.Backends, h.gatedBackend.Load())
 }
 
-// holdNextCommit holds the commit of the app's next order. Earlier orders, in this trial or in an earlier one of
-// the job, have shown how the app commits.
+// holdNextCommit delays the commit of the app's next order. Earlier orders, in this trial or in an earlier trial
+// of the job, have shown how the app commits.
 //
-// The proxy recognises the commit by counting requests. If that has failed because two connections race, the
-// commit is held inside the server, which recognises it by the rows that the transaction wrote.
+// Normally the proxy holds the commit, which it recognises by counting requests. Counting can fail if two
+// connections race. After such a failure the commit is held inside PostgreSQL, where it is recognised by the rows
+// that the transaction wrote.
 //
-// A deferred trigger writes during the COMMIT, so a commit can be delayed before the trigger or after it.
-// The proxy delays it before. A crossed step delays it after, inside the server.
+// A deferred trigger writes during the COMMIT. The proxy delays a commit before such a trigger runs. If crossed is
+// true, the commit is delayed inside PostgreSQL instead, after the trigger has run.
 func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, order string, crossed bool) (hold, error) {
 	commits, err := h.Commits.Read(ctx)
 	if err != nil {
@@ -79,8 +80,8 @@ type serverHold struct {
 func (s serverHold) Held() <-chan struct{} { return s.held }
 func (s serverHold) Release()              { s.stop() }
 
-// holdInServer holds, just before its commit, the app's next transaction that makes the style's change.
-// The transactions of all other instances pass.
+// holdInServer holds the app's next transaction inside PostgreSQL, just before the commit. Only a transaction that
+// makes the write described by style is held. The transactions of all other instances are not delayed.
 func (h *commitHolder) holdInServer(ctx context.Context, app faults.Instance, style CommitStyle) (hold, error) {
 	gate, err := h.DB.ShutGate(ctx, style.change, style.table)
 	if err != nil {
@@ -97,8 +98,8 @@ func (h *commitHolder) holdInServer(ctx context.Context, app faults.Instance, st
 	return s, nil
 }
 
-// operateGate keeps the app's first backend waiting at the gate, and lets all others pass. It returns when the
-// context ends or a query fails.
+// operateGate keeps the first of the app's backends that reaches the [postgres.Gate] blocked, and lets all other
+// backends continue. It returns when the context ends or a query fails.
 func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app faults.Instance, held chan<- struct{}) error {
 	const pollInterval = 5 * time.Millisecond
 	var kept uint64
@@ -125,8 +126,9 @@ func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app
 	return ctx.Err()
 }
 
-// heldWrongCommit returns a late order for which the proxy held another transaction of the app, or an empty
-// string. It cannot tell in a trial with faults, because an app may commit an order twice after a fault.
+// heldWrongCommit returns an order for which the proxy delayed the wrong transaction of the app, or an empty
+// string. The result is always empty in a trial with faults, because an app may commit an order twice after a
+// fault.
 func (h *commitHolder) heldWrongCommit(view *history.View) string {
 	if h.Policy.HasFaults {
 		return ""

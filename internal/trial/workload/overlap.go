@@ -17,19 +17,21 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// placeOverlapping places two orders on two instances of the app. The commit of the first (late) order is held
-// until the second (early) order has committed and the relay has had the chance to publish its event. If a lock
-// makes one transaction wait for the other, the orders simply follow each other.
+// placeOverlapping places two orders on two instances of the app, so that their transactions overlap. The order
+// that commits last is called the late order, and the other one the early order. The late order's commit is held
+// until the early order has committed and the relay has had time to publish the early event. If a lock makes one
+// transaction wait for the other, the two orders simply run one after the other.
 //
-// In a crossed step the early order begins first, and has made its first write when the late order arrives.
-// PostgreSQL then numbers the transactions in one order and the outbox rows in the other. An app that writes
-// everything in one statement cannot be crossed.
+// Normally the late order begins first. If step.Crossed is true, the early order begins first and makes its first
+// write before the late order arrives. The early order then has the lower transaction id, but the late order has
+// the lower outbox row id. Crossed has no effect on an app that writes everything in one statement.
 func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
 	late, early := request{history.OpPlace, step.Overlap[0]}, request{history.OpPlace, step.Overlap[1]}
 	lateApp, earlyApp := faults.App.Instance(0), faults.App.Instance(1)
 	w.client.introduceBoth(ctx, lateApp, late.order, earlyApp, early.order)
 
-	// A hold inside the server briefly locks a table, so it must be set up before either order has a lock there.
+	// Setting up a hold inside PostgreSQL briefly locks a table. The hold must therefore be set up before either
+	// order locks that table.
 	commit, err := w.holder.holdNextCommit(ctx, lateApp, late.order.Order, step.Crossed)
 	if err != nil {
 		return err
@@ -75,8 +77,9 @@ func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, ste
 	return w.releaseCommit(ctx, commit, lateApp, lateAnswered)
 }
 
-// awaitOvertake waits until the passing app has got past the held app, which closes channel a or b. If the
-// passing app waits for a lock of the held app for longer than maxBlocked, the hold is released.
+// awaitOvertake waits until channel a or b is closed, which shows that the app instance passing has overtaken the
+// instance held. The hold h is released if a lock of the held instance blocks the other instance for longer than
+// maxBlocked.
 func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
 	poll := time.NewTicker(connections.LockPollInterval)
 	defer poll.Stop()
@@ -103,9 +106,9 @@ func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faul
 	}
 }
 
-// awaitEarlyEvent gives the relay the chance to publish the early order's event while the late commit is held.
-// It releases that commit if another instance waits for its locks. Otherwise a relay that locks the whole table
-// would block the reading of the ledgers forever.
+// awaitEarlyEvent gives the relay time to publish the early order's event while the late order's commit is held.
+// It releases the commit if another instance waits for the locks of the held transaction. Otherwise a relay that
+// locks the whole table would block the harness's ledger queries forever.
 func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hold, lateApp faults.Instance) error {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
@@ -115,7 +118,8 @@ func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hol
 		}
 	})
 	return w.Drain.AwaitEvent(ctx, order, func() bool {
-		// A hold of the scenario may block the relay until the late app talks to PostgreSQL.
+		// A hold fault in the scenario may block the relay until the late order's app sends a request to
+		// PostgreSQL.
 		return slices.ContainsFunc(w.Board.Faults(), func(s wire.Status) bool {
 			return s.State == wire.StateFired && s.Fault.Until != nil && s.Fault.Until.Link.Matches(lateApp.To(faults.Postgres))
 		})
@@ -123,8 +127,9 @@ func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hol
 }
 
 // releaseCommit releases the held commit, waits until the app's open transactions have ended, and reads the
-// ledgers. The app may have timed out on the commit, which then succeeds anyway. The wait for the outbox must
-// start after that, or it would be too short for this event. A transaction that stays open is ignored.
+// ledgers. The commit can succeed even after the app has timed out on it. The delivery deadline must not start
+// before the commit, or the event would get too little time. A transaction that is still open after five seconds
+// is ignored.
 func (w *Workload) releaseCommit(ctx context.Context, commit hold, app faults.Instance, answered <-chan struct{}) error {
 	const timeout = 5 * time.Second
 	before, err := w.DB.Backends(ctx)
@@ -143,13 +148,15 @@ func (w *Workload) releaseCommit(ctx context.Context, commit hold, app faults.In
 	}); err != nil {
 		return fmt.Errorf("wait for a late commit: %w", err)
 	}
-	// The proxy sees no reply to a commit on which the app has timed out, so Refresh would skip this reading.
+	// If the app has timed out on the commit, the proxy sees no reply. Refresh would then assume that the ledgers
+	// are unchanged, so use ReadNow.
 	return w.Ledgers.ReadNow(ctx)
 }
 
-// MissedOverlap is called after the final reading. It reports whether an overlap did not happen as planned and
-// another attempt is worthwhile. It then records a problem, because such a trial must not pass, and updates
-// the [CommitStyle]. An order that was refused, or that got no answer because of a fault, had no commit to hold.
+// MissedOverlap reports whether two orders failed to overlap as planned, so that the trial should be retried. Call
+// it after the ledgers were read for the last time. If it returns true, it has also updated the [CommitStyle] and
+// recorded a problem, so that the trial cannot pass. An order that was refused, or that got no answer because of a
+// fault, is ignored because it had no commit to hold.
 func (w *Workload) MissedOverlap() bool {
 	h, view := w.holder, history.NewView(w.Recorder.History())
 	order := cmp.Or(h.missed, h.heldWrongCommit(view))

@@ -7,14 +7,15 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// Progress counts the steps of the current segment that place orders. It is safe for concurrent use.
+// Progress is a counter of the workload steps in the current segment. Only steps that place orders are counted. It
+// is safe for concurrent use.
 type Progress struct {
 	mu     sync.Mutex
 	total  int
 	begun  int
 	done   int
 	doneAt time.Time // when the last step ended
-	// skipAt is the value of begun at the last [Progress.SkipNextWait], or -1.
+	// skipAt is the number of steps that had begun at the last call of [Progress.SkipNextWait], or -1.
 	skipAt int
 }
 
@@ -58,7 +59,8 @@ func (p *Progress) StepsBegun() int {
 	return p.begun
 }
 
-// FinishedStepAfter reports whether a step after the first begun steps has finished, or no such step exists.
+// FinishedStepAfter reports whether step number begun+1 has finished. It also returns true if the segment has no
+// such step.
 func (p *Progress) FinishedStepAfter(begun int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,15 +74,15 @@ func (p *Progress) LastStepEnd() time.Time {
 	return p.doneAt
 }
 
-// SkipNextWait makes the next order follow at once, because a fault has hit a relay. The relay then finds a second
-// event when it resumes, or misses the notification for that event.
+// SkipNextWait tells the workload to place the next order immediately, because a fault has hit a relay. The relay
+// then finds a second event when it resumes, or misses the notification for that event.
 func (p *Progress) SkipNextWait() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.skipAt = p.begun
 }
 
-// SkipsNextWait reports whether the next order should follow at once.
+// SkipsNextWait reports whether the next order should be placed immediately.
 func (p *Progress) SkipsNextWait() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,14 +11,16 @@ import (
 )
 
 // placeTogether sends two requests to one instance of the app at the same time. The proxy holds the first
-// request's first write, so the second request arrives in the middle of that transaction. An app with a
-// connection for each request lets the second one pass. An app that shares a connection makes them take turns.
+// request's first write, so the second request arrives in the middle of that transaction. If the app uses one
+// connection per request, the second request overtakes the first. If the app shares one connection, the statements
+// of the two requests alternate.
 //
-// If the step has After, nothing is held. That is for an app that takes a connection from its pool for each
-// statement: a held statement would keep the connection busy, and the second request would get another one.
+// If step.After is set, the proxy holds nothing. This mode is for an app that takes a connection from its pool for
+// each statement. A held statement would keep its connection busy, so the second request would get a different
+// connection.
 func (w *Workload) placeTogether(ctx context.Context, app faults.Instance, step scenario.Step) error {
-	// maxHold is how long the first write is held for the second request to pass it. An app that serves one
-	// request at a time always uses it up. No verdict depends on it.
+	// maxHold is the longest time for which the first request's write waits for the second request to finish. If
+	// the app serves one request at a time, this timeout always expires. No verdict depends on the value.
 	const maxHold = 500 * time.Millisecond
 	first, second := requestOf(step.Together[0]), requestOf(step.Together[1])
 	w.client.introduceBoth(ctx, app, first.order, app, second.order)
@@ -48,8 +50,8 @@ func (w *Workload) placeTogether(ctx context.Context, app faults.Instance, step 
 	return awaitAll(ctx, firstAnswered, secondAnswered)
 }
 
-// awaitReplies waits until PostgreSQL has sent the app count replies since index from in the history, or until
-// the app has answered its call.
+// awaitReplies waits until PostgreSQL has sent count replies to the app, or until the app has answered its call.
+// The parameter from is the index in the history at which the counting starts.
 func (w *Workload) awaitReplies(ctx context.Context, app faults.Instance, from, count int, answered <-chan struct{}) error {
 	link := app.To(faults.Postgres).String()
 	for {

@@ -1,5 +1,5 @@
-// Package workload places the orders of a scenario: one at a time, two at once on one app, or two that overlap
-// on two apps. It records each call and its answer.
+// Package workload places the orders of a scenario, and records each call and its answer. A step places one order,
+// two concurrent orders on one app instance, or two overlapping orders on two app instances.
 package workload
 
 import (
@@ -29,9 +29,10 @@ type Config struct {
 	WaitForFirstPoll bool
 	// StepDelay is an extra wait before each step.
 	StepDelay time.Duration
-	// PendingQuery is the manifest's, which shows which table is the outbox. It may be empty.
+	// PendingQuery is the manifest's `pending` query, from which the workload learns the name of the outbox table.
+	// The query may be empty.
 	PendingQuery string
-	// CommitStyle belongs to the job. The workload reads it, and updates it with what it learns.
+	// CommitStyle is shared by all trials of a job. The workload updates it after observing how the app commits.
 	CommitStyle *CommitStyle
 	Progress    *Progress
 	Drain       Drain
@@ -46,7 +47,7 @@ type Config struct {
 	Connections *connections.Monitor
 }
 
-// Drain has the waits for the outbox that a workload needs. drain.Drain implements it.
+// Drain lets a workload wait for the outbox. drain.Drain implements this interface.
 type Drain interface {
 	AwaitFirstPoll(ctx context.Context) error
 	AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error
