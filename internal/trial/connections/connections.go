@@ -44,14 +44,14 @@ func (m *Monitor) Backends(id faults.Instance) []uint64 {
 // the history. The wait is needed because a backend can commit seconds after its client has died.
 func (m *Monitor) Quiesce(ctx context.Context) error {
 	const timeout = 60 * time.Second
-	busy, err := m.AwaitNone(ctx, timeout, func(b postgres.Backend) bool { return b.XactStart != nil })
+	busy, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool { return b.XactStart != nil })
 	if err != nil {
 		return fmt.Errorf("wait for the backends to finish: %w", err)
 	}
 	if busy > 0 {
 		return fmt.Errorf("%d backends of the trial's database still had a transaction %v after every process was dead", busy, timeout)
 	}
-	prepared, err := m.CountPrepared(ctx)
+	prepared, err := m.CountPreparedTransactions(ctx)
 	if err != nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func (m *Monitor) Quiesce(ctx context.Context) error {
 	return nil
 }
 
-// CountPrepared counts the prepared transactions in the trial's database.
-func (m *Monitor) CountPrepared(ctx context.Context) (int, error) {
+// CountPreparedTransactions counts the prepared transactions in the trial's database.
+func (m *Monitor) CountPreparedTransactions(ctx context.Context) (int, error) {
 	prepared, err := m.DB.PreparedTransactions(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("look for prepared transactions: %w", err)
@@ -84,10 +84,10 @@ func (m *Monitor) HasOrphanTransaction(ctx context.Context) (bool, error) {
 	}), nil
 }
 
-// AwaitGone waits until the backends with these process ids have ended.
-func (m *Monitor) AwaitGone(ctx context.Context, pids []uint64) error {
+// AwaitBackendsEnded waits until the backends with these process ids have ended.
+func (m *Monitor) AwaitBackendsEnded(ctx context.Context, pids []uint64) error {
 	const timeout = 30 * time.Second
-	left, err := m.AwaitNone(ctx, timeout, func(b postgres.Backend) bool { return slices.Contains(pids, uint64(b.PID)) })
+	left, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool { return slices.Contains(pids, uint64(b.PID)) })
 	if err != nil {
 		return fmt.Errorf("wait until the dead process's backends are gone: %w", err)
 	}
@@ -97,9 +97,9 @@ func (m *Monitor) AwaitGone(ctx context.Context, pids []uint64) error {
 	return nil
 }
 
-// AwaitNone waits until the function matches returns false for every backend of the trial's database. If the
-// timeout expires first, AwaitNone returns the number of backends that still match.
-func (m *Monitor) AwaitNone(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
+// AwaitNoMatchingBackend waits until the function matches returns false for every backend of the trial's database.
+// If the timeout expires first, the method returns the number of backends that still match.
+func (m *Monitor) AwaitNoMatchingBackend(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
 	for clock := m.Recorder.NewStopwatch(); ; clock.Tick() {
 		backends, err := m.DB.Backends(ctx)
 		if err != nil {
@@ -115,10 +115,10 @@ func (m *Monitor) AwaitNone(ctx context.Context, timeout time.Duration, matches 
 	}
 }
 
-// AwaitBlocked waits until another instance is blocked by a PostgreSQL lock of the instance holder. Only instances
-// for which isWaiter returns true are checked. AwaitBlocked returns false if the context ends first, or if
+// AwaitBlockedByLock waits until another instance is blocked by a PostgreSQL lock of the instance holder. Only
+// instances for which isWaiter returns true are checked. The result is false if the context ends first, or if
 // keepWaiting returns false.
-func (m *Monitor) AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool {
+func (m *Monitor) AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool {
 	for wait.Sleep(ctx, LockPollInterval) == nil && keepWaiting() {
 		var waiters []uint64
 		for _, other := range m.Instances.All() {
@@ -144,7 +144,7 @@ func (m *Monitor) RecordBypasses(ctx context.Context) error {
 	const handshakeTimeout = 3 * time.Second
 	begin := m.Recorder.Now()
 	return m.Recorder.Until(ctx, func() (bool, error) {
-		bypasses, err := m.findBypasses(ctx)
+		bypasses, err := m.findUnproxiedConnections(ctx)
 		if err != nil {
 			return false, fmt.Errorf("look for connections that bypass the proxies: %w", err)
 		}
@@ -156,7 +156,7 @@ func (m *Monitor) RecordBypasses(ctx context.Context) error {
 	})
 }
 
-func (m *Monitor) findBypasses(ctx context.Context) (list []string, err error) {
+func (m *Monitor) findUnproxiedConnections(ctx context.Context) (list []string, err error) {
 	backends, err := m.DB.Backends(ctx)
 	if err != nil {
 		return nil, err

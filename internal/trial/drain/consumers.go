@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// minApplyTime is the minimum time that a consumer gets to apply an event that it has acknowledged.
-	minApplyTime = time.Second
-	// forceAfter is how long the consumers' effects and backlog must stay unchanged before the harness forces a
-	// redelivery.
-	forceAfter = 500 * time.Millisecond
-	// forcedAckWait is the minimum time between a delivery and its forced redelivery. For comparison, the default
+	// minEventApplyTime is the minimum time that a consumer gets to apply an event that it has acknowledged.
+	minEventApplyTime = time.Second
+	// idleTimeBeforeForcedRedelivery is how long the consumers' effects and backlog must stay unchanged before the
+	// harness forces a redelivery.
+	idleTimeBeforeForcedRedelivery = 500 * time.Millisecond
+	// shortAckTimeout is the minimum time between a delivery and its forced redelivery. For comparison, the default
 	// acknowledgement timeout of client libraries is 30 seconds.
-	forcedAckWait = time.Second
+	shortAckTimeout = time.Second
 )
 
 // consumerTimers holds the start times of the timers that a [Wait] runs for the consumers. A zero time means that
@@ -26,20 +26,20 @@ const (
 type consumerTimers struct {
 	// availableSince is the start of the period in which the target is healthy and all consumers are connected.
 	availableSince time.Time
-	// emptySince is the start of the period in which the broker holds no messages for the consumers.
+	// backlogEmptySince is the start of the period in which the broker holds no messages for the consumers.
 	// stateWhileEmpty describes the effects and the backlog, which are unchanged in that period.
-	emptySince time.Time
-	emptyState string
+	backlogEmptySince time.Time
+	stateWhileEmpty   string
 	// unackedSince is the start of the period in which a message is unacknowledged. stateWhileUnacked describes
 	// the effects and the backlog, which are unchanged in that period.
-	unackedSince time.Time
-	unackedState string
-	// stuckSince is the start of the period in which the target is healthy and the number of missing effects is
+	unackedSince      time.Time
+	stateWhileUnacked string
+	// noProgressSince is the start of the period in which the target is healthy and the number of missing effects is
 	// unchanged.
-	stuckSince time.Time
-	unapplied  int
-	// forcedAfter is the end of the unhealthy period for which a redelivery was last forced.
-	forcedAfter time.Time
+	noProgressSince    time.Time
+	missingEffectCount int
+	// lastUnhealthyAtForcedRedelivery is the end of the unhealthy period for which a redelivery was last forced.
+	lastUnhealthyAtForcedRedelivery time.Time
 }
 
 // consumerState returns a text that changes whenever the effects or the broker's backlog change.
@@ -52,47 +52,47 @@ func (w *Wait) consumerState() string {
 // without waiting for the full acknowledgement timeout. A trial with a forced redelivery cannot prove a new
 // violation. It can only confirm a violation that is already proven.
 func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, healthy bool) error {
-	c, last := &w.consumers, &w.Ledgers.Last
+	c, last := &w.consumerTimers, &w.Ledgers.Last
 	unacked := int64(0)
 	for _, b := range last.Backlog {
 		if !b.Abandoned {
 			unacked += b.Unacked
 		}
 	}
-	if w.Policy.FullAckWait || c.forcedAfter.Equal(lastUnhealthy) || unacked == 0 || !healthy || !w.Policy.HasFaults || last.AckWait <= forcedAckWait {
+	if w.Policy.FullAckWait || c.lastUnhealthyAtForcedRedelivery.Equal(lastUnhealthy) || unacked == 0 || !healthy || !w.Policy.HasFaults || last.AckWait <= shortAckTimeout {
 		c.unackedSince = time.Time{}
 		return nil
 	}
-	if state := w.consumerState(); c.unackedSince.IsZero() || state != c.unackedState {
-		c.unackedSince, c.unackedState = w.Recorder.Now(), state
+	if state := w.consumerState(); c.unackedSince.IsZero() || state != c.stateWhileUnacked {
+		c.unackedSince, c.stateWhileUnacked = w.Recorder.Now(), state
 	}
-	if w.clock.Since(c.unackedSince) < forceAfter {
+	if w.stopwatch.Since(c.unackedSince) < idleTimeBeforeForcedRedelivery {
 		return nil
 	}
-	c.forcedAfter = lastUnhealthy
+	c.lastUnhealthyAtForcedRedelivery = lastUnhealthy
 	if !w.Policy.Recheck {
-		w.drain.shortenedAckWait = max(w.drain.shortenedAckWait, last.AckWait, last.Backoff)
+		w.drain.shortenedAckWait = max(w.drain.shortenedAckWait, last.AckWait, last.LongestBackoff)
 	}
-	return w.redeliver(ctx, forcedAckWait-forceAfter)
+	return w.requestRedelivery(ctx, shortAckTimeout-idleTimeBeforeForcedRedelivery)
 }
 
 // noteConsumersAvailable starts the timer availableSince when the target is healthy and every consumer has
 // connected to the broker. A consumer's startup time depends on the machine, so the timer excludes it.
 func (w *Wait) noteConsumersAvailable() {
-	c := &w.consumers
-	if c.availableSince.Before(w.clock.HealthySince) {
+	c := &w.consumerTimers
+	if c.availableSince.Before(w.stopwatch.HealthySince) {
 		c.availableSince = time.Time{}
 	}
-	if c.availableSince.IsZero() && (w.consumersConnected() || w.clock.HealthyTime() > history.MaxAbsence) {
-		c.availableSince = w.clock.Now
+	if c.availableSince.IsZero() && (w.consumersConnected() || w.stopwatch.HealthyTime() > history.MaxAbsence) {
+		c.availableSince = w.stopwatch.Now
 	}
 }
 
 func (w *Wait) consumersAvailableTime() time.Duration {
-	if w.consumers.availableSince.IsZero() {
+	if w.consumerTimers.availableSince.IsZero() {
 		return 0
 	}
-	return w.clock.Since(w.consumers.availableSince)
+	return w.stopwatch.Since(w.consumerTimers.availableSince)
 }
 
 // redeliveryTimeout returns how long to wait for unacknowledged messages when no event and no effect is missing.
@@ -104,28 +104,28 @@ func (w *Wait) redeliveryTimeout() time.Duration {
 	if !w.Policy.FullAckWait {
 		timeout = min(timeout, affordable)
 	}
-	timeout = max(timeout, minApplyTime)
-	if w.Ledgers.Last.Redelivered > 0 {
-		timeout = max(timeout, w.Policy.LossTimeout())
+	timeout = max(timeout, minEventApplyTime)
+	if w.Ledgers.Last.RedeliveredCount > 0 {
+		timeout = max(timeout, w.Policy.LostEventTimeout())
 	}
 	return timeout
 }
 
-// consumersStuck reports whether healthy consumers have stopped applying the messages that the broker holds for
+// areConsumersStuck reports whether healthy consumers have stopped applying the messages that the broker holds for
 // them. The consumers must have made no progress for longer than any lease, redelivery, delayed retry or timeout
 // can take. This limit is shorter in a recheck. It is also shorter after a forced redelivery, because the
 // violation must then be proven by another trial with FullAckWait.
-func (w *Wait) consumersStuck(unapplied int) bool {
-	c, last := &w.consumers, &w.Ledgers.Last
-	if unapplied != c.unapplied || c.stuckSince.Before(w.clock.HealthySince) || last.OpenTransaction {
-		c.unapplied, c.stuckSince = unapplied, w.clock.Now
+func (w *Wait) areConsumersStuck(unapplied int) bool {
+	c, last := &w.consumerTimers, &w.Ledgers.Last
+	if unapplied != c.missingEffectCount || c.noProgressSince.Before(w.stopwatch.HealthySince) || last.HasOpenBrokerTransaction {
+		c.missingEffectCount, c.noProgressSince = unapplied, w.stopwatch.Now
 	}
-	timeout := max(wait.MinStuckTime, w.Policy.LossTimeout(), 2*last.AckWait, w.Health.SilenceTimeout(faults.Consumer))
+	timeout := max(wait.MinStuckConsumerTimeout, w.Policy.LostEventTimeout(), 2*last.AckWait, w.Health.DeadConnectionTimeout(faults.Consumer))
 	if w.Policy.Recheck || w.drain.shortenedAckWait > 0 {
-		timeout /= wait.RecheckDivisor
+		timeout /= wait.RecheckTimeoutDivisor
 	}
-	return w.clock.Since(c.stuckSince) >= timeout+last.Delay && w.consumersAvailableTime() >= wait.DeadlineFactor*w.Policy.ScaledDeadline().Time &&
-		!w.Instances.AnyLate(faults.Consumer) && w.Ledgers.DescribeBacklog() != ""
+	return w.stopwatch.Since(c.noProgressSince) >= timeout+last.LongestDeliveryDelay && w.consumersAvailableTime() >= wait.DeadlinesUntilLoss*w.Policy.ScaledDeadline().Time &&
+		!w.Instances.AnyMissedReadyTimeout(faults.Consumer) && w.Ledgers.DescribeBacklog() != ""
 }
 
 // consumersTimedOut reports whether the consumers' time to apply the events has expired. The timer runs while the
@@ -133,14 +133,14 @@ func (w *Wait) consumersStuck(unapplied int) bool {
 // as long as a relay's timeout for a missing event. Consumers need this time because they may acknowledge an event
 // first and apply it later from an inbox table.
 func (w *Wait) consumersTimedOut(healthy bool) bool {
-	c, state := &w.consumers, w.consumerState()
-	if !healthy || w.Instances.AnyLate(faults.Consumer) || c.availableSince.IsZero() || !w.Ledgers.BacklogEmpty() || state != c.emptyState {
-		c.emptySince, c.emptyState = time.Time{}, state
+	c, state := &w.consumerTimers, w.consumerState()
+	if !healthy || w.Instances.AnyMissedReadyTimeout(faults.Consumer) || c.availableSince.IsZero() || !w.Ledgers.IsBacklogEmpty() || state != c.stateWhileEmpty {
+		c.backlogEmptySince, c.stateWhileEmpty = time.Time{}, state
 		return false
 	}
-	if c.emptySince.IsZero() {
-		c.emptySince = w.Recorder.Now()
+	if c.backlogEmptySince.IsZero() {
+		c.backlogEmptySince = w.Recorder.Now()
 	}
-	return w.clock.Since(c.emptySince) >= max(minApplyTime, wait.DeadlineFactor*w.Policy.ScaledDeadline().Time) &&
-		w.clock.HealthyTime() >= w.Policy.Scale(w.Health.SilenceTimeout(faults.Consumer))
+	return w.stopwatch.Since(c.backlogEmptySince) >= max(minEventApplyTime, wait.DeadlinesUntilLoss*w.Policy.ScaledDeadline().Time) &&
+		w.stopwatch.HealthyTime() >= w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(faults.Consumer))
 }

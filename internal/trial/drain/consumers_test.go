@@ -21,14 +21,14 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 		away time.Duration // since the wait began
 		ends time.Duration
 	}{
-		{"there", 0, wait.DeadlineFactor * promise},
-		{"slow to start", 20 * time.Second, 20*time.Second + wait.DeadlineFactor*promise},
-		{"never there", time.Hour, history.MaxAbsence + wait.DeadlineFactor*promise},
+		{"there", 0, wait.DeadlinesUntilLoss * promise},
+		{"slow to start", 20 * time.Second, 20*time.Second + wait.DeadlinesUntilLoss*promise},
+		{"never there", time.Hour, history.MaxAbsence + wait.DeadlinesUntilLoss*promise},
 	} {
 		runInFakeTime(t, test.name, func(t *testing.T) {
 			for _, held := range []bool{false, true} {
 				c := &clock{at: time.Unix(0, 0), step: 10 * time.Millisecond}
-				l := ledger.Reading{
+				l := ledger.Snapshot{
 					Log:     []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
 					Backlog: []properties.Backlog{{Consumer: "kitchen"}},
 				}
@@ -38,14 +38,14 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 					l.Applied = []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}}
 					l.Backlog[0].Unacked = 1
 					l.AckWait = time.Minute
-					ends = test.ends - wait.DeadlineFactor*promise + 3*time.Second
+					ends = test.ends - wait.DeadlinesUntilLoss*promise + 3*time.Second
 				}
 				d := newTestWait(t, c, l, targets.Drain{Seconds: promise.Seconds()})
 				d.Ledgers.Consumers = []string{"kitchen"}
-				begin := d.clock.Now
-				d.consumersConnected = func() bool { return d.clock.Now.Sub(begin) >= test.away }
+				begin := d.stopwatch.Now
+				d.consumersConnected = func() bool { return d.stopwatch.Now.Sub(begin) >= test.away }
 				// The relay's work does not prolong the wait.
-				d.refresh = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
+				d.refreshLedgers = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 				if err := conclude(t.Context(), d); err != nil {
 					t.Fatal(err)
 				}
@@ -62,13 +62,13 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 // too long for a trial.
 func TestARedeliveryIsForcedOnceAfterEachFault(t *testing.T) {
 	c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
-	l := ledger.Reading{Backlog: []properties.Backlog{{Consumer: "kitchen", Unacked: 1}}, AckWait: 2 * time.Second}
+	l := ledger.Snapshot{Backlog: []properties.Backlog{{Consumer: "kitchen", Unacked: 1}}, AckWait: 2 * time.Second}
 	d := newTestWait(t, c, l, targets.Drain{Seconds: 1})
 	d.Policy.HasFaults = true
 	times := 0
-	d.redeliver = func(_ context.Context, within time.Duration) error {
+	d.requestRedelivery = func(_ context.Context, within time.Duration) error {
 		times++
-		if within != forcedAckWait-forceAfter {
+		if within != shortAckTimeout-idleTimeBeforeForcedRedelivery {
 			t.Errorf("within %v", within)
 		}
 		return nil
@@ -76,7 +76,7 @@ func TestARedeliveryIsForcedOnceAfterEachFault(t *testing.T) {
 	turns := func(lastUnhealthy time.Time, healthy bool) int {
 		times = 0
 		for range 30 {
-			d.clock.BeginRound(lastUnhealthy, healthy)
+			d.stopwatch.BeginRound(lastUnhealthy, healthy)
 			if err := d.forceRedelivery(t.Context(), lastUnhealthy, healthy); err != nil {
 				t.Fatal(err)
 			}

@@ -13,34 +13,34 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// decide reports whether the wait can end, and writes the evidence into out.
-func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) (bool, error) {
-	if waits, err := w.awaitsPrepared(ctx, healthy); waits || err != nil {
+// decideWhetherDone reports whether the wait can end, and writes the evidence into out.
+func (w *Wait) decideWhetherDone(ctx context.Context, out *properties.Drain, healthy bool) (bool, error) {
+	if waits, err := w.mustWaitForPreparedTransaction(ctx, healthy); waits || err != nil {
 		return false, err
 	}
 	missing, unapplied := w.Ledgers.Outstanding()
 	// An event that has missed its delivery deadline stays overdue, although the next wait restarts the deadline.
 	overdue := &w.drain.Overdue
-	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().Longest) > w.Policy.Deadline.Time))
-	if w.clock.Now.Sub(w.loggedAt) > time.Second {
-		w.loggedAt = w.clock.Now
+	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().LongestDuration) > w.Policy.Deadline.Time))
+	if w.stopwatch.Now.Sub(w.lastDebugLogAt) > time.Second {
+		w.lastDebugLogAt = w.stopwatch.Now
 		w.Log.Debug("draining", "missing", missing, "unapplied", unapplied, "polls", out.Polls, "time", out.Time,
-			"healthy", out.Healthy, "backlog", w.Ledgers.Last.Backlog, "pending", w.Ledgers.Last.Pending, "relays in flight", w.relays.inFlight(),
-			"silence", w.clock.Since(w.Recorder.Activity.Tally().LastExchange))
+			"healthy", out.Healthy, "backlog", w.Ledgers.Last.Backlog, "pending", w.Ledgers.Last.Pending, "relays in flight", w.relays.requestsInFlight(),
+			"silence", w.stopwatch.Since(w.Recorder.Activity.RelayStats().LastExchangeAt))
 	}
-	budget := w.budget()
+	budget := w.overallTimeout()
 	if missing == 0 {
-		w.emptySince = time.Time{}
-		endless, checkAgainIn := w.republishing()
+		w.outboxEmptySince = time.Time{}
+		endless, checkAgainIn := w.findEndlessDuplicates()
 		if endless != "" {
 			out.Basis, out.Restless = properties.BasisComplete, endless
 			return true, nil
 		}
-		if unapplied == 0 && checkAgainIn > 0 && !w.clock.Expired(budget) {
+		if unapplied == 0 && checkAgainIn > 0 && !w.stopwatch.Expired(budget) {
 			return false, wait.Sleep(ctx, checkAgainIn)
 		}
 		if unapplied == 0 {
-			if out.Basis = properties.BasisComplete; healthy && w.isSettled(*out) {
+			if out.Basis = properties.BasisComplete; healthy && w.isTargetIdle(*out) {
 				return w.confirmComplete(ctx, budget)
 			}
 			if out.Time <= 2*budget {
@@ -51,8 +51,8 @@ func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) 
 			w.Recorder.AddProblem(out.Why) // without this problem the trial would pass, because the ledgers are complete
 			return true, nil
 		}
-		if w.consumersStuck(unapplied) {
-			out.Basis, out.Stuck, out.Grace = properties.BasisComplete, w.clock.Since(w.consumers.stuckSince), w.Ledgers.DescribeBacklog()
+		if w.areConsumersStuck(unapplied) {
+			out.Basis, out.Stuck, out.Grace = properties.BasisComplete, w.stopwatch.Since(w.consumerTimers.noProgressSince), w.Ledgers.DescribeBacklog()
 			return true, nil
 		}
 		if w.consumersTimedOut(healthy) {
@@ -60,41 +60,41 @@ func (w *Wait) decide(ctx context.Context, out *properties.Drain, healthy bool) 
 			out.Grace = "the broker held nothing for the consumers, and their time to apply the events had passed"
 			return true, nil
 		}
-	} else if basis := w.lossEvidence(*out, healthy); basis != "" {
+	} else if basis := w.evidenceOfLostEvent(*out, healthy); basis != "" {
 		out.Basis = basis
 		out.Consumers = w.consumersTimedOut(healthy)
-		if unapplied == 0 || out.Consumers || w.clock.Elapsed() > budget {
+		if unapplied == 0 || out.Consumers || w.stopwatch.Elapsed() > budget {
 			return true, nil
 		}
 	}
-	return w.givesUp(out, budget, missing, unapplied), nil
+	return w.shouldGiveUp(out, budget, missing, unapplied), nil
 }
 
-// budget returns the maximum duration of the wait. After this time the wait ends, and the verdict is unknown.
-func (w *Wait) budget() time.Duration {
+// overallTimeout returns the maximum duration of the wait. After this time the wait ends, and the verdict is unknown.
+func (w *Wait) overallTimeout() time.Duration {
 	// With the default settings of client libraries, the broker aborts the open transaction of a dead client after
 	// a minute.
 	const openTransactionTimeout = 70 * time.Second
 	last := &w.Ledgers.Last
-	budget := max(minBudget, 20*w.Policy.Deadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().Longest
-	if last.OpenTransaction {
+	budget := max(minOverallTimeout, 20*w.Policy.Deadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().LongestDuration
+	if last.HasOpenBrokerTransaction {
 		budget += openTransactionTimeout
 	}
-	return budget + min(last.Delay, ledger.MaxBrokerDelay) + w.Health.SilenceTimeout(w.Publisher) + w.Health.SilenceTimeout(faults.Consumer)
+	return budget + min(last.LongestDeliveryDelay, ledger.MaxRedeliveryDelay) + w.Health.DeadConnectionTimeout(w.Publisher) + w.Health.DeadConnectionTimeout(faults.Consumer)
 }
 
-// givesUp reports whether the wait must end without a result, and writes the reason into out.
-func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
-	elapsed, stuckSince := w.clock.Elapsed(), w.consumers.stuckSince
+// shouldGiveUp reports whether the wait must end without a result, and writes the reason into out.
+func (w *Wait) shouldGiveUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
+	elapsed, stuckSince := w.stopwatch.Elapsed(), w.consumerTimers.noProgressSince
 	switch {
-	case !out.Healthy && out.Time > max(history.MinSilence, w.Policy.LossTimeout()) && !w.Recorder.Activity.Tally().Seen:
+	case !out.Healthy && out.Time > max(history.MinSilence, w.Policy.LostEventTimeout()) && !w.Recorder.Activity.RelayStats().Seen:
 		out.Why = "no relay has talked to Postgres or to the broker through its proxy: the relay is not running correctly, or it does not use the addresses that the harness gave it" + w.Instances.DescribeProblems()
-	case w.clock.TooManyStalls():
+	case w.stopwatch.TooManyStalls():
 		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.MinStall)
 	// The timer that detects a stuck consumer restarts with each new effect, and at the end of a fault.
-	case elapsed > budget && (stuckSince.IsZero() || w.clock.Since(stuckSince) > budget || elapsed > 2*budget):
+	case elapsed > budget && (stuckSince.IsZero() || w.stopwatch.Since(stuckSince) > budget || elapsed > 2*budget):
 		out.Why = fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and no evidence shows why", budget, missing, unapplied) + w.Instances.DescribeProblems()
-		if needed := wait.DeadlineFactor * w.Policy.Deadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
+		if needed := wait.DeadlinesUntilLoss * w.Policy.Deadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
 			out.Why += fmt.Sprintf("; the relay polled %d times, and proving a loss takes %d polls: shorten its interval, or lower drain.polls", out.Polls, needed)
 		}
 		out.Grace = w.Ledgers.DescribeBacklog()
@@ -105,43 +105,43 @@ func (w *Wait) givesUp(out *properties.Drain, budget time.Duration, missing, una
 	return true
 }
 
-// isSettled reports whether the relays are idle and the broker holds no messages for the consumers. Call it when
+// isTargetIdle reports whether the relays are idle and the broker holds no messages for the consumers. Call it when
 // no event and no effect is missing. The wait continues until this state because a duplicate can arrive after all
 // events are complete. If a row stays pending forever, or a request is never answered, the delivery deadline ends
 // the wait.
-func (w *Wait) isSettled(out properties.Drain) bool {
-	tally, deadline, pending := w.Recorder.Activity.Tally(), w.Policy.Deadline, w.Ledgers.Last.Pending
-	silence, minSilence := w.clock.Since(tally.LastExchange), max(history.MinSilence, deadline.Time)
+func (w *Wait) isTargetIdle(out properties.Drain) bool {
+	tally, deadline, pending := w.Recorder.Activity.RelayStats(), w.Policy.Deadline, w.Ledgers.Last.Pending
+	silence, minSilence := w.stopwatch.Since(tally.LastExchangeAt), max(history.MinSilence, deadline.Time)
 	// If the relay does not poll, only the elapsed time shows that the deadline has passed. A slow machine needs extra
 	// time, also for starting the relay.
 	long := max(history.MinSilence, 3*deadline.Time)
 	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
 		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
-	idle := w.relays.inFlight() == 0 && (tally.IdlePollsSinceWork > 0 || silence > quietTime)
+	idle := w.relays.requestsInFlight() == 0 && (tally.IdlePollsSinceWork > 0 || silence > relayIdleTime)
 	if pending != nil {
-		idle = w.relays.inFlight() == 0 && *pending == 0
+		idle = w.relays.requestsInFlight() == 0 && *pending == 0
 	}
-	final := w.occasion != betweenSteps
+	final := w.phase != betweenSteps
 	switch applyDelay := w.ApplyDelay; {
 	case final && !deadlinePassed && w.drain.HasUnfiredFault():
 		return false // the fault may be waiting for an idle poll
-	case !(w.relays.haveBegun() && w.relays.haveResumed()) && min(out.Time, w.relayUptime()) < minSilence:
+	case !(w.relays.haveBegunWork() && w.relays.haveResumedWork()) && min(out.Time, w.relayUptime()) < minSilence:
 		return false
 	case final && pending == nil && w.Recorder.Activity.MayRepublish(!w.Policy.HasFaults) && out.Time < deadline.Time:
 		return false // an event that is published and not marked will be published again
-	case final && !w.lastClaim.IsZero() && w.clock.Since(w.lastClaim) < deadline.Time:
+	case final && !w.lastRowClaimAt.IsZero() && w.stopwatch.Since(w.lastRowClaimAt) < deadline.Time:
 		return false
-	case final && applyDelay > 0 && w.clock.Since(w.Recorder.Deliveries.LastDelivery()) < max(minApplyTime, deadline.Time, 2*applyDelay):
+	case final && applyDelay > 0 && w.stopwatch.Since(w.Recorder.Deliveries.LastDelivery()) < max(minEventApplyTime, deadline.Time, 2*applyDelay):
 		return false // a consumer with an inbox table handles a duplicate only when it next reads that table
 	}
-	return (idle || deadlinePassed) && (w.Ledgers.BacklogEmpty() || w.consumersAvailableTime() > w.redeliveryTimeout())
+	return (idle || deadlinePassed) && (w.Ledgers.IsBacklogEmpty() || w.consumersAvailableTime() > w.redeliveryTimeout())
 }
 
 // confirmComplete makes two last checks before a wait ends as complete. First, no backend of a dead process may
 // still have an open transaction. Second, a new read of the ledgers must show the events and effects of every
 // committed order.
 func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool, error) {
-	if !w.Policy.HasFaults || w.clock.Elapsed() > budget {
+	if !w.Policy.HasFaults || w.stopwatch.Elapsed() > budget {
 		return true, nil
 	}
 	if orphan, err := w.Connections.HasOrphanTransaction(ctx); err != nil || orphan {
@@ -154,61 +154,62 @@ func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool,
 	return missing == 0 && unapplied == 0, nil
 }
 
-// lossEvidence returns the kind of evidence that a missing event is lost, or an empty string if there is no
+// evidenceOfLostEvent returns the kind of evidence that a missing event is lost, or an empty string if there is no
 // evidence yet. The manifest's `pending` query must normally return 0 for ten delivery deadlines. One deadline is
 // enough only in a recheck. The long wait is needed because the query can easily overlook rows that a relay has
 // claimed. If that relay has died, another relay publishes the rows when their lease expires.
-func (w *Wait) lossEvidence(out properties.Drain, healthy bool) properties.Basis {
-	deadline, tally, last := w.Policy.ScaledDeadline(), w.Recorder.Activity.Tally(), &w.Ledgers.Last
+func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) properties.Basis {
+	deadline, tally, last := w.Policy.ScaledDeadline(), w.Recorder.Activity.RelayStats(), &w.Ledgers.Last
 	empty := last.Pending != nil && *last.Pending == 0 && w.relays.publishesInFlight() == 0 &&
-		len(last.Log) == w.logLength && tally.LastWork.Equal(w.lastWork)
-	w.logLength, w.lastWork = len(last.Log), tally.LastWork
+		len(last.Log) == w.previousBrokerLogLength && tally.LastWorkAt.Equal(w.previousRelayWorkAt)
+	w.previousBrokerLogLength, w.previousRelayWorkAt = len(last.Log), tally.LastWorkAt
 	if !empty || !healthy || !out.Healthy {
-		w.emptySince = time.Time{}
-	} else if w.emptySince.IsZero() {
-		w.emptySince, w.pollsBeforeEmpty = w.Recorder.Now(), tally.IdlePolls
+		w.outboxEmptySince = time.Time{}
+	} else if w.outboxEmptySince.IsZero() {
+		w.outboxEmptySince, w.pollsBeforeEmpty = w.Recorder.Now(), tally.IdlePolls
 	}
 	// An open transaction on the broker may hide the missing event.
-	if !out.Healthy || last.OpenTransaction || out.Time < w.Policy.Scale(w.Health.SilenceTimeout(w.Publisher)) {
+	if !out.Healthy || last.HasOpenBrokerTransaction || out.Time < w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(w.Publisher)) {
 		return ""
 	}
-	timeout := wait.DeadlineFactor * deadline.Time
-	if !w.emptySince.IsZero() {
-		emptyFor := w.clock.Since(w.emptySince)
+	timeout := wait.DeadlinesUntilLoss * deadline.Time
+	if !w.outboxEmptySince.IsZero() {
+		emptyFor := w.stopwatch.Since(w.outboxEmptySince)
 		enoughForRecheck := w.Policy.Recheck && emptyFor >= deadline.Time && tally.IdlePolls-w.pollsBeforeEmpty >= deadline.Polls
 		if (emptyFor >= timeout || enoughForRecheck) && w.relayUptime() >= deadline.Time {
 			return properties.BasisPendingZero
 		}
 	}
-	timeout = max(timeout, wait.BackoffFactor*w.Policy.Outage)
-	if !w.Policy.Recheck && w.clock.Since(tally.LastDial) < timeout {
-		timeout = max(timeout, wait.MinDialTime)
+	timeout = max(timeout, wait.OutageBackoffFactor*w.Policy.Outage)
+	if !w.Policy.Recheck && w.stopwatch.Since(tally.LastConnectAt) < timeout {
+		timeout = max(timeout, wait.MinConnectTimeout)
 	}
 	// checkerOutlook reads the whole history, so the cheap conditions come first.
-	if out.Time >= timeout && w.relayUptime() >= timeout && w.outlook(out).Shortfall() == history.NoShortfall {
+	if out.Time >= timeout && w.relayUptime() >= timeout && w.checkerOutlook(out).Shortfall() == history.NoShortfall {
 		return properties.BasisPromise
 	}
 	return ""
 }
 
-// outlook returns the data that the property checker will see if the wait ends now. The checker measures backwards
-// from the end of the current round. The result therefore includes a margin for the longest possible round.
-func (w *Wait) outlook(out properties.Drain) history.Outlook {
+// checkerOutlook returns the data that the property checker will see if the wait ends now. The checker measures
+// backwards from the end of the current round. The result therefore includes a margin for the longest possible
+// round.
+func (w *Wait) checkerOutlook(out properties.Drain) history.Outlook {
 	return history.Outlook{
-		Events: w.Recorder.History(), Stalls: w.clock.Stalls, At: w.clock.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
+		Events: w.Recorder.History(), Stalls: w.stopwatch.Stalls, At: w.stopwatch.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
 		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.MinStall,
 	}
 }
 
 // relayUptime returns how long all relays have been able to work after their start.
 func (w *Wait) relayUptime() time.Duration {
-	return history.TimeAtWork(w.Recorder.History(), w.clock.Stalls, w.Publisher, w.clock.Now.Sub(w.Recorder.Start))
+	return history.TimeAtWork(w.Recorder.History(), w.stopwatch.Stalls, w.Publisher, w.stopwatch.Now.Sub(w.Recorder.Start))
 }
 
-// republishing returns the id of an event that the relays keep publishing forever, or an empty string. If a relay
-// has recently published a duplicate or is about to publish one, the second result is the delay until the next
-// check. The check runs only at the end of a segment.
-func (w *Wait) republishing() (endless string, checkAgainIn time.Duration) {
+// findEndlessDuplicates returns the id of an event that the relays keep publishing forever, or an empty string. If
+// a relay has recently published a duplicate or is about to publish one, the second result is the delay until the
+// next check. The check runs only at the end of a segment.
+func (w *Wait) findEndlessDuplicates() (endless string, checkAgainIn time.Duration) {
 	const (
 		// minDuration is how long the duplicates must continue before they count as endless. A correct relay may
 		// rescan the last few seconds for late commits, and publish those events again.
@@ -220,27 +221,27 @@ func (w *Wait) republishing() (endless string, checkAgainIn time.Duration) {
 		// whole log to the history.
 		readInterval = 250 * time.Millisecond
 	)
-	if w.occasion != endOfSegment {
+	if w.phase != endOfSegment {
 		return "", 0
 	}
-	deadline, timeout := w.Policy.Deadline.Time, w.Policy.Scale(max(minDuration, w.Policy.LossTimeout()))
-	streaks, duplicates, unmarked := w.Recorder.Activity.PublishStreaks()
+	deadline, timeout := w.Policy.Deadline.Time, w.Policy.ShortenIfRecheck(max(minDuration, w.Policy.LostEventTimeout()))
+	streaks, duplicates, unmarked := w.Recorder.Activity.RepeatedPublishes()
 	most := history.MinUselessTries - 1
 	for _, s := range streaks {
 		// An unmarked row is published again when its lease expires, which is within the delivery deadline.
-		due := s.WasInLog && unmarked
+		due := s.WasAlreadyInBrokerLog && unmarked
 		if pending := w.Ledgers.Last.Pending; pending != nil {
 			due = *pending > 0
 		}
-		if s.Duplicates == 0 && !due || w.clock.Since(s.Last) > max(deadline, 3*s.LastGap) {
+		if s.DuplicateCount == 0 && !due || w.stopwatch.Since(s.Last) > max(deadline, 3*s.LastPublishInterval) {
 			continue
 		}
-		if checkAgainIn = max(checkAgainIn, time.Millisecond); s.Duplicates > 0 {
+		if checkAgainIn = max(checkAgainIn, time.Millisecond); s.DuplicateCount > 0 {
 			checkAgainIn = readInterval
 		}
-		duration := min(w.clock.Since(s.First), w.clock.HealthyTime()) - w.clock.Since(s.Last)
-		if s.Duplicates > most && (duration >= timeout || duration >= deadline && duplicates >= flood) {
-			endless, most = s.EventID, s.Duplicates
+		duration := min(w.stopwatch.Since(s.FirstPublishAt), w.stopwatch.HealthyTime()) - w.stopwatch.Since(s.Last)
+		if s.DuplicateCount > most && (duration >= timeout || duration >= deadline && duplicates >= flood) {
+			endless, most = s.EventID, s.DuplicateCount
 		}
 	}
 	return endless, checkAgainIn

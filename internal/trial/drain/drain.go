@@ -24,19 +24,19 @@ import (
 )
 
 const (
-	// quietTime is how long a relay must have no traffic before it counts as idle, if no event is missing. The
+	// relayIdleTime is how long a relay must have no traffic before it counts as idle, if no event is missing. The
 	// value matters for a relay that does not poll, such as one that listens for notifications. No target fails
 	// because of this timeout.
-	quietTime = 150 * time.Millisecond
-	// minStepWait is the minimum timeout for the outbox to drain after a step of a fault-free trial. The minimum
-	// prevents a busy machine from changing the order of exchanges in a recorded run. No verdict depends on the
-	// value.
-	minStepWait = 3 * time.Second
-	// faultStepWait is how long the workload waits between two steps while a fault is active.
-	faultStepWait = 100 * time.Millisecond
-	// minBudget is the lower limit for the overall timeout of one wait. If the overall timeout expires, the
+	relayIdleTime = 150 * time.Millisecond
+	// minStepDrainTimeout is the minimum timeout for the outbox to drain after a step of a fault-free trial. The
+	// minimum prevents a busy machine from changing the order of exchanges in a recorded run. No verdict depends
+	// on the value.
+	minStepDrainTimeout = 3 * time.Second
+	// stepDelayDuringFault is how long the workload waits between two steps while a fault is active.
+	stepDelayDuringFault = 100 * time.Millisecond
+	// minOverallTimeout is the lower limit for the overall timeout of one wait. If the overall timeout expires, the
 	// verdict is unknown. That timeout is long enough for [history.MaxAbsence] plus ten delivery deadlines.
-	minBudget = 90 * time.Second
+	minOverallTimeout = 90 * time.Second
 )
 
 // Config is what a [Drain] needs.
@@ -74,15 +74,15 @@ type Drain struct {
 	// Unreadable is true once it is clear that the trial cannot get a verdict. Every wait then ends immediately.
 	Unreadable bool
 
-	relays *relays
+	relays *relayMonitor
 	// shortenedAckWait is the longest acknowledgement timeout that a forced redelivery has cut short.
 	shortenedAckWait time.Duration
 }
 
 // New returns the drain of one trial.
 func New(c Config) *Drain {
-	return &Drain{Config: c, relays: &relays{
-		role: c.Publisher, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, rec: c.Recorder, usage: map[faults.Instance]*processorUsage{},
+	return &Drain{Config: c, relays: &relayMonitor{
+		role: c.Publisher, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
 	}}
 }
 
@@ -91,9 +91,9 @@ func (d *Drain) HasUnfiredFault() bool {
 	return slices.ContainsFunc(d.Board.Faults(), func(s wire.Status) bool { return !s.Fired() })
 }
 
-// BetweenSteps waits for the outbox between two steps of the workload. It returns true if the remaining steps
+// WaitBetweenSteps waits for the outbox between two steps of the workload. It returns true if the remaining steps
 // should be skipped because the trial cannot get a verdict.
-func (d *Drain) BetweenSteps(ctx context.Context) (giveUp bool, err error) {
+func (d *Drain) WaitBetweenSteps(ctx context.Context) (giveUp bool, err error) {
 	_, _, err = d.newWait(betweenSteps).Run(ctx)
 	return d.Unreadable, err
 }
@@ -115,26 +115,26 @@ func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller fu
 	// waits.
 	const maxCopies = 10
 	deadline, last := d.Policy.Deadline, &d.Ledgers.Last
-	begin, pollsBefore := time.Now(), d.Recorder.Activity.Tally().IdlePolls
-	timeout := max(history.MinSilence, d.Policy.LossTimeout())
+	begin, pollsBefore := time.Now(), d.Recorder.Activity.RelayStats().IdlePolls
+	timeout := max(history.MinSilence, d.Policy.LostEventTimeout())
 	return d.Recorder.Until(ctx, func() (bool, error) {
 		if err := d.Ledgers.Refresh(ctx); err != nil {
 			return false, err
 		}
-		tally := d.Recorder.Activity.Tally()
+		tally := d.Recorder.Activity.RelayStats()
 		copies, polls := 0, tally.IdlePolls-pollsBefore
 		for _, m := range last.Log {
-			if m.Order != "" && d.Ledgers.Token(m.Order) == order {
+			if m.Order != "" && d.Ledgers.OrderToken(m.Order) == order {
 				copies++
 			}
 		}
 		// If a fault has prevented the order's commit, there is no event to wait for.
 		notCommitted := copies == 0 && !last.Committed.Has(order) && d.Health.AnyFaultFired() && polls > deadline.Polls
-		movedOn := tally.IdlePollsSinceWork > 0 || time.Since(tally.LastExchange) > quietTime
+		movedOn := tally.IdlePollsSinceWork > 0 || time.Since(tally.LastExchangeAt) > relayIdleTime
 		_, healthy, failure := d.Health.Status()
 		polledEnough := polls > 3*deadline.Polls && time.Since(begin) > deadline.Time
-		faultActive := !healthy && time.Since(begin) > faultStepWait
-		return d.Health.CrashLoop().GaveUp != "" || blockedByCaller() || copies > 0 && movedOn || copies > maxCopies ||
+		faultActive := !healthy && time.Since(begin) > stepDelayDuringFault
+		return d.Health.CrashLoop().GiveUpReason != "" || blockedByCaller() || copies > 0 && movedOn || copies > maxCopies ||
 			notCommitted || polledEnough || faultActive || time.Since(begin) > timeout, failure
 	})
 }
@@ -150,12 +150,12 @@ func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 	end, connected := time.Now().Add(connectTimeout), false
 	return d.Recorder.Until(ctx, func() (bool, error) {
 		if d.IsUnreadable != nil {
-			d.relays.restingTime() // takes the first sample of CPU usage, which a later wait needs
+			d.relays.idleTimeBeforeConnecting() // takes the first sample of CPU usage, which a later wait needs
 		}
-		tally := d.Recorder.Activity.Tally()
+		tally := d.Recorder.Activity.RelayStats()
 		if tally.Seen && !connected {
 			end, connected = time.Now().Add(pollTimeout), true
 		}
-		return tally.IdlePolls > 0 || connected && time.Since(tally.LastExchange) > quietTime || time.Now().After(end), nil
+		return tally.IdlePolls > 0 || connected && time.Since(tally.LastExchangeAt) > relayIdleTime || time.Now().After(end), nil
 	})
 }

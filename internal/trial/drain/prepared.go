@@ -11,48 +11,48 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// preparedState is what a [Wait] knows about prepared transactions (two-phase commit).
-type preparedState struct {
-	scanned int       // how many events of the history were searched
-	used    bool      // true if the target may have prepared a transaction
-	open    bool      // true if a prepared transaction existed in the last round
-	since   time.Time // when a prepared transaction was first seen while the target was healthy
+// preparedTransactionState is what a [Wait] knows about prepared transactions (two-phase commit).
+type preparedTransactionState struct {
+	scannedEventCount  int       // how many events of the history were searched
+	mayHavePrepared    bool      // true if the target may have prepared a transaction
+	wasOpenInLastRound bool      // true if a prepared transaction existed in the last round
+	firstSeenAt        time.Time // when a prepared transaction was first seen while the target was healthy
 }
 
-// awaitsPrepared reports whether the wait must continue because of a prepared transaction. The target must commit
-// or roll back the transaction within the same timeout that applies to a missing event. The delivery deadline
-// restarts when the transaction ends, because no relay could see the transaction's rows before.
-func (w *Wait) awaitsPrepared(ctx context.Context, healthy bool) (bool, error) {
-	p, events := &w.prepared, w.Recorder.History()
-	p.used = p.used || slices.ContainsFunc(events[p.scanned:], func(e properties.Event) bool {
+// mustWaitForPreparedTransaction reports whether the wait must continue because of a prepared transaction. The
+// target must commit or roll back the transaction within the same timeout that applies to a missing event. The
+// delivery deadline restarts when the transaction ends, because no relay could see the transaction's rows before.
+func (w *Wait) mustWaitForPreparedTransaction(ctx context.Context, healthy bool) (bool, error) {
+	p, events := &w.preparedTransactions, w.Recorder.History()
+	p.mayHavePrepared = p.mayHavePrepared || slices.ContainsFunc(events[p.scannedEventCount:], func(e properties.Event) bool {
 		// A truncated label may hide a PREPARE TRANSACTION statement.
 		return e.Wire != nil && (strings.Contains(e.Wire.Label, string(label.PrepareTransaction)) || strings.HasSuffix(e.Wire.Label, "; ..."))
 	})
-	if p.scanned = len(events); !p.used || !healthy || w.occasion == betweenSteps {
-		p.since = time.Time{}
+	if p.scannedEventCount = len(events); !p.mayHavePrepared || !healthy || w.phase == betweenSteps {
+		p.firstSeenAt = time.Time{}
 		return false, nil
 	}
-	if !p.since.IsZero() && w.clock.Since(p.since) > max(wait.MinDialTime, w.Policy.LossTimeout()) {
+	if !p.firstSeenAt.IsZero() && w.stopwatch.Since(p.firstSeenAt) > max(wait.MinConnectTimeout, w.Policy.LostEventTimeout()) {
 		return false, nil
 	}
-	count, err := w.Connections.CountPrepared(ctx)
+	count, err := w.Connections.CountPreparedTransactions(ctx)
 	if err != nil {
 		return false, err
 	}
-	wasOpen := p.open
-	if p.open = count > 0; !p.open && !wasOpen {
+	wasOpen := p.wasOpenInLastRound
+	if p.wasOpenInLastRound = count > 0; !p.wasOpenInLastRound && !wasOpen {
 		return false, nil
 	}
-	if p.since.IsZero() {
-		p.since = w.clock.Now
+	if p.firstSeenAt.IsZero() {
+		p.firstSeenAt = w.stopwatch.Now
 	}
-	if !p.open { // the history must show what the transaction committed before the deadline starts
+	if !p.wasOpenInLastRound { // the history must show what the transaction committed before the deadline starts
 		if err := w.Ledgers.ReadNow(ctx); err != nil {
 			return false, err
 		}
-		w.clock.Tick()
+		w.stopwatch.Tick()
 	}
-	w.clock.ResetHealthy()
-	w.emptySince = time.Time{}
+	w.stopwatch.ResetHealthyTime()
+	w.outboxEmptySince = time.Time{}
 	return true, nil
 }

@@ -11,36 +11,39 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// relays reports the state of the instances that publish events, based on their processes and their links.
-type relays struct {
-	role             faults.Role
-	connectsOnDemand bool
-	instances        *target.Group
-	rec              *recorder.Recorder
-	usage            map[faults.Instance]*processorUsage
+// relayMonitor reports the state of the instances that publish events, based on their processes and their links.
+type relayMonitor struct {
+	role               faults.Role
+	connectsOnDemand   bool
+	instances          *target.Group
+	recorder           *recorder.Recorder
+	cpuUsageByInstance map[faults.Instance]*cpuUsage
 }
 
-// areUp reports whether every relay is running and ready, and at least one relay has ever used its proxies. A
-// relay need not be connected now, because a failure to reconnect after a fault is a bug that the harness must
-// report. If no relay has ever used its proxies, the relays may be connecting directly to the servers.
-func (r *relays) areUp() bool { return r.rec.Activity.Tally().Seen && r.instances.AllReady(r.role) }
+// areRunningAndUseProxies reports whether every relay is running and ready, and at least one relay has ever used
+// its proxies. A relay need not be connected now, because a failure to reconnect after a fault is a bug that the
+// harness must report. If no relay has ever used its proxies, the relays may be connecting directly to the
+// servers.
+func (r *relayMonitor) areRunningAndUseProxies() bool {
+	return r.recorder.Activity.RelayStats().Seen && r.instances.AllReady(r.role)
+}
 
-// haveBegun reports whether every relay has begun to work. A relay cannot publish a duplicate before it has begun
+// haveBegunWork reports whether every relay has begun to work. A relay cannot publish a duplicate before it has begun
 // to work.
-func (r *relays) haveBegun() bool {
+func (r *relayMonitor) haveBegunWork() bool {
 	return !r.instances.Any(r.role, func(in *target.Instance) bool {
 		toPostgres := in.Link(faults.Postgres)
 		if r.connectsOnDemand {
 			return len(toPostgres.Completed) == 0
 		}
-		return !hasBegun(toPostgres, in.Link(faults.Broker), r.rec.Activity.Of(in.ID).Idle)
+		return !relayHasBegunWork(toPostgres, in.Link(faults.Broker), r.recorder.Activity.Of(in.ID).Idle)
 	})
 }
 
-// hasBegun reports whether a relay has completed an exchange with both PostgreSQL and the broker. Some relays
+// relayHasBegunWork reports whether a relay has completed an exchange with both PostgreSQL and the broker. Some relays
 // connect to the broker only when they have an event. Such a relay counts as working after a poll that found
 // nothing.
-func hasBegun(toPostgres, toBroker wire.LinkState, idle bool) bool {
+func relayHasBegunWork(toPostgres, toBroker wire.LinkState, idle bool) bool {
 	return len(toPostgres.Completed) > 0 && (len(toBroker.Completed) > 0 || idle && !everConnected(toBroker))
 }
 
@@ -48,36 +51,37 @@ func everConnected(s wire.LinkState) bool {
 	return s.Readable+s.Opaque+s.EverOpaque+len(s.Completed) > 0
 }
 
-// haveResumed reports whether every relay has polled or worked since its last fault or restart.
-func (r *relays) haveResumed() bool {
-	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.rec.Activity.Of(in.ID).HasResumed() })
+// haveResumedWork reports whether every relay has polled or worked since its last fault or restart.
+func (r *relayMonitor) haveResumedWork() bool {
+	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.recorder.Activity.Of(in.ID).HasResumed() })
 }
 
-// inFlight returns the number of the relays' requests that have no reply yet.
-func (r *relays) inFlight() int { return r.instances.Board.InFlight(string(r.role)) }
+// requestsInFlight returns the number of the relays' requests that have no reply yet.
+func (r *relayMonitor) requestsInFlight() int { return r.instances.Board.InFlight(string(r.role)) }
 
 // publishesInFlight returns the number of the relays' requests to the broker that have no reply yet.
-func (r *relays) publishesInFlight() (n int) {
+func (r *relayMonitor) publishesInFlight() (n int) {
 	for _, in := range r.instances.WithRole(r.role) {
 		n += in.Link(faults.Broker).InFlight
 	}
 	return n
 }
 
-// restingTime returns how long the relays that have not connected to PostgreSQL have all used almost no CPU time.
-// It returns 0 if all relays have connected, or if their CPU usage is unknown. A relay that is only slow to start
-// does not count as idle, because it uses a CPU or waits for a CPU or a disk. A relay that waits for anything else
-// before it connects needs a readiness rule. The measurement for such a relay starts when the relay is ready.
-func (r *relays) restingTime() time.Duration {
+// idleTimeBeforeConnecting returns how long the relays that have not connected to PostgreSQL have all used almost
+// no CPU time. It returns 0 if all relays have connected, or if their CPU usage is unknown. A relay that is only
+// slow to start does not count as idle, because it uses a CPU or waits for a CPU or a disk. A relay that waits for
+// anything else before it connects needs a readiness rule. The measurement for such a relay starts when the relay
+// is ready.
+func (r *relayMonitor) idleTimeBeforeConnecting() time.Duration {
 	var times []time.Duration
 	for _, in := range r.instances.WithRole(r.role) {
 		if everConnected(in.Link(faults.Postgres)) {
 			continue
 		}
-		u := cmp.Or(r.usage[in.ID], &processorUsage{})
-		r.usage[in.ID] = u
-		u.sample(in, r.rec.Now())
-		times = append(times, u.sampledAt.Sub(u.restingSince))
+		u := cmp.Or(r.cpuUsageByInstance[in.ID], &cpuUsage{})
+		r.cpuUsageByInstance[in.ID] = u
+		u.sample(in, r.recorder.Now())
+		times = append(times, u.sampledAt.Sub(u.idleSince))
 	}
 	if len(times) == 0 {
 		return 0
@@ -85,15 +89,15 @@ func (r *relays) restingTime() time.Duration {
 	return slices.Min(times)
 }
 
-// processorUsage tracks whether a process is doing any work.
-type processorUsage struct {
-	busy         time.Duration // the total at the last sample
-	sampledAt    time.Time
-	restingSince time.Time
+// cpuUsage tracks whether a process is doing any work.
+type cpuUsage struct {
+	totalBusyTime time.Duration // the total at the last sample
+	sampledAt     time.Time
+	idleSince     time.Time
 }
 
 // sample measures the CPU usage of the process, unless the last sample is recent.
-func (u *processorUsage) sample(in *target.Instance, now time.Time) {
+func (u *cpuUsage) sample(in *target.Instance, now time.Time) {
 	// If two samples are more than maxInterval apart, the harness and the process may both have got no CPU time.
 	const minInterval, maxInterval = 250 * time.Millisecond, time.Second
 	passed := now.Sub(u.sampledAt)
@@ -101,8 +105,8 @@ func (u *processorUsage) sample(in *target.Instance, now time.Time) {
 		return
 	}
 	busy, known := in.BusyTime()
-	if worked := busy - u.busy; !known || !in.Status().StartOver || passed > maxInterval || worked < 0 || worked > passed/2 {
-		u.restingSince = now
+	if worked := busy - u.totalBusyTime; !known || !in.Status().StartOver || passed > maxInterval || worked < 0 || worked > passed/2 {
+		u.idleSince = now
 	}
-	u.busy, u.sampledAt = busy, now
+	u.totalBusyTime, u.sampledAt = busy, now
 }

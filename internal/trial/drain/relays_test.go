@@ -37,7 +37,7 @@ func TestARelayHasBegunWithoutTheBrokerWhenItFindsNothing(t *testing.T) {
 		{"it is connecting to the broker", used, connecting, true, false},
 		{"it is connecting to Postgres", connecting, used, false, false},
 	} {
-		if got := hasBegun(c.postgres, c.broker, c.polled); got != c.want {
+		if got := relayHasBegunWork(c.postgres, c.broker, c.polled); got != c.want {
 			t.Errorf("%s: %t, want %t", c.name, got, c.want)
 		}
 	}
@@ -49,14 +49,14 @@ func TestSilenceTakesItsTimeToTell(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one := int64(1)
 		c := &clock{at: time.Unix(0, 0), step: 10 * time.Millisecond}
-		d := newTestWait(t, c, ledger.Reading{
+		d := newTestWait(t, c, ledger.Snapshot{
 			Committed: []properties.Row{{Order: "o1"}},
 			Log:       []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
 			Applied:   []properties.Effect{{EventID: "e1", Consumer: roles.ConsumerName, Count: 1}},
 			Backlog:   []properties.Backlog{{Consumer: roles.ConsumerName}},
 			Pending:   &one,
 		}, targets.Drain{Polls: 3, Seconds: 0.2})
-		d.refresh = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
+		d.refreshLedgers = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 		if err := conclude(t.Context(), d); err != nil {
 			t.Fatal(err)
 		}
@@ -80,13 +80,13 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 		least, most time.Duration
 	}{
 		{"it connects", false, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never does", false, 0, history.MaxAbsence + wait.DeadlineFactor*promise, history.MaxAbsence + 2*wait.DeadlineFactor*promise},
+		{"it never does", false, 0, history.MaxAbsence + wait.DeadlinesUntilLoss*promise, history.MaxAbsence + 2*wait.DeadlinesUntilLoss*promise},
 		{"it is answered again", true, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never is", true, 0, history.MaxAbsence + wait.DeadlineFactor*promise, history.MaxAbsence + 2*wait.DeadlineFactor*promise},
+		{"it never is", true, 0, history.MaxAbsence + wait.DeadlinesUntilLoss*promise, history.MaxAbsence + 2*wait.DeadlinesUntilLoss*promise},
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: promise.Seconds()})
+			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: promise.Seconds()})
 			d.Recorder.Add(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: relay.String(), What: "started"}})
 			comes := opens
 			if c.parted {
@@ -97,7 +97,7 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 				}
 			}
 			begin, came := now.at, false
-			d.refresh = func(context.Context) error {
+			d.refreshLedgers = func(context.Context) error {
 				now.at = now.at.Add(500 * time.Millisecond)
 				if c.after > 0 && !came && now.at.Sub(begin) > c.after {
 					came = true
@@ -121,12 +121,12 @@ func TestASilenceIsMeasuredByTheRelaysPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.MinSilence, 500 * time.Millisecond: 15 * time.Second} {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 0.2})
+			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 0.2})
 			for range 2 {
 				now.at = now.at.Add(pause)
 				d.Recorder.Add(properties.Event{Kind: properties.KindWire, Wire: &properties.Wire{Link: "relay.0/postgres", What: properties.WireReply, Label: "select outbox idle"}})
 			}
-			d.refresh = func(context.Context) error { now.at = now.at.Add(500 * time.Millisecond); return nil }
+			d.refreshLedgers = func(context.Context) error { now.at = now.at.Add(500 * time.Millisecond); return nil }
 			if err := conclude(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
@@ -154,9 +154,9 @@ func TestAWaitWithEverythingThereEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for reborn, want := range map[bool]properties.Basis{false: properties.BasisComplete, true: properties.BasisNone} {
 			c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
-			d := newTestWait(t, c, ledger.Reading{}, targets.Drain{Seconds: 5})
+			d := newTestWait(t, c, ledger.Snapshot{}, targets.Drain{Seconds: 5})
 			relaySends(d.Recorder, 0, "select 1", "publish")
-			d.refresh = func(context.Context) error {
+			d.refreshLedgers = func(context.Context) error {
 				if reborn {
 					for range 2 { // the second start of an instance is a restart
 						d.Recorder.Add(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: "relay.1", What: history.ProcessStarted}})
@@ -191,7 +191,7 @@ func TestTheEndWaitsForAnUnmarkedEvent(t *testing.T) {
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			clk := &clock{at: time.Unix(0, 0), step: 200 * time.Millisecond}
-			d := newTestWait(t, clk, ledger.Reading{
+			d := newTestWait(t, clk, ledger.Snapshot{
 				Committed: []properties.Row{{Order: "o1"}},
 				Log:       []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
 				Applied:   []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}},
@@ -237,9 +237,9 @@ func TestTheNextOrderComesWhileARelayIsAway(t *testing.T) {
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: 2})
+			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: 2})
 			var progress workload.Progress
-			d.occasion, d.SkipsNextWait = betweenSteps, progress.SkipsNextWait
+			d.phase, d.SkipsNextWait = betweenSteps, progress.SkipsNextWait
 			progress.BeginSegment([]scenario.Step{one, aborted, one, one})
 			progress.BeginStep(one)
 			n := nemesis.New(nemesis.Config{Health: d.Health, Recorder: d.Recorder, Workload: &progress})
@@ -249,7 +249,7 @@ func TestTheNextOrderComesWhileARelayIsAway(t *testing.T) {
 				progress.BeginStep(step)
 			}
 			begin := now.at
-			d.refresh = func(context.Context) error { now.at = now.at.Add(100 * time.Millisecond); return nil }
+			d.refreshLedgers = func(context.Context) error { now.at = now.at.Add(100 * time.Millisecond); return nil }
 			if _, _, err := d.Run(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -19,7 +19,7 @@ func TestSlotsHaveConfirmed(t *testing.T) {
 		{"one of two behind", []postgres.Slot{at, before}, false},
 		{"one that keeps nothing", []postgres.Slot{{Confirmed: 69}}, true},
 	} {
-		if got := (&slotWait{slots: c.list}).confirmed(70); got != c.want {
+		if got := (&replicationSlotWait{slots: c.list}).allSlotsConfirmed(70); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}

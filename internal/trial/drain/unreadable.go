@@ -6,25 +6,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// unreadableCheck is the time and the result of the last call of [Config.CannotBeJudged].
-type unreadableCheck struct {
-	at        time.Time
-	suspected bool
+// cannotBeJudgedCheck is the time and the result of the last call of [Config.CannotBeJudged].
+type cannotBeJudgedCheck struct {
+	checkedAt time.Time
+	result    bool
 }
 
-// isUnreadable reports whether a fault-free trial has already shown that it cannot be judged.
-func (w *Wait) isUnreadable(healthy bool) bool {
+// trialCannotBeJudged reports whether a fault-free trial has already shown that it cannot be judged.
+func (w *Wait) trialCannotBeJudged(healthy bool) bool {
 	const minInterval = 100 * time.Millisecond // each check reads the whole history
-	check := &w.unreadable
-	if w.drain.Unreadable || w.IsUnreadable == nil || min(w.clock.Elapsed(), w.clock.Now.Sub(check.at)) < minInterval {
+	check := &w.lastCannotBeJudgedCheck
+	if w.drain.Unreadable || w.IsUnreadable == nil || min(w.stopwatch.Elapsed(), w.stopwatch.Now.Sub(check.checkedAt)) < minInterval {
 		return w.drain.Unreadable
 	}
-	idle, resting := healthy && w.relaysFinished(), w.relays.restingTime() >= max(history.MinSilence, w.Policy.Deadline.Time)
-	suspected := w.IsUnreadable(w.Ledgers.HistoryWithTokens(), idle, resting)
+	idle, resting := healthy && w.relaysFinished(), w.relays.idleTimeBeforeConnecting() >= max(history.MinSilence, w.Policy.Deadline.Time)
+	suspected := w.IsUnreadable(w.Ledgers.HistoryWithOrderTokens(), idle, resting)
 	// Two consecutive checks must agree. The ledgers are read one after another, so an entry that seems to be
 	// missing may appear in the next read.
-	w.drain.Unreadable = check.suspected && suspected
-	check.at, check.suspected = w.clock.Now, suspected
+	w.drain.Unreadable = check.result && suspected
+	check.checkedAt, check.result = w.stopwatch.Now, suspected
 	return w.drain.Unreadable
 }
 
@@ -32,8 +32,8 @@ func (w *Wait) isUnreadable(healthy bool) bool {
 // request in flight. After their last work, they must also have made only idle polls, or had no traffic, for a
 // whole delivery deadline.
 func (w *Wait) relaysFinished() bool {
-	tally, deadline := w.Recorder.Activity.Tally(), w.Policy.Deadline
-	silence := min(w.clock.Since(tally.LastExchange), w.clock.HealthyTime())
-	return tally.Seen && w.relays.inFlight() == 0 &&
-		(tally.IdlePollsSinceWork >= deadline.Polls || silence > max(minStepWait, deadline.Time))
+	tally, deadline := w.Recorder.Activity.RelayStats(), w.Policy.Deadline
+	silence := min(w.stopwatch.Since(tally.LastExchangeAt), w.stopwatch.HealthyTime())
+	return tally.Seen && w.relays.requestsInFlight() == 0 &&
+		(tally.IdlePollsSinceWork >= deadline.Polls || silence > max(minStepDrainTimeout, deadline.Time))
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// occasion says in which phase of a trial a wait happens.
-type occasion uint8
+// trialPhase says in which phase of a trial a wait happens.
+type trialPhase uint8
 
 const (
 	// endOfSegment is the last wait of a segment. This wait must prove that any missing event or effect will never
 	// arrive.
-	endOfSegment occasion = iota
+	endOfSegment trialPhase = iota
 	// betweenSteps is a wait between two steps of the workload. It ends after one delivery deadline, or sooner if
 	// a fault is active.
 	betweenSteps
@@ -31,37 +31,37 @@ const (
 // whether to end.
 type Wait struct {
 	Config
-	drain    *Drain
-	relays   *relays
-	occasion occasion
-	clock    *recorder.Stopwatch
+	drain     *Drain
+	relays    *relayMonitor
+	phase     trialPhase
+	stopwatch *recorder.Stopwatch
 	// Tests replace these three functions.
-	refresh            func(context.Context) error
-	redeliver          func(ctx context.Context, within time.Duration) error
+	refreshLedgers     func(context.Context) error
+	requestRedelivery  func(ctx context.Context, within time.Duration) error
 	consumersConnected func() bool
 
-	// emptySince is the start of the current period in which the outbox looks empty. In that period the manifest's
-	// `pending` query returns 0, the broker's log does not grow, no publish is in flight, and all polls are idle.
-	// pollsBeforeEmpty is the number of idle polls before that period.
-	emptySince       time.Time
+	// outboxEmptySince is the start of the current period in which the outbox looks empty. In that period the
+	// manifest's `pending` query returns 0, the broker's log does not grow, no publish is in flight, and all polls
+	// are idle. pollsBeforeEmpty is the number of idle polls before that period.
+	outboxEmptySince time.Time
 	pollsBeforeEmpty int
 	// These two fields are kept from the previous round, to detect new messages and new work of the relays.
-	logLength int
-	lastWork  time.Time
-	// lastClaim is the result of [recorder.Activity.LastUnpublishedClaim] just before the ledgers were read in
-	// this round.
-	lastClaim time.Time
+	previousBrokerLogLength int
+	previousRelayWorkAt     time.Time
+	// lastRowClaimAt is the result of [recorder.Activity.LastRowClaimBeforeFirstPublish] just before the ledgers
+	// were read in this round.
+	lastRowClaimAt time.Time
 
-	consumers  consumerTimers
-	prepared   preparedState
-	unreadable unreadableCheck
-	loggedAt   time.Time
+	consumerTimers          consumerTimers
+	preparedTransactions    preparedTransactionState
+	lastCannotBeJudgedCheck cannotBeJudgedCheck
+	lastDebugLogAt          time.Time
 }
 
-func (d *Drain) newWait(o occasion) *Wait {
+func (d *Drain) newWait(o trialPhase) *Wait {
 	return &Wait{
-		Config: d.Config, drain: d, relays: d.relays, occasion: o, clock: d.Recorder.NewStopwatch(), refresh: d.Ledgers.Refresh,
-		redeliver: func(ctx context.Context, within time.Duration) error { return d.Stream.ForceRedelivery(ctx, within) },
+		Config: d.Config, drain: d, relays: d.relays, phase: o, stopwatch: d.Recorder.NewStopwatch(), refreshLedgers: d.Ledgers.Refresh,
+		requestRedelivery: func(ctx context.Context, within time.Duration) error { return d.Stream.ForceRedelivery(ctx, within) },
 		consumersConnected: func() bool {
 			return !d.Instances.Any(faults.Consumer, func(in *target.Instance) bool { return !in.IsConnected(faults.Broker) })
 		},
@@ -78,36 +78,36 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		if failure != nil {
 			return properties.Drain{}, false, failure
 		}
-		w.clock.BeginRound(lastUnhealthy, healthy)
+		w.stopwatch.BeginRound(lastUnhealthy, healthy)
 		w.noteConsumersAvailable()
-		if loop := w.Health.CrashLoop(); loop.GaveUp != "" {
-			return properties.Drain{Basis: properties.BasisNone, Why: loop.GaveUp, Looping: loop.Instance}, false, nil
+		if loop := w.Health.CrashLoop(); loop.GiveUpReason != "" {
+			return properties.Drain{Basis: properties.BasisNone, Why: loop.GiveUpReason, Looping: loop.Instance}, false, nil
 		}
 		// In production the broker removes a dead member of a consumer group when the member's session times out.
 		// With default client settings that takes almost a minute. The wait would show nothing new, so the harness
 		// removes dead members immediately.
-		if dead := w.Recorder.Deliveries.TakeDeadMembers(); len(dead) > 0 {
+		if dead := w.Recorder.Deliveries.TakeDeadGroupMembers(); len(dead) > 0 {
 			if err := w.Stream.RemoveMembers(ctx, dead); err != nil {
 				return properties.Drain{}, false, err
 			}
 		}
-		w.lastClaim = w.Recorder.Activity.LastUnpublishedClaim() // before the refresh, so that the ledgers include all earlier publishes
-		if err := w.refresh(ctx); err != nil {
+		w.lastRowClaimAt = w.Recorder.Activity.LastRowClaimBeforeFirstPublish() // before the refresh, so that the ledgers include all earlier publishes
+		if err := w.refreshLedgers(ctx); err != nil {
 			return properties.Drain{}, false, err
 		}
-		if w.isUnreadable(healthy) {
+		if w.trialCannotBeJudged(healthy) {
 			return properties.Drain{Basis: properties.BasisNone, Why: "the manifest's rules and queries do not fit what the trial shows"}, false, nil
 		}
-		if err := w.forceRedelivery(ctx, lastUnhealthy, healthy || w.Health.AwaitingRedelivery.Load()); err != nil {
+		if err := w.forceRedelivery(ctx, lastUnhealthy, healthy || w.Health.IsAwaitingRedelivery.Load()); err != nil {
 			return properties.Drain{}, false, err
 		}
-		out := properties.Drain{Polls: w.clock.HealthyPolls(), Time: w.clock.HealthyTime(), Healthy: healthy && w.relays.areUp()}
-		done, err := w.decide(ctx, &out, healthy)
-		if err == nil && done && w.clock.StalledInRound() {
+		out := properties.Drain{Polls: w.stopwatch.IdlePollsWhileHealthy(), Time: w.stopwatch.HealthyTime(), Healthy: healthy && w.relays.areRunningAndUseProxies()}
+		done, err := w.decideWhetherDone(ctx, &out, healthy)
+		if err == nil && done && w.stopwatch.StalledInRound() {
 			continue // the decision used data from before the stall, so decide again
 		}
-		if err == nil && done && w.occasion == endOfSegment {
-			done, err = w.disarmFaults(lastUnhealthy)
+		if err == nil && done && w.phase == endOfSegment {
+			done, err = w.disableRemainingFaults(lastUnhealthy)
 		}
 		if err != nil || done {
 			missing, unapplied := w.Ledgers.Outstanding()
@@ -118,12 +118,12 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		} else if unhealthySince.IsZero() {
 			unhealthySince = w.Recorder.Now()
 		}
-		if w.endsEarly(out, unhealthySince) {
+		if w.shouldEndEarly(out, unhealthySince) {
 			out.Basis = properties.BasisNone
 			return out, false, nil
 		}
 		// Do not throttle between two steps if the next step may have to start immediately after a fault.
-		if err = wait.NextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.occasion == endOfSegment || !w.drain.HasUnfiredFault() && !w.SkipsNextWait()) {
+		if err = wait.UntilNextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.phase == endOfSegment || !w.drain.HasUnfiredFault() && !w.SkipsNextWait()) {
 			err = w.Ledgers.Throttle(ctx)
 		}
 		if err != nil {
@@ -136,32 +136,32 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 func (w *Wait) Record(result properties.Drain) {
 	result.Hastened = w.drain.shortenedAckWait
 	w.Recorder.Add(properties.Event{Kind: properties.KindDrain, Drain: &result})
-	w.clock.Tick() // records a stall after the last round, because the checker must not count a stall as waiting time
+	w.stopwatch.Tick() // records a stall after the last round, because the checker must not count a stall as waiting time
 }
 
-// endsEarly reports whether a wait between steps, or at the end of a dry run, has lasted long enough.
-func (w *Wait) endsEarly(out properties.Drain, unhealthySince time.Time) bool {
+// shouldEndEarly reports whether a wait between steps, or at the end of a dry run, has lasted long enough.
+func (w *Wait) shouldEndEarly(out properties.Drain, unhealthySince time.Time) bool {
 	// A dry run waits this long for roles that have not connected yet. Without a readiness rule the harness
 	// cannot tell when they have started.
 	const dryRunTimeout = 20 * time.Second
-	if w.occasion == endOfSegment {
+	if w.phase == endOfSegment {
 		return false
 	}
 	deadline := w.Policy.Deadline
-	if w.occasion == endOfDryRun || !w.Policy.HasFaults {
-		deadline.Time = max(deadline.Time, minStepWait)
+	if w.phase == endOfDryRun || !w.Policy.HasFaults {
+		deadline.Time = max(deadline.Time, minStepDrainTimeout)
 	}
 	passed := out.Time > deadline.Time && (out.Polls >= deadline.Polls || out.Time > 3*deadline.Time)
-	if passed && (!w.Policy.DryRun || w.clock.Elapsed() > dryRunTimeout || w.relays.haveBegun() && w.consumersConnected()) {
+	if passed && (!w.Policy.DryRun || w.stopwatch.Elapsed() > dryRunTimeout || w.relays.haveBegunWork() && w.consumersConnected()) {
 		return true
 	}
-	return w.occasion == betweenSteps && (w.SkipsNextWait() || !unhealthySince.IsZero() && w.clock.Since(unhealthySince) > faultStepWait)
+	return w.phase == betweenSteps && (w.SkipsNextWait() || !unhealthySince.IsZero() && w.stopwatch.Since(unhealthySince) > stepDelayDuringFault)
 }
 
-// disarmFaults prevents any further fault from firing, and reports whether the target has stayed healthy during
-// this round. A result of false means that a fault has just fired. The wait must then continue, to observe the
-// target's recovery.
-func (w *Wait) disarmFaults(lastUnhealthy time.Time) (stayedHealthy bool, err error) {
+// disableRemainingFaults prevents any further fault from firing, and reports whether the target has stayed healthy
+// during this round. A result of false means that a fault has just fired. The wait must then continue, to observe
+// the target's recovery.
+func (w *Wait) disableRemainingFaults(lastUnhealthy time.Time) (stayedHealthy bool, err error) {
 	if err := w.Board.Next(nil); err != nil {
 		return false, fmt.Errorf("disarm the faults: %w", err)
 	}

@@ -47,7 +47,7 @@ func (c *clock) read() time.Time {
 }
 
 // newTestWait returns a wait whose ledgers always hold the reading, for a relay that has polled once.
-func newTestWait(t *testing.T, c *clock, reading ledger.Reading, deadline targets.Drain) *Wait {
+func newTestWait(t *testing.T, c *clock, reading ledger.Snapshot, deadline targets.Drain) *Wait {
 	t.Helper()
 	group, err := target.NewGroup(t.Context(), targets.App{})
 	if err != nil {
@@ -72,7 +72,7 @@ func newTestWait(t *testing.T, c *clock, reading ledger.Reading, deadline target
 		Policy: wait.Policy{Deadline: history.Promise{Polls: deadline.Polls, Time: deadline.Time()}}, Publisher: faults.Relay,
 		Board: group.Board, Instances: group, Health: health, Recorder: rec, Ledgers: ledgers, Log: slog.New(slog.DiscardHandler),
 	}).NewFinalWait()
-	w.refresh = func(context.Context) error { return nil }
+	w.refreshLedgers = func(context.Context) error { return nil }
 	return w
 }
 
@@ -117,17 +117,17 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 	row := []properties.Row{{Order: "o1"}}
 	tests := []struct {
 		name    string
-		reading ledger.Reading
+		reading ledger.Snapshot
 		drain   targets.Drain
 		basis   properties.Basis
 		takes   time.Duration
 		again   bool // the trial is a recheck
 	}{
-		{"by the promise", ledger.Reading{Committed: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
-		{"by the silence of the relay", ledger.Reading{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.MinSilence, false},
-		{"by pending", ledger.Reading{Committed: row, Pending: &zero}, targets.Drain{Seconds: 1.5 * wait.RecheckDivisor}, properties.BasisPendingZero, 1500 * time.Millisecond, true},
-		{"by pending the first time", ledger.Reading{Committed: row, Pending: &zero}, targets.Drain{Polls: 1 << 20, Seconds: 0.3}, properties.BasisPendingZero, 3 * time.Second, false},
-		{"the grace of the consumers", ledger.Reading{
+		{"by the promise", ledger.Snapshot{Committed: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
+		{"by the silence of the relay", ledger.Snapshot{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.MinSilence, false},
+		{"by pending", ledger.Snapshot{Committed: row, Pending: &zero}, targets.Drain{Seconds: 1.5 * wait.RecheckTimeoutDivisor}, properties.BasisPendingZero, 1500 * time.Millisecond, true},
+		{"by pending the first time", ledger.Snapshot{Committed: row, Pending: &zero}, targets.Drain{Polls: 1 << 20, Seconds: 0.3}, properties.BasisPendingZero, 3 * time.Second, false},
+		{"the grace of the consumers", ledger.Snapshot{
 			Log:     []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
 			Backlog: []properties.Backlog{{Consumer: "kitchen"}},
 		}, targets.Drain{Seconds: 0.15}, properties.BasisComplete, 1500 * time.Millisecond, false},
@@ -162,7 +162,7 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for every := 1; every < 4; every++ {
 			c := &clock{at: time.Unix(0, 0), step: time.Millisecond, still: 3 * time.Second, stop: 1, every: every}
-			d := newTestWait(t, c, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 2})
+			d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 2})
 			if err := conclude(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
@@ -179,8 +179,8 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for polls, want := range map[int]string{1000: "lower drain.polls", 1: ""} {
 			c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
-			d := newTestWait(t, c, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
-			d.refresh = func(context.Context) error {
+			d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
+			d.refreshLedgers = func(context.Context) error {
 				relay := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
 				d.Recorder.Observe(wire.Observation{Link: relay, What: properties.WireReply, Label: "select outbox idle", Event: frame.Event{Idle: true}})
 				return nil
@@ -197,8 +197,8 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-		d := newTestWait(t, c, ledger.Reading{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
-		d.refresh = func(context.Context) error {
+		d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
+		d.refreshLedgers = func(context.Context) error {
 			d.Recorder.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: properties.WireReply, Label: "select outbox"})
 			c.at = c.at.Add(100 * time.Millisecond)
 			return nil
@@ -207,7 +207,7 @@ func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 		c.at = c.at.Add(history.MinStall / 2)
 		h := d.Recorder.History()
 		end := c.at.Sub(d.Recorder.Start)
-		if rounds := history.CountPolls(h, faults.Relay, end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < wait.DeadlineFactor {
+		if rounds := history.CountPolls(h, faults.Relay, end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < wait.DeadlinesUntilLoss {
 			t.Errorf("the wait ended on %q, and the rules count %d rounds: %v", drained.Basis, rounds, err)
 		}
 	})

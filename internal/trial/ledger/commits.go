@@ -17,21 +17,21 @@ type CommitLog struct {
 	OrderTable string
 	Consumers  []string
 	Recorder   *recorder.Recorder
-	// Available is set by Start. It is false if the server does not allow logical decoding, which can happen
+	// IsAvailable is set by Start. It is false if the server does not allow logical decoding, which can happen
 	// on a user's own server. The commits are then known only from the proxies.
-	Available bool
+	IsAvailable bool
 }
 
 // Start tells PostgreSQL to retain all later commits for logical decoding.
 func (c *CommitLog) Start(ctx context.Context) error {
-	c.Available = c.DB.WatchCommits(ctx) == nil
+	c.IsAvailable = c.DB.WatchCommits(ctx) == nil
 	return ctx.Err()
 }
 
 // Read returns the transactions so far that changed rows. A row in a partition of the order table is
 // reported as a row of that table.
 func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
-	if !c.Available {
+	if !c.IsAvailable {
 		return nil, nil
 	}
 	decoded, err := c.DB.Commits(ctx)
@@ -44,9 +44,9 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	}
 	list := make([]properties.Commit, 0, len(decoded))
 	for _, tx := range decoded {
-		commit := properties.Commit{Position: uint64(tx.Position), At: c.Recorder.TimeOf(tx.At)}
+		commit := properties.Commit{Position: uint64(tx.Position), At: c.Recorder.TimeSinceTrialStart(tx.At)}
 		for _, change := range tx.Changes {
-			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.Row), Consumer: consumerIn(change.Row, c.Consumers)}
+			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.Row), Consumer: consumerNameInRow(change.Row, c.Consumers)}
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}
@@ -64,9 +64,9 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	return list, nil
 }
 
-// consumerIn returns the consumer whose name is a value in the row. It returns an empty string unless the
+// consumerNameInRow returns the consumer whose name is a value in the row. It returns an empty string unless the
 // target has several consumers and the row names exactly one.
-func consumerIn(row string, consumers []string) string {
+func consumerNameInRow(row string, consumers []string) string {
 	named := slices.DeleteFunc(slices.Clone(consumers), func(name string) bool { return !strings.Contains(row, ":'"+name+"'") })
 	if len(consumers) < 2 || len(named) != 1 {
 		return ""
@@ -77,7 +77,7 @@ func consumerIn(row string, consumers []string) string {
 // Record adds all commits to the history, or the reason why they are unknown.
 func (c *CommitLog) Record(ctx context.Context) (err error) {
 	reading := properties.Ledger{Name: properties.LedgerCommits, Final: true}
-	if !c.Available {
+	if !c.IsAvailable {
 		reading.Unread = "this PostgreSQL gave the harness no logical slot (a slot needs wal_level = logical, the REPLICATION attribute, a free slot and test_decoding)"
 	} else if err := c.DB.FlushCommits(ctx); err != nil {
 		return err

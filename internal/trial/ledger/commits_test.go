@@ -10,7 +10,7 @@ func TestARowNamesOneOfSeveralConsumers(t *testing.T) {
 		`kitchen[text]:'e1'`:                           "",
 		`sender[text]:'billing' taker[text]:'kitchen'`: "",
 	} {
-		if got, alone := consumerIn(row, both), consumerIn(row, both[1:]); got != want || alone != "" {
+		if got, alone := consumerNameInRow(row, both), consumerNameInRow(row, both[1:]); got != want || alone != "" {
 			t.Errorf("%s names %q, want %q; and %q where there is one consumer", row, got, want, alone)
 		}
 	}

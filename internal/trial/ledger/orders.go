@@ -17,37 +17,37 @@ import (
 type orderIndex struct {
 	finder *manifest.OrderFinder
 
-	mu    sync.Mutex
-	cache map[string]lookup
+	mu            sync.Mutex
+	resultByValue map[string]orderLookupResult
 }
 
-type lookup struct {
+type orderLookupResult struct {
 	token string
 	err   error
 }
 
 func newOrderIndex(finder *manifest.OrderFinder) *orderIndex {
-	return &orderIndex{finder: finder, cache: map[string]lookup{}}
+	return &orderIndex{finder: finder, resultByValue: map[string]orderLookupResult{}}
 }
 
-// find returns the token (such as "o1") of the order that the value refers to, or an empty string. The error is a
-// [*manifest.AmbiguousError].
-func (o *orderIndex) find(value string) (string, error) {
+// findOrderToken returns the token (such as "o1") of the order that the value refers to, or an empty string. The
+// error is a [*manifest.AmbiguousError].
+func (o *orderIndex) findOrderToken(value string) (string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, known := o.cache[value]
+	n, known := o.resultByValue[value]
 	if !known {
 		n.token, n.err = o.finder.Find(value)
-		o.cache[value] = n
+		o.resultByValue[value] = n
 	}
 	return n.token, n.err
 }
 
-// rowIDs is a map from the id of each committed row to the row's order. If several orders share an id, the value
+// orderByRowID is a map from the id of each committed row to the row's order. If several orders share an id, the value
 // for that id is an empty string.
-type rowIDs map[string]string
+type orderByRowID map[string]string
 
-func (r rowIDs) add(id, order string) {
+func (r orderByRowID) add(id, order string) {
 	if id == "" {
 		return
 	}
@@ -57,11 +57,11 @@ func (r rowIDs) add(id, order string) {
 	r[id] = order
 }
 
-// resolve returns the token (such as "o1") of the order that the value refers to. The value may be the order's
-// token, its UUID or its row id. A value that refers to no order is returned unchanged. The error is a
+// resolveOrderToken returns the token (such as "o1") of the order that the value refers to. The value may be the
+// order's token, its UUID or its row id. A value that refers to no order is returned unchanged. The error is a
 // [*manifest.AmbiguousError].
-func (o *orderIndex) resolve(value string, ids rowIDs) (string, error) {
-	token, err := o.find(value)
+func (o *orderIndex) resolveOrderToken(value string, ids orderByRowID) (string, error) {
+	token, err := o.findOrderToken(value)
 	if err != nil {
 		return "", err
 	}
@@ -76,18 +76,18 @@ func (o *orderIndex) resolve(value string, ids rowIDs) (string, error) {
 	}
 	// The value is ambiguous only if the row also belongs to an order of this trial. This check is needed because
 	// the first column of the manifest's `committed` query may contain any value.
-	if other, err := o.find(order); err == nil && other == order {
+	if other, err := o.findOrderToken(order); err == nil && other == order {
 		return "", &manifest.AmbiguousError{Value: value, Tokens: []string{token, other}}
 	}
 	return token, nil
 }
 
-// logEntry converts an event in the broker's log to its form in the history. If one of the manifest's rules cannot
+// toLogEntry converts an event in the broker's log to its form in the history. If one of the manifest's rules cannot
 // parse the event, the entry's Unread field holds the error.
-func (r *Reader) logEntry(from broker.Message, part int, e manifest.EventReading) properties.Message {
+func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReading) properties.Message {
 	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.BrokerID}
 	if e.Err == nil {
-		_, err := r.orders.find(e.Order)
+		_, err := r.orders.findOrderToken(e.Order)
 		e.Err = explainAmbiguity(err)
 	}
 	if e.Err != nil {
@@ -98,10 +98,10 @@ func (r *Reader) logEntry(from broker.Message, part int, e manifest.EventReading
 	return m
 }
 
-// Token returns the token (such as "o1") of the order that the value refers to. An ambiguous value is returned
+// OrderToken returns the token (such as "o1") of the order that the value refers to. An ambiguous value is returned
 // unchanged.
-func (r *Reader) Token(value string) string {
-	token, err := r.orders.resolve(value, r.rowIDs)
+func (r *Reader) OrderToken(value string) string {
+	token, err := r.orders.resolveOrderToken(value, r.orderByRowID)
 	if err != nil {
 		return value
 	}
@@ -112,9 +112,9 @@ func (r *Reader) Token(value string) string {
 // is final only after all committed rows have been read.
 func (r *Reader) ResolveTokens(e properties.Event) {
 	if w := e.Wire; w != nil {
-		w.Order = r.Token(w.Order)
+		w.Order = r.OrderToken(w.Order)
 		for i := range w.More {
-			w.More[i].Order = r.Token(w.More[i].Order)
+			w.More[i].Order = r.OrderToken(w.More[i].Order)
 		}
 	}
 	if e.Ledger == nil {
@@ -123,7 +123,7 @@ func (r *Reader) ResolveTokens(e properties.Event) {
 	for _, list := range [][]properties.Message{e.Ledger.Log, e.Ledger.Unroutable} {
 		for i := range list {
 			m := &list[i]
-			token, err := r.orders.resolve(m.Order, r.rowIDs)
+			token, err := r.orders.resolveOrderToken(m.Order, r.orderByRowID)
 			if err != nil {
 				*m = properties.Message{Position: m.Position, Part: m.Part, Unread: explainAmbiguity(err).Error()}
 				continue
@@ -142,9 +142,9 @@ func explainAmbiguity(err error) error {
 	return err
 }
 
-// HistoryWithTokens returns a copy of the history so far. In the copy, the events of the broker's log refer to
+// HistoryWithOrderTokens returns a copy of the history so far. In the copy, the events of the broker's log refer to
 // their orders by tokens such as "o1".
-func (r *Reader) HistoryWithTokens() []properties.Event {
+func (r *Reader) HistoryWithOrderTokens() []properties.Event {
 	events := slices.Clone(r.Recorder.History())
 	for i, e := range events {
 		if e.Ledger == nil || e.Ledger.Name != properties.LedgerLog {

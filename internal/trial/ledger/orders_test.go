@@ -12,7 +12,7 @@ import (
 
 func TestOrderOfAnEvent(t *testing.T) {
 	o := newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2", "7"}))
-	ids := rowIDs{}
+	ids := orderByRowID{}
 	for _, row := range [][2]string{{"17", "o1"}, {"18", "o2"}, {"9", "o1"}, {"9", "o2"}, {"", "o1"}, {"o2", "somebody else's"}, {"7", "o1"}, {"21", "foreign"}} {
 		ids.add(row[0], row[1])
 	}
@@ -27,7 +27,7 @@ func TestOrderOfAnEvent(t *testing.T) {
 		"21":        "foreign", // a row that belongs to no order of the trial
 		"o1 and o2": "", "web-o1/17": "o1",
 	} {
-		got, err := o.resolve(named, ids)
+		got, err := o.resolveOrderToken(named, ids)
 		ambiguous := want == "" && named != ""
 		if got != want || (err != nil) != ambiguous {
 			t.Errorf("%q is of %q, %v; want %q", named, got, err, want)
@@ -37,11 +37,11 @@ func TestOrderOfAnEvent(t *testing.T) {
 
 // Events get their orders' tokens anywhere in a history. An event that names several orders is marked as unread.
 func TestEventsGetTheirTokens(t *testing.T) {
-	l := &Reader{orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2"})), rowIDs: rowIDs{"17": "o1"}}
+	l := &Reader{orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2"})), orderByRowID: orderByRowID{"17": "o1"}}
 	w := properties.Event{Wire: &properties.Wire{Order: "17", EventID: "e1", More: []properties.Carried{{Order: manifest.UUID("o2"), EventID: "e2"}}}}
 	log := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{
-		l.logEntry(broker.Message{Sequence: 3}, 0, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "17", ID: "e1", Key: "k", Sequence: "4"}}),
-		l.logEntry(broker.Message{Sequence: 3}, 1, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "o1 o2", ID: "e2"}}),
+		l.toLogEntry(broker.Message{Sequence: 3}, 0, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "17", ID: "e1", Key: "k", Sequence: "4"}}),
+		l.toLogEntry(broker.Message{Sequence: 3}, 1, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "o1 o2", ID: "e2"}}),
 	}}}
 	l.ResolveTokens(w)
 	l.ResolveTokens(log)
@@ -56,7 +56,7 @@ func TestEventsGetTheirTokens(t *testing.T) {
 		t.Errorf("in the log: %+v", log.Ledger.Log)
 	}
 	// Only the last reading shows that a row's id is another order's token.
-	l.rowIDs.add("o2", "o1")
+	l.orderByRowID.add("o2", "o1")
 	late := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{{Position: 5, Order: "o2", EventID: "e3"}}}}
 	l.ResolveTokens(late)
 	if m := late.Ledger.Log[0]; m.Order != "" || m.EventID != "" || !strings.Contains(m.Unread, "which names the orders o2 and o1") {

@@ -24,7 +24,7 @@ type query struct {
 	stage                  target.Stage
 	sql                    string
 	minColumns, maxColumns int
-	expected               string // the expected columns, for error messages
+	expectedColumns        string // the expected columns, for error messages
 }
 
 // forEachRow runs the query and calls take with the values of each row.
@@ -34,7 +34,7 @@ func (q query) forEachRow(ctx context.Context, conn *postgres.Conn, take func(va
 	}
 	rows, err := conn.Query(ctx, q.sql)
 	if err != nil {
-		return queryError(" fails: "+err.Error(), "it returns "+q.expected)
+		return queryError(" fails: "+err.Error(), "it returns "+q.expectedColumns)
 	}
 	defer rows.Close()
 	for n := 1; rows.Next(); n++ {
@@ -42,7 +42,7 @@ func (q query) forEachRow(ctx context.Context, conn *postgres.Conn, take func(va
 		case err != nil:
 			return queryError("'s rows cannot be read: "+err.Error(), "")
 		case len(values) < q.minColumns || len(values) > q.maxColumns:
-			return queryError(fmt.Sprintf(" returns %d columns", len(values)), "it returns "+q.expected)
+			return queryError(fmt.Sprintf(" returns %d columns", len(values)), "it returns "+q.expectedColumns)
 		case n > maxRows:
 			return queryError(fmt.Sprintf(" returns more than %d rows", maxRows), "")
 		default:
@@ -100,16 +100,16 @@ func asCount(v any) (int64, bool) {
 }
 
 var (
-	// severalTables is a pattern for the SQL keywords with which a query may read more than one table.
-	severalTables = regexp.MustCompile(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
-	fromKeyword   = regexp.MustCompile(`(?i)\bfrom\b`)
-	afterFrom     = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
+	// multiTableKeywordPattern is a pattern for the SQL keywords with which a query may read more than one table.
+	multiTableKeywordPattern = regexp.MustCompile(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
+	fromKeywordPattern       = regexp.MustCompile(`(?i)\bfrom\b`)
+	endOfFromClausePattern   = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
 )
 
 // OrderTable returns the table that the manifest's `committed` query reads. The name has the same form as in the
 // label of an exchange. The result is empty if the query reads several tables, or is too complex to analyse.
 func OrderTable(committed string) string {
-	if severalTables.MatchString(committed) {
+	if multiTableKeywordPattern.MatchString(committed) {
 		return ""
 	}
 	table, one := strings.CutPrefix(pgwire.Label(committed).Label, "select ")
@@ -121,12 +121,12 @@ func OrderTable(committed string) string {
 
 // listsSeveralTables reports whether the query lists tables with commas, or has more than one FROM.
 func listsSeveralTables(query, table string) bool {
-	found := fromKeyword.FindAllStringIndex(query, -1)
+	found := fromKeywordPattern.FindAllStringIndex(query, -1)
 	if len(found) != 1 {
 		return true
 	}
 	rest := query[found[0][1]:]
-	if end := afterFrom.FindStringIndex(rest); end != nil {
+	if end := endOfFromClausePattern.FindStringIndex(rest); end != nil {
 		rest = rest[:end[0]]
 	}
 	return strings.Contains(rest, ",") || !strings.Contains(strings.ToLower(rest), table)

@@ -19,8 +19,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MaxBrokerDelay is the longest time that a trial waits for a delayed redelivery.
-const MaxBrokerDelay = 5 * time.Minute
+// MaxRedeliveryDelay is the longest time that a trial waits for a delayed redelivery.
+const MaxRedeliveryDelay = 5 * time.Minute
 
 // Config is what a [Reader] needs.
 type Config struct {
@@ -44,22 +44,22 @@ type Config struct {
 type Reader struct {
 	Config
 	// Last is the content of the ledgers when they were last read.
-	Last Reading
+	Last Snapshot
 
-	orders   *orderIndex
-	rowIDs   rowIDs          // from all readings so far
-	recorded map[string]bool // the content of each recorded reading
-	// changes is the recorder's count of ledger changes when the ledgers were last read. lastReadAt is the time of
-	// that read.
-	changes int
-	readAt  time.Time
-	// changedAt is when the recorder's count of ledger changes last increased.
-	changedAt time.Time
+	orders           *orderIndex
+	orderByRowID     orderByRowID    // from all readings so far
+	recordedContents map[string]bool // the content of each recorded reading
+	// changeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
+	// is the time of that read.
+	changeCountAtLastRead int
+	lastReadAt            time.Time
+	// lastChangeAt is when the recorder's count of ledger changes last increased.
+	lastChangeAt time.Time
 }
 
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
-	return &Reader{Config: c, orders: newOrderIndex(c.Orders), rowIDs: rowIDs{}, recorded: map[string]bool{}}
+	return &Reader{Config: c, orders: newOrderIndex(c.Orders), orderByRowID: orderByRowID{}, recordedContents: map[string]bool{}}
 }
 
 // Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
@@ -67,16 +67,16 @@ func NewReader(c Config) *Reader {
 // less and less often. This saves load when many trials wait for a lease to expire at the same time.
 func (r *Reader) Refresh(ctx context.Context) error {
 	const minAge, maxAge = 50 * time.Millisecond, 500 * time.Millisecond
-	changes := r.Recorder.LedgerChanges()
-	if changes != r.changes {
-		r.changedAt = time.Now()
-	} else if time.Since(r.readAt) < min(max(minAge, time.Since(r.changedAt)/4), maxAge) {
+	changes := r.Recorder.LedgerChangeCount()
+	if changes != r.changeCountAtLastRead {
+		r.lastChangeAt = time.Now()
+	} else if time.Since(r.lastReadAt) < min(max(minAge, time.Since(r.lastChangeAt)/4), maxAge) {
 		return nil
 	}
 	if err := r.ReadNow(ctx); err != nil {
 		return err
 	}
-	r.changes, r.readAt = changes, time.Now()
+	r.changeCountAtLastRead, r.lastReadAt = changes, time.Now()
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (r *Reader) ReadNow(ctx context.Context) error { return r.readAndRecord(ctx
 // beginning. Earlier reads only fetch new messages, so they do not notice when the broker loses an old message.
 func (r *Reader) ReadFinal(ctx context.Context) error {
 	l := &r.Last
-	l.Log, l.unroutable, l.lastPosition, l.lostByBroker, l.nonEvents = nil, nil, 0, 0, 0
+	l.Log, l.unroutableEvents, l.lastBrokerLogPosition, l.messagesLostByBroker, l.nonEventMessageCount = nil, nil, 0, 0, 0
 	return r.readAndRecord(ctx, true)
 }
 
@@ -96,15 +96,15 @@ func (r *Reader) ReadFinal(ctx context.Context) error {
 // time.
 func (r *Reader) Throttle(ctx context.Context) error {
 	const gap, maxWait = 4 * time.Millisecond, 40 * time.Millisecond
-	seen := r.Recorder.LedgerChanges()
-	if seen == r.changes {
-		return wait.Sleep(ctx, min(time.Since(r.changedAt)/8, maxWait))
+	seen := r.Recorder.LedgerChangeCount()
+	if seen == r.changeCountAtLastRead {
+		return wait.Sleep(ctx, min(time.Since(r.lastChangeAt)/8, maxWait))
 	}
 	for range maxWait / gap {
-		if err := wait.Sleep(ctx, gap); err != nil || r.Recorder.LedgerChanges() == seen {
+		if err := wait.Sleep(ctx, gap); err != nil || r.Recorder.LedgerChangeCount() == seen {
 			return err
 		}
-		seen = r.Recorder.LedgerChanges()
+		seen = r.Recorder.LedgerChangeCount()
 	}
 	return nil
 }
@@ -112,36 +112,36 @@ func (r *Reader) Throttle(ctx context.Context) error {
 // readAndRecord reads the ledgers. If final is true, it records every ledger. Otherwise it records only the
 // ledgers that have new content.
 func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
-	if err := r.read(ctx); err != nil {
+	if err := r.readAllLedgers(ctx); err != nil {
 		return err
 	}
-	for _, l := range r.Last.ledgers() {
-		if l.Final = final; final || r.isNew(l) {
+	for _, l := range r.Last.toHistoryLedgers() {
+		if l.Final = final; final || r.isNewContent(l) {
 			r.Recorder.AddLedger(l)
 		}
 	}
 	return nil
 }
 
-// isNew reports whether the ledger's content has not been seen before, and remembers the content.
-func (r *Reader) isNew(l properties.Ledger) bool {
+// isNewContent reports whether the ledger's content has not been seen before, and remembers the content.
+func (r *Reader) isNewContent(l properties.Ledger) bool {
 	key := fmt.Sprint(l.Name, l.Committed, l.Log, l.Applied, l.Broker, l.Unroutable)
 	if l.Pending != nil {
 		key += fmt.Sprint(*l.Pending)
 	}
-	known := r.recorded[key]
-	r.recorded[key] = true
+	known := r.recordedContents[key]
+	r.recordedContents[key] = true
 	return !known
 }
 
-// read reads all ledgers. A result of 0 from the manifest's `pending` query is valid only if the query returns 0
-// both before and after the other ledgers are read.
-func (r *Reader) read(ctx context.Context) error {
-	before, err := r.readPending(ctx)
+// readAllLedgers reads all ledgers. A result of 0 from the manifest's `pending` query is valid only if the query
+// returns 0 both before and after the other ledgers are read.
+func (r *Reader) readAllLedgers(ctx context.Context) error {
+	before, err := r.readPendingCount(ctx)
 	if err != nil {
 		return err
 	}
-	for _, read := range []func(context.Context) error{r.readCommitted, r.readLog, r.readApplied, r.readBacklog} {
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog} {
 		if err := read(ctx); err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (r *Reader) read(ctx context.Context) error {
 	if r.Last.Pending = before; before == nil || *before > 0 {
 		return nil
 	}
-	after, err := r.readPending(ctx)
+	after, err := r.readPendingCount(ctx)
 	if after != nil && *before != *after {
 		after = nil
 	}
@@ -157,14 +157,14 @@ func (r *Reader) read(ctx context.Context) error {
 	return err
 }
 
-func (r *Reader) readCommitted(ctx context.Context) error {
+func (r *Reader) readCommittedOrders(ctx context.Context) error {
 	rows, err := r.CommittedRows(ctx)
 	if err != nil {
 		return err
 	}
 	r.Last.Committed = rows
 	for _, row := range rows {
-		r.rowIDs.add(row.ID, row.Order)
+		r.orderByRowID.add(row.ID, row.Order)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (r *Reader) readCommitted(ctx context.Context) error {
 func (r *Reader) CommittedRows(ctx context.Context) (rows Rows, err error) {
 	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
 	err = q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
-		token, err := r.orders.find(asText(values[0]))
+		token, err := r.orders.findOrderToken(asText(values[0]))
 		if err != nil {
 			return &target.TargetError{Stage: target.StageCommitted, What: "the first column of the committed query: " + err.Error()}
 		}
@@ -188,19 +188,19 @@ func (r *Reader) CommittedRows(ctx context.Context) (rows Rows, err error) {
 	return rows, err
 }
 
-func (r *Reader) readLog(ctx context.Context) error {
+func (r *Reader) readBrokerLog(ctx context.Context) error {
 	l := &r.Last
-	log, err := r.Stream.Log(ctx, l.lastPosition+1)
+	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)
 	if err != nil {
 		return fmt.Errorf("read the broker's log: %w", err)
 	}
-	l.lastPosition, l.OpenTransaction = log.Last, log.Incomplete
-	l.lostByBroker += len(log.Missing)
+	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.Last, log.Incomplete
+	l.messagesLostByBroker += len(log.Missing)
 	for _, m := range log.Messages {
-		r.Notes.AddStored(m)
+		r.Notes.AddStoredMessage(m)
 		events := r.eventsIn(m)
 		if len(events) == 0 {
-			l.nonEvents++
+			l.nonEventMessageCount++
 		} else if len(events) == 1 && events[0].Unread == "" {
 			events[0].Content = contentHash(m)
 		}
@@ -209,19 +209,19 @@ func (r *Reader) readLog(ctx context.Context) error {
 		}
 	}
 	for _, m := range log.Unroutable {
-		l.unroutable = append(l.unroutable, r.eventsIn(m)...)
+		l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m)...)
 	}
 	return nil
 }
 
 func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
 	for part, e := range r.Events.Events(manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data}) {
-		events = append(events, r.logEntry(m, part, e))
+		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events
 }
 
-func (r *Reader) readApplied(ctx context.Context) error {
+func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
 	r.Last.Applied = nil
 	return r.Notes.Postpone(q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
@@ -234,7 +234,7 @@ func (r *Reader) readApplied(ctx context.Context) error {
 	}))
 }
 
-func (r *Reader) readPending(ctx context.Context) (*int64, error) {
+func (r *Reader) readPendingCount(ctx context.Context) (*int64, error) {
 	if r.PendingQuery == "" {
 		return nil, nil
 	}
@@ -252,23 +252,23 @@ func (r *Reader) readPending(ctx context.Context) (*int64, error) {
 func (r *Reader) readBacklog(ctx context.Context) error {
 	l, deliveries := &r.Last, r.Recorder.Deliveries
 	if stream, ok := r.Stream.(broker.RetryTopicObserver); ok {
-		stream.ObserveRetryTopics(deliveries.ConsumerTopics())
+		stream.ObserveRetryTopics(deliveries.TopicsPublishedByConsumers())
 	}
 	consumers, err := r.Stream.Consumers(ctx)
 	if err != nil {
 		return fmt.Errorf("read what the broker still holds: %w", err)
 	}
-	l.Backlog, l.Redelivered, l.Delay = nil, 0, max(l.Delay, deliveries.LongestRetryDelay())
+	l.Backlog, l.RedeliveredCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
 	for _, c := range consumers {
-		skipped := int64(deliveries.CountSkipped(c))
-		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped, Abandoned: deliveries.IsAbandoned(c, consumers)}
+		skipped := int64(deliveries.CountSkippedMessages(c))
+		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped, Abandoned: deliveries.IsConsumerAbandoned(c, consumers)}
 		l.Backlog = append(l.Backlog, b)
 		if !b.Abandoned {
-			l.Redelivered += c.Redelivered
+			l.RedeliveredCount += c.Redelivered
 		}
-		l.Delay, l.Backoff = max(l.Delay, c.Delay), max(l.Backoff, c.Backoff)
+		l.LongestDeliveryDelay, l.LongestBackoff = max(l.LongestDeliveryDelay, c.Delay), max(l.LongestBackoff, c.Backoff)
 	}
-	l.AckWait = max(broker.LongestAckWait(consumers), min(l.Backoff, MaxBrokerDelay))
+	l.AckWait = max(broker.LongestAckWait(consumers), min(l.LongestBackoff, MaxRedeliveryDelay))
 	r.Notes.AddAckWait(l.AckWait)
 	return nil
 }

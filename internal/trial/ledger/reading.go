@@ -13,8 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Reading is the content of all ledgers at one time.
-type Reading struct {
+// Snapshot is the content of all ledgers at one time.
+type Snapshot struct {
 	Committed Rows
 	Log       []properties.Message
 	Applied   []properties.Effect
@@ -22,21 +22,22 @@ type Reading struct {
 	Pending *int64
 	// Backlog is what the broker still holds for each consumer.
 	Backlog []properties.Backlog
-	// OpenTransaction is true if an open transaction on the broker may hide messages of the log.
-	OpenTransaction bool
-	// Redelivered is the number of unacknowledged messages that consumers have received more than once.
-	Redelivered int
+	// HasOpenBrokerTransaction is true if an open transaction on the broker may hide messages of the log.
+	HasOpenBrokerTransaction bool
+	// RedeliveredCount is the number of unacknowledged messages that consumers have received more than once.
+	RedeliveredCount int
 	// AckWait is the longest time for which the broker waits for an acknowledgement.
 	AckWait time.Duration
-	// Backoff is the longest redelivery backoff that the broker has applied to a message.
-	Backoff time.Duration
-	// Delay is the longest time for which the broker has held back a message before delivering it automatically.
-	Delay time.Duration
+	// LongestBackoff is the longest redelivery backoff that the broker has applied to a message.
+	LongestBackoff time.Duration
+	// LongestDeliveryDelay is the longest time for which the broker has held back a message before delivering it
+	// automatically.
+	LongestDeliveryDelay time.Duration
 
-	lastPosition uint64
-	lostByBroker int
-	nonEvents    int                  // messages that contain no event
-	unroutable   []properties.Message // events for which the broker had no queue
+	lastBrokerLogPosition uint64
+	messagesLostByBroker  int
+	nonEventMessageCount  int                  // messages that contain no event
+	unroutableEvents      []properties.Message // events for which the broker had no queue
 }
 
 // Rows are the result of the manifest's `committed` query.
@@ -47,11 +48,11 @@ func (rows Rows) Has(order string) bool {
 	return slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order })
 }
 
-// ledgers returns a copy of the reading in the form that a history has.
-func (r *Reading) ledgers() []properties.Ledger {
+// toHistoryLedgers returns a copy of the reading in the form that a history has.
+func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 	list := []properties.Ledger{
 		{Name: properties.LedgerCommitted, Committed: slices.Clone(r.Committed)},
-		{Name: properties.LedgerLog, Log: slices.Clone(r.Log), Missing: r.lostByBroker, Other: r.nonEvents, Open: r.OpenTransaction, Unroutable: slices.Clone(r.unroutable)},
+		{Name: properties.LedgerLog, Log: slices.Clone(r.Log), Missing: r.messagesLostByBroker, Other: r.nonEventMessageCount, Open: r.HasOpenBrokerTransaction, Unroutable: slices.Clone(r.unroutableEvents)},
 		{Name: properties.LedgerApplied, Applied: slices.Clone(r.Applied)},
 		{Name: properties.LedgerBroker, Broker: slices.Clone(r.Backlog)},
 	}
@@ -61,10 +62,10 @@ func (r *Reading) ledgers() []properties.Ledger {
 	return list
 }
 
-// BacklogEmpty reports whether the broker has at least one consumer, and every consumer has acknowledged all its
+// IsBacklogEmpty reports whether the broker has at least one consumer, and every consumer has acknowledged all its
 // messages. If the broker uses the same consumer names as the manifest, all of the manifest's consumers must have
 // subscribed. A consumer that has not subscribed yet still has to receive every message.
-func (r *Reader) BacklogEmpty() bool {
+func (r *Reader) IsBacklogEmpty() bool {
 	known := 0
 	for _, b := range r.Last.Backlog {
 		if b.Holds() {
@@ -94,9 +95,9 @@ func (r *Reader) DescribeBacklog() string {
 // Outstanding returns the number of committed orders that have no event or too few events, and the number of
 // missing effects.
 func (r *Reader) Outstanding() (missing, unapplied int) {
-	eventsOfOrder, ordersOfEvent := setMap{}, setMap{}
+	eventsOfOrder, ordersOfEvent := stringSetByKey{}, stringSetByKey{}
 	for _, m := range r.Last.Log {
-		eventsOfOrder.add(r.Token(m.Order), m.EventID)
+		eventsOfOrder.add(r.OrderToken(m.Order), m.EventID)
 		ordersOfEvent.add(m.EventID, m.Order)
 	}
 	for _, row := range r.Last.Committed {
@@ -118,22 +119,22 @@ func (r *Reader) Outstanding() (missing, unapplied int) {
 	return missing, unapplied
 }
 
-// setMap holds a set of strings for each key.
-type setMap map[string]map[string]bool
+// stringSetByKey holds a set of strings for each key.
+type stringSetByKey map[string]map[string]bool
 
-func (s setMap) add(key, value string) {
+func (s stringSetByKey) add(key, value string) {
 	if s[key] == nil {
 		s[key] = map[string]bool{}
 	}
 	s[key][value] = true
 }
 
-// volatileValues is a pattern for the values that may differ each time an event is published: generated ids,
+// idOrTimestampPattern is a pattern for the values that may differ each time an event is published: generated ids,
 // dates, and Unix timestamps.
-var volatileValues = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
+var idOrTimestampPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
 
 // contentHash returns a hash of the message's topic and body. The hash ignores generated ids and timestamps.
 func contentHash(m broker.Message) string {
-	sum := sha256.Sum256(append([]byte(m.Topic+"\n"), volatileValues.ReplaceAll(m.Data, []byte("*"))...))
+	sum := sha256.Sum256(append([]byte(m.Topic+"\n"), idOrTimestampPattern.ReplaceAll(m.Data, []byte("*"))...))
 	return hex.EncodeToString(sum[:6])
 }

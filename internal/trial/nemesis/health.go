@@ -16,31 +16,31 @@ import (
 // Health says whether the target is healthy: no fault is active, and every instance is running and ready.
 // It also holds the error that ends the trial. It is safe for concurrent use.
 type Health struct {
-	// AwaitingRedelivery is true while the harness waits for the broker to redeliver a message before it ends a
+	// IsAwaitingRedelivery is true while the harness waits for the broker to redeliver a message before it ends a
 	// fault.
-	AwaitingRedelivery atomic.Bool
+	IsAwaitingRedelivery atomic.Bool
 
-	rec       *recorder.Recorder
-	instances *target.Group
-	postpone  func(error) error
+	recorder    *recorder.Recorder
+	instances   *target.Group
+	filterError func(error) error
 
-	mu            sync.Mutex
-	active        map[int]faults.Fault // the faults that have fired and not yet ended, by index
-	anyFired      bool
-	silentConns   map[faults.Instance]int // the number of dead connections that the instance believes to be open
-	down          int                     // instances that have exited and await their restart
-	lastUnhealthy time.Time
-	failure       error
-	crashLoop     CrashLoop
+	mu                        sync.Mutex
+	activeFaultByIndex        map[int]faults.Fault // the faults that have fired and not yet ended, by index
+	anyFaultFired             bool
+	silentConnCountByInstance map[faults.Instance]int // the number of dead connections that the instance believes to be open
+	downInstanceCount         int                     // instances that have exited and await their restart
+	lastUnhealthyAt           time.Time
+	failure                   error
+	crashLoop                 CrashLoop
 }
 
 // CrashLoop describes instances that keep exiting by themselves.
 type CrashLoop struct {
-	// Longest is the duration of the longest loop so far.
-	Longest time.Duration
-	// GaveUp is the reason why the harness has stopped restarting an instance. The text is empty if the harness
+	// LongestDuration is the duration of the longest loop so far.
+	LongestDuration time.Duration
+	// GiveUpReason is the reason why the harness has stopped restarting an instance. The text is empty if the harness
 	// still restarts all instances.
-	GaveUp string
+	GiveUpReason string
 	// Instance is the name of the instance that is no longer restarted. The name is empty if that instance is a
 	// built-in role of the harness.
 	Instance string
@@ -50,8 +50,8 @@ type CrashLoop struct {
 // and ignores the error if that function returns nil.
 func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(error) error) *Health {
 	return &Health{
-		rec: rec, instances: instances, postpone: postpone,
-		active: map[int]faults.Fault{}, silentConns: map[faults.Instance]int{}, lastUnhealthy: rec.Now(),
+		recorder: rec, instances: instances, filterError: postpone,
+		activeFaultByIndex: map[int]faults.Fault{}, silentConnCountByInstance: map[faults.Instance]int{}, lastUnhealthyAt: rec.Now(),
 	}
 }
 
@@ -59,33 +59,33 @@ func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(er
 // is still starting makes the target unhealthy. After its readiness timeout has expired, the instance counts as
 // healthy but inactive.
 func (h *Health) Status() (lastUnhealthy time.Time, healthy bool, err error) {
-	starting := slices.ContainsFunc(h.instances.All(), func(in *target.Instance) bool { return in.Status().Starting })
+	starting := slices.ContainsFunc(h.instances.All(), func(in *target.Instance) bool { return in.Status().IsStarting })
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.lastUnhealthy, len(h.active) == 0 && h.down == 0 && !starting, h.failure
+	return h.lastUnhealthyAt, len(h.activeFaultByIndex) == 0 && h.downInstanceCount == 0 && !starting, h.failure
 }
 
 // MarkUnhealthy notes that the target was not healthy until now.
-func (h *Health) MarkUnhealthy() { h.change(func() {}) }
+func (h *Health) MarkUnhealthy() { h.updateAndMarkUnhealthy(func() {}) }
 
-// change applies a change under the lock, and notes that the target was not healthy until now.
-func (h *Health) change(apply func()) {
+// updateAndMarkUnhealthy applies a change under the lock, and notes that the target was not healthy until now.
+func (h *Health) updateAndMarkUnhealthy(apply func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	apply()
-	h.lastUnhealthy = h.rec.Now()
+	h.lastUnhealthyAt = h.recorder.Now()
 }
 
 // Fail ends the trial with the error, unless the error is nil. If Fail is called several times, the trial reports
 // the first error.
 func (h *Health) Fail(err error) {
-	if err = h.postpone(err); err == nil {
+	if err = h.filterError(err); err == nil {
 		return
 	}
 	h.mu.Lock()
 	h.failure = cmp.Or(h.failure, err)
 	h.mu.Unlock()
-	h.rec.AddProblem(err.Error())
+	h.recorder.AddProblem(err.Error())
 }
 
 // Err returns the error that ends the trial, or nil.
@@ -106,18 +106,18 @@ func (h *Health) CrashLoop() CrashLoop {
 func (h *Health) AnyFaultFired() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.anyFired
+	return h.anyFaultFired
 }
 
 // HasActiveFault reports whether a fault is active on the instance.
 func (h *Health) HasActiveFault(id faults.Instance) bool {
-	return h.anyActive(func(_ int, f faults.Fault) bool { return f.Instance().Matches(id) })
+	return h.anyActiveFault(func(_ int, f faults.Fault) bool { return f.Instance().Matches(id) })
 }
 
-func (h *Health) anyActive(matches func(index int, f faults.Fault) bool) bool {
+func (h *Health) anyActiveFault(matches func(index int, f faults.Fault) bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for index, f := range h.active {
+	for index, f := range h.activeFaultByIndex {
 		if matches(index, f) {
 			return true
 		}
@@ -125,16 +125,16 @@ func (h *Health) anyActive(matches func(index int, f faults.Fault) bool) bool {
 	return false
 }
 
-// SilenceTimeout returns how long the instances of the role may need to notice that a silence fault has broken
+// DeadConnectionTimeout returns how long the instances of the role may need to notice that a silence fault has broken
 // their connections. It returns 0 if they have no such connections.
-func (h *Health) SilenceTimeout(role faults.Role) (timeout time.Duration) {
+func (h *Health) DeadConnectionTimeout(role faults.Role) (timeout time.Duration) {
 	// A connection pool tries its connections one after another, often with a timeout of 30 seconds for each. A
 	// client gets time for at least two connections, because a timeout of 60 seconds is also common. It gets time
 	// for at most four connections.
 	const perConnection = 35 * time.Second
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for id, conns := range h.silentConns {
+	for id, conns := range h.silentConnCountByInstance {
 		if id.Is(role) {
 			timeout = max(timeout, time.Duration(min(max(conns, 2), 4))*perConnection)
 		}
@@ -151,9 +151,9 @@ func (h *Health) AwaitReady(ctx context.Context, roles ...faults.Role) error {
 		isHold := func(_ int, f faults.Fault) bool {
 			return f.Do.Traits().Ends == faults.AtRelease && f.Instance().Matches(in.ID)
 		}
-		return !in.Status().StartOver && (in.ID.Is(faults.App) || !h.anyActive(isHold))
+		return !in.Status().StartOver && (in.ID.Is(faults.App) || !h.anyActiveFault(isHold))
 	}
-	return h.rec.Until(ctx, func() (bool, error) {
-		return !slices.ContainsFunc(h.instances.WithRole(roles...), awaited) || h.CrashLoop().GaveUp != "", h.Err()
+	return h.recorder.Until(ctx, func() (bool, error) {
+		return !slices.ContainsFunc(h.instances.WithRole(roles...), awaited) || h.CrashLoop().GiveUpReason != "", h.Err()
 	})
 }

@@ -18,18 +18,18 @@ import (
 // These durations only affect the timing of the trial. No verdict depends on them, because the delivery deadline
 // starts at the end of the last fault.
 const (
-	// hangTime is how long a hung link stays blocked.
-	hangTime = 250 * time.Millisecond
-	// silenceTime is how long the server, and a client that uses heartbeats, keep a silent connection open.
-	silenceTime = 2 * time.Second
+	// hangFaultDuration is how long a hung link stays blocked.
+	hangFaultDuration = 250 * time.Millisecond
+	// silenceFaultDuration is how long the server, and a client that uses heartbeats, keep a silent connection open.
+	silenceFaultDuration = 2 * time.Second
 	// lateRestartDelay is how long an instance stays down after a kill with [faults.Never].
 	lateRestartDelay = 250 * time.Millisecond
 	// stopTimeout is the time between SIGTERM and SIGKILL, as in Docker. A longer time would not protect an
 	// outbox, because SIGKILL can come at any moment.
 	stopTimeout = 10 * time.Second
-	// stopRequestDelay is how long the proxy delays a request that is in flight at SIGTERM. A reply is delayed
-	// only for stopReplyDelay, so that a call with a timeout of one second still succeeds after the signal.
-	stopRequestDelay, stopReplyDelay = time.Second, 200 * time.Millisecond
+	// requestDelayAtSIGTERM is how long the proxy delays a request that is in flight at SIGTERM. A reply is delayed
+	// only for replyDelayAtSIGTERM, so that a call with a timeout of one second still succeeds after the signal.
+	requestDelayAtSIGTERM, replyDelayAtSIGTERM = time.Second, 200 * time.Millisecond
 )
 
 // inject performs the part of a fault that the proxies cannot perform, such as killing a process. It also
@@ -43,31 +43,31 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	}
 	switch f.Fault.Do {
 	case faults.Pause:
-		n.tasks.Go(func() { n.pause(ctx, f, in) })
+		n.backgroundTasks.Go(func() { n.pauseProcess(ctx, f, in) })
 	case faults.Stop:
-		n.tasks.Go(func() { n.stop(ctx, f, in) })
+		n.backgroundTasks.Go(func() { n.stopAndRestart(ctx, f, in) })
 	case faults.Kill:
 		if f.Fault.Later == 0 {
-			n.kill(ctx, f, in)
+			n.killAndRestart(ctx, f, in)
 			return
 		}
-		n.after(ctx, f.Fault.Later, func() {
-			n.kill(ctx, f, in)
+		n.runAfterDelay(ctx, f.Fault.Later, func() {
+			n.killAndRestart(ctx, f, in)
 			n.Board.Heal(f.Index) // drops the bytes that the proxy held
 		})
 	case faults.Cut:
-		n.healAfter(ctx, f, f.Fault.For)
+		n.endLinkFaultAfter(ctx, f, f.Fault.For)
 	case faults.Hang:
-		n.healAfter(ctx, f, hangTime)
+		n.endLinkFaultAfter(ctx, f, hangFaultDuration)
 	case faults.Silence:
-		n.healAfter(ctx, f, silenceTime)
+		n.endLinkFaultAfter(ctx, f, silenceFaultDuration)
 	case faults.Hold:
-		timeout := n.Policy.LossTimeout() + n.ScenarioPause // the request that ends the hold may come after a workload step that waits
-		n.after(ctx, timeout, func() {
+		timeout := n.Policy.LostEventTimeout() + n.ScenarioPause // the request that ends the hold may come after a workload step that waits
+		n.runAfterDelay(ctx, timeout, func() {
 			n.Board.Heal(f.Index)
-			n.end(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
+			n.recordFaultEnd(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
 		})
-		n.tasks.Go(func() { n.releaseOnDeadlock(ctx, f) })
+		n.backgroundTasks.Go(func() { n.releaseOnDeadlock(ctx, f) })
 	}
 }
 
@@ -81,15 +81,15 @@ func LongestOutage(list []faults.Fault) (longest time.Duration) {
 	return longest
 }
 
-// healAfter ends a fault on a link after the delay.
-func (n *Nemesis) healAfter(ctx context.Context, f wire.Firing, delay time.Duration) {
+// endLinkFaultAfter ends a fault on a link after the delay.
+func (n *Nemesis) endLinkFaultAfter(ctx context.Context, f wire.Firing, delay time.Duration) {
 	if delay == 0 {
-		n.end(f, history.FaultHealed, "")
+		n.recordFaultEnd(f, history.FaultHealed, "")
 		return
 	}
-	n.after(ctx, delay, func() {
+	n.runAfterDelay(ctx, delay, func() {
 		n.Board.Heal(f.Index)
-		n.end(f, history.FaultHealed, "")
+		n.recordFaultEnd(f, history.FaultHealed, "")
 	})
 }
 
@@ -102,16 +102,16 @@ func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
 		return
 	}
 	stillHeld := func() bool {
-		return n.Health.anyActive(func(index int, _ faults.Fault) bool { return index == f.Index })
+		return n.Health.anyActiveFault(func(index int, _ faults.Fault) bool { return index == f.Index })
 	}
-	if n.Backends.AwaitBlocked(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
+	if n.Backends.AwaitBlockedByLock(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
 		n.Board.Heal(f.Index)
-		n.end(f, history.FaultReleased, "")
+		n.recordFaultEnd(f, history.FaultReleased, "")
 	}
 }
 
-// kill kills the instance, closes its connections, and restarts it in the way that the fault names.
-func (n *Nemesis) kill(ctx context.Context, f wire.Firing, in *target.Instance) {
+// killAndRestart kills the instance, closes its connections, and restarts it in the way that the fault names.
+func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.Instance) {
 	if err := in.Kill(); err != nil {
 		n.Health.Fail(err)
 		return
@@ -124,27 +124,27 @@ func (n *Nemesis) kill(ctx context.Context, f wire.Firing, in *target.Instance) 
 	}
 	restartAndHeal := func() {
 		n.Health.Fail(in.Start())
-		n.end(f, history.FaultHealed, "")
+		n.recordFaultEnd(f, history.FaultHealed, "")
 	}
 	switch f.Fault.Then.Restart {
 	case faults.BackendsGone:
-		if err := n.Backends.AwaitGone(ctx, backends); ctx.Err() == nil {
+		if err := n.Backends.AwaitBackendsEnded(ctx, backends); ctx.Err() == nil {
 			n.Health.Fail(err)
 			restartAndHeal()
 		}
 	case faults.BackendsLinger:
 		n.Health.Fail(in.Start())
-		n.tasks.Go(func() { n.closeLingeringBackends(ctx, f, in, stepsBegun) })
+		n.backgroundTasks.Go(func() { n.closeLingeringBackends(ctx, f, in, stepsBegun) })
 	case faults.Never:
-		n.after(ctx, lateRestartDelay, restartAndHeal)
+		n.runAfterDelay(ctx, lateRestartDelay, restartAndHeal)
 	default:
 		restartAndHeal()
 	}
 }
 
-// pause suspends the process for the fault's duration. The proxies have already blocked the instance's links, so
+// pauseProcess suspends the process for the fault's duration. The proxies have already blocked the instance's links, so
 // the servers see the pause begin exactly when the fault fired.
-func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance) {
+func (n *Nemesis) pauseProcess(ctx context.Context, f wire.Firing, in *target.Instance) {
 	p, _ := in.Process(false)
 	n.signal(in, p, syscall.SIGSTOP)
 	_ = wait.Sleep(ctx, f.Fault.For) // the process must be resumed even if the trial ends meanwhile
@@ -155,24 +155,24 @@ func (n *Nemesis) pause(ctx context.Context, f wire.Firing, in *target.Instance)
 		// Wait for the resumed consumer, which may be about to apply its event again. The ledgers may already look
 		// complete, because another instance may have done all the work. A resumed relay needs no wait here,
 		// because package drain waits for relays.
-		timeout := max(resumeTimeout, n.Policy.Deadline.Time) + n.slowMachineMargin()
-		n.await(ctx, timeout, func() bool { return n.Recorder.Activity.Of(in.ID).LastActive.After(resumed) })
+		timeout := max(resumeWorkTimeout, n.Policy.Deadline.Time) + n.extraTimeForSlowMachine()
+		n.awaitCondition(ctx, timeout, func() bool { return n.Recorder.Activity.Of(in.ID).LastActiveAt.After(resumed) })
 	}
 	if ctx.Err() == nil {
-		n.end(f, history.FaultHealed, "")
+		n.recordFaultEnd(f, history.FaultHealed, "")
 	}
 }
 
-// stop sends SIGTERM to the process. When the process has exited or stopTimeout has expired, the instance is
+// stopAndRestart sends SIGTERM to the process. When the process has exited or stopTimeout has expired, the instance is
 // killed and restarted as in a kill fault.
-func (n *Nemesis) stop(ctx context.Context, f wire.Firing, in *target.Instance) {
+func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.Firing, in *target.Instance) {
 	p, exited := in.Process(true)
 	n.signal(in, p, syscall.SIGTERM)
-	delay := stopRequestDelay
+	delay := requestDelayAtSIGTERM
 	if at := f.Fault.At; at != nil && at.Moment == faults.Unanswered {
-		delay = stopReplyDelay
+		delay = replyDelayAtSIGTERM
 	}
-	n.after(ctx, delay, func() { n.Board.Heal(f.Index) })
+	n.runAfterDelay(ctx, delay, func() { n.Board.Heal(f.Index) })
 	if p != nil {
 		select {
 		case <-exited:
@@ -181,7 +181,7 @@ func (n *Nemesis) stop(ctx context.Context, f wire.Firing, in *target.Instance) 
 			return
 		}
 	}
-	n.kill(ctx, f, in)
+	n.killAndRestart(ctx, f, in)
 }
 
 func (n *Nemesis) signal(in *target.Instance, p target.Process, signal syscall.Signal) {

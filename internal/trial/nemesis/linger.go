@@ -13,24 +13,24 @@ import (
 
 // These durations only affect the timing of the trial. No verdict depends on them.
 const (
-	// minLingerTime is the minimum time for which the backends of a killed process stay open after the process is
-	// restarted.
-	minLingerTime = 250 * time.Millisecond
-	// lockedLingerTime is how long the backends of a killed consumer stay open after the consumer has received its
-	// event again. The value is chosen to exceed a lock timeout of one second.
-	lockedLingerTime = 1500 * time.Millisecond
-	// resumeTimeout limits the wait for a restarted relay to poll or work. The relay may be blocked by a lock
+	// minBackendLingerTime is the minimum time for which the backends of a killed process stay open after the
+	// process is restarted.
+	minBackendLingerTime = 250 * time.Millisecond
+	// backendLingerAfterRedelivery is how long the backends of a killed consumer stay open after the consumer has
+	// received its event again. The value is chosen to exceed a lock timeout of one second.
+	backendLingerAfterRedelivery = 1500 * time.Millisecond
+	// resumeWorkTimeout limits the wait for a restarted relay to poll or work. The relay may be blocked by a lock
 	// that its old backends hold.
-	resumeTimeout = time.Second
+	resumeWorkTimeout = time.Second
 	// nextOrderTimeout limits the wait for the next order, or for a redelivery.
 	nextOrderTimeout = 3 * time.Second
-	// startupFactor is multiplied by the target's measured startup time, and the product is added to the timeouts
+	// startupTimeFactor is multiplied by the target's measured startup time, and the product is added to the timeouts
 	// above. The extra time is for busy machines and large programs, where everything takes longer.
-	startupFactor = 3
+	startupTimeFactor = 3
 )
 
-func (n *Nemesis) slowMachineMargin() time.Duration {
-	return startupFactor * n.Recorder.Activity.Tally().FirstReply
+func (n *Nemesis) extraTimeForSlowMachine() time.Duration {
+	return startupTimeFactor * n.Recorder.Activity.RelayStats().TimeToFirstReply
 }
 
 // closeLingeringBackends closes the backends that a kill left open. It first gives the restarted process time to
@@ -39,28 +39,28 @@ func (n *Nemesis) slowMachineMargin() time.Duration {
 // the locked rows.
 func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
 	activity := n.Recorder.Activity
-	begin, linger := n.Recorder.Now(), minLingerTime
+	begin, linger := n.Recorder.Now(), minBackendLingerTime
 	if !in.ID.Is(n.Publisher) {
 		// For an app or a consumer, the harness can only see that the process has started. The old backends may
 		// even block the start, so the wait has a timeout.
-		firstStartup, _ := n.startup(in)
-		n.await(ctx, startupFactor*firstStartup, func() bool {
-			_, done := n.startup(in)
+		firstStartup, _ := n.startupStatus(in)
+		n.awaitCondition(ctx, startupTimeFactor*firstStartup, func() bool {
+			_, done := n.startupStatus(in)
 			return done
 		})
 		if in.ID.Is(faults.Consumer) && n.awaitRedelivery(ctx, f) {
-			linger = lockedLingerTime
+			linger = backendLingerAfterRedelivery
 		}
 		begin = n.Recorder.Now()
-	} else if margin := n.slowMachineMargin(); n.await(ctx, resumeTimeout+margin, func() bool { return activity.Of(in.ID).HasResumed() }) {
+	} else if margin := n.extraTimeForSlowMachine(); n.awaitCondition(ctx, resumeWorkTimeout+margin, func() bool { return activity.Of(in.ID).HasResumed() }) {
 		begin = n.Recorder.Now()
-		n.await(ctx, nextOrderTimeout+margin, func() bool { return n.Workload.FinishedStepAfter(stepsBegun) })
+		n.awaitCondition(ctx, nextOrderTimeout+margin, func() bool { return n.Workload.FinishedStepAfter(stepsBegun) })
 		placed := n.Workload.LastStepEnd()
-		n.await(ctx, max(resumeTimeout, n.Policy.Deadline.Time)+margin, func() bool { return activity.Of(in.ID).LastActive.After(placed) })
+		n.awaitCondition(ctx, max(resumeWorkTimeout, n.Policy.Deadline.Time)+margin, func() bool { return activity.Of(in.ID).LastActiveAt.After(placed) })
 	}
-	n.after(ctx, max(0, linger-n.Recorder.Now().Sub(begin)), func() {
+	n.runAfterDelay(ctx, max(0, linger-n.Recorder.Now().Sub(begin)), func() {
 		n.Board.CloseLingering(f.Instance)
-		n.end(f, history.FaultHealed, "")
+		n.recordFaultEnd(f, history.FaultHealed, "")
 	})
 }
 
@@ -69,22 +69,22 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 // the redelivery.
 func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
 	firstDelivery, _ := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
-	timeout := nextOrderTimeout + startupFactor*firstDelivery
+	timeout := nextOrderTimeout + startupTimeFactor*firstDelivery
 	if n.Policy.FullAckWait {
 		timeout += history.MaxRedeliveryWait
 	}
-	n.Health.AwaitingRedelivery.Store(true)
-	defer n.Health.AwaitingRedelivery.Store(false)
-	return n.await(ctx, timeout, func() bool {
+	n.Health.IsAwaitingRedelivery.Store(true)
+	defer n.Health.IsAwaitingRedelivery.Store(false)
+	return n.awaitCondition(ctx, timeout, func() bool {
 		_, redelivered := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
 		return redelivered
 	})
 }
 
-// startup returns how long the instance's first startup took, and whether its current startup is done. A startup
+// startupStatus returns how long the instance's first startup took, and whether its current startup is done. A startup
 // ends when the instance is ready. If the instance has no readiness rule, a startup ends at the first connection
 // to a server.
-func (n *Nemesis) startup(in *target.Instance) (first time.Duration, done bool) {
+func (n *Nemesis) startupStatus(in *target.Instance) (first time.Duration, done bool) {
 	for _, life := range history.NewView(n.Recorder.History()).Lives {
 		if life.Instance != in.ID.String() {
 			continue

@@ -38,8 +38,8 @@ type Config struct {
 // Backends reports the state of the target's PostgreSQL backends. connections.Monitor implements this interface.
 type Backends interface {
 	Backends(faults.Instance) []uint64
-	AwaitGone(ctx context.Context, pids []uint64) error
-	AwaitBlocked(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool
+	AwaitBackendsEnded(ctx context.Context, pids []uint64) error
+	AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool
 }
 
 // Workload reports how many steps of the workload have begun and finished. workload.Progress implements this
@@ -54,20 +54,20 @@ type Workload interface {
 // Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
-	firings chan wire.Firing
-	tasks   sync.WaitGroup // the goroutines that end faults and restart instances
+	firedFaults     chan wire.Firing
+	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
 }
 
 // New returns a nemesis that does nothing until [Nemesis.Start].
-func New(c Config) *Nemesis { return &Nemesis{Config: c, firings: make(chan wire.Firing, 64)} }
+func New(c Config) *Nemesis { return &Nemesis{Config: c, firedFaults: make(chan wire.Firing, 64)} }
 
 // Start runs the nemesis in the background. The returned function stops it and waits for its goroutines.
 func (n *Nemesis) Start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	n.tasks.Go(func() { n.run(ctx) })
+	n.backgroundTasks.Go(func() { n.run(ctx) })
 	return func() {
 		cancel()
-		n.tasks.Wait()
+		n.backgroundTasks.Wait()
 	}
 }
 
@@ -78,11 +78,11 @@ func (n *Nemesis) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case f := <-n.firings:
+		case f := <-n.firedFaults:
 			if ctx.Err() == nil {
 				n.inject(ctx, f)
 			}
-		case in := <-n.Instances.Exited:
+		case in := <-n.Instances.ExitedInstances:
 			if ctx.Err() == nil {
 				n.restartAfterExit(ctx, in)
 			}
@@ -94,37 +94,37 @@ func (n *Nemesis) run(ctx context.Context) {
 // it holds its mutex, before the fault has any visible effect.
 func (n *Nemesis) OnFired(f wire.Firing) {
 	h := n.Health
-	h.change(func() {
-		h.active[f.Index], h.anyFired = f.Fault, true
+	h.updateAndMarkUnhealthy(func() {
+		h.activeFaultByIndex[f.Index], h.anyFaultFired = f.Fault, true
 		if f.Unaware > 0 {
-			h.silentConns[f.Instance] += f.Unaware
+			h.silentConnCountByInstance[f.Instance] += f.Unaware
 		}
 	})
 	if traits := f.Fault.Do.Traits(); f.Instance.Is(faults.Relay) && (traits.ActsOn == faults.AProcess || traits.BreaksConnections) {
 		n.Workload.SkipNextWait()
 	}
-	n.record(f, properties.Fault{What: history.FaultFired, Unaware: f.Unaware})
-	n.firings <- f
+	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.Unaware})
+	n.firedFaults <- f
 }
 
 // OnReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
-func (n *Nemesis) OnReleased(f wire.Firing) { n.end(f, history.FaultReleased, "") }
+func (n *Nemesis) OnReleased(f wire.Firing) { n.recordFaultEnd(f, history.FaultReleased, "") }
 
-// end records that a fault was healed or released, unless it has already ended.
-func (n *Nemesis) end(f wire.Firing, what, why string) {
+// recordFaultEnd records that a fault was healed or released, unless it has already ended.
+func (n *Nemesis) recordFaultEnd(f wire.Firing, what, why string) {
 	h := n.Health
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, active := h.active[f.Index]; active {
-		delete(h.active, f.Index)
-		h.lastUnhealthy = n.Recorder.Now()
-		n.record(f, properties.Fault{What: what, Why: why})
+	if _, active := h.activeFaultByIndex[f.Index]; active {
+		delete(h.activeFaultByIndex, f.Index)
+		h.lastUnhealthyAt = n.Recorder.Now()
+		n.recordFaultEvent(f, properties.Fault{What: what, Why: why})
 	}
 }
 
-// record adds the event e to the history. It first fills in the fault, and the instance or link that the fault
-// hit.
-func (n *Nemesis) record(f wire.Firing, e properties.Fault) {
+// recordFaultEvent adds the event e to the history. It first fills in the fault, and the instance or link that the
+// fault hit.
+func (n *Nemesis) recordFaultEvent(f wire.Firing, e properties.Fault) {
 	e.Index, e.Text, e.Do, e.On = f.Index, f.Fault.String(), string(f.Fault.Do), f.Link.String()
 	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
 		e.On = f.Instance.String()
@@ -132,17 +132,17 @@ func (n *Nemesis) record(f wire.Firing, e properties.Fault) {
 	n.Recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &e})
 }
 
-// after calls the function in a goroutine after the delay, unless the trial ends first.
-func (n *Nemesis) after(ctx context.Context, delay time.Duration, do func()) {
-	n.tasks.Go(func() {
+// runAfterDelay calls the function in a goroutine after the delay, unless the trial ends first.
+func (n *Nemesis) runAfterDelay(ctx context.Context, delay time.Duration, do func()) {
+	n.backgroundTasks.Go(func() {
 		if wait.Sleep(ctx, delay) == nil && ctx.Err() == nil {
 			do()
 		}
 	})
 }
 
-// await waits until the condition is true, and reports whether that happened within the timeout.
-func (n *Nemesis) await(ctx context.Context, timeout time.Duration, condition func() bool) (met bool) {
+// awaitCondition waits until the condition is true, and reports whether that happened within the timeout.
+func (n *Nemesis) awaitCondition(ctx context.Context, timeout time.Duration, condition func() bool) (met bool) {
 	begin := n.Recorder.Now()
 	err := n.Recorder.Until(ctx, func() (bool, error) {
 		met = condition()

@@ -22,11 +22,11 @@ type noBackends struct {
 
 func (noBackends) Backends(faults.Instance) []uint64 { return nil }
 
-func (noBackends) AwaitBlocked(context.Context, func(faults.Instance) bool, faults.Instance, func() bool) bool {
+func (noBackends) AwaitBlockedByLock(context.Context, func(faults.Instance) bool, faults.Instance, func() bool) bool {
 	return false
 }
 
-func (b noBackends) AwaitGone(ctx context.Context, _ []uint64) error {
+func (b noBackends) AwaitBackendsEnded(ctx context.Context, _ []uint64) error {
 	b.onAwait()
 	return ctx.Err()
 }
@@ -155,7 +155,7 @@ func TestTheEndInTheMidstOfAKill(t *testing.T) {
 				cancel()
 			}
 			n.inject(ctx, f)
-			n.tasks.Wait()
+			n.backgroundTasks.Wait()
 			cancel()
 			end()
 			if lives, healed := countLivesAndHeals(t, n, relay); lives != 1 || healed != 0 {
@@ -171,7 +171,7 @@ func TestAnExitAtTheVeryEndStartsNothing(t *testing.T) {
 		n, relay, end := runningRelay(t)
 		activate(n, killFiring(faults.Immediately))
 		withFault(n)
-		n.Instances.Exited <- relay
+		n.Instances.ExitedInstances <- relay
 		end()
 		if lives, _ := countLivesAndHeals(t, n, relay); lives != 1 {
 			t.Fatalf("%d lives", lives)

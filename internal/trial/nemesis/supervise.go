@@ -12,9 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 )
 
-// maxExits is how many times in a row an instance may exit by itself. The value matches the delivery limit of a
-// RabbitMQ quorum queue. Such a queue drops a message that has crashed its consumer this many times.
-const maxExits = 20
+// maxConsecutiveExits is how many times in a row an instance may exit by itself. The value matches the delivery
+// limit of a RabbitMQ quorum queue. Such a queue drops a message that has crashed its consumer this many times.
+const maxConsecutiveExits = 20
 
 // restartAfterExit restarts an instance that has exited by itself, as a supervisor would. In a fault-free
 // trial an exit is an error of the target, unless its manifest says that it relies on a supervisor.
@@ -26,24 +26,24 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	status := in.Status()
-	if !n.Policy.HasFaults && (!n.ExitsOnError || status.Exits > maxExits) {
+	if !n.Policy.HasFaults && (!n.ExitsOnError || status.Exits > maxConsecutiveExits) {
 		fix := ""
-		if status.Exits > maxExits {
-			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxExits)
-		} else if strings.HasPrefix(status.LastExit, "exited with status 0") {
-			fix = target.RunInForeground // the first process of a daemon exits like this
+		if status.Exits > maxConsecutiveExits {
+			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxConsecutiveExits)
+		} else if strings.HasPrefix(status.LastExitDescription, "exited with status 0") {
+			fix = target.FixRunInForeground // the first process of a daemon exits like this
 		}
-		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExit, fix))
+		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExitDescription, fix))
 		return
 	}
 	loop := history.CrashLoopOf(n.Recorder.History(), in.ID.String())
-	if !h.noteExit(in, loop, n.isEndless(loop, faults.Role(in.ID.Role))) {
+	if !h.noteExit(in, loop, n.isEndlessCrashLoop(loop, faults.Role(in.ID.Role))) {
 		return
 	}
 	backoff := min(time.Duration(status.Exits)*20*time.Millisecond, time.Second)
-	n.after(ctx, backoff, func() {
+	n.runAfterDelay(ctx, backoff, func() {
 		h.Fail(in.Start())
-		h.change(func() { h.down-- })
+		h.updateAndMarkUnhealthy(func() { h.downInstanceCount-- })
 	})
 }
 
@@ -51,30 +51,30 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless bool) (restart bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.down++
+	h.downInstanceCount++
 	c := &h.crashLoop
-	c.Longest = max(c.Longest, loop.Time)
-	if endless && len(h.active) == 0 && c.GaveUp == "" {
-		c.GaveUp = fmt.Sprintf("%s keeps exiting by itself, even after %d restarts; %s", in.ID, loop.Exits-1, in.LogTail())
+	c.LongestDuration = max(c.LongestDuration, loop.Time)
+	if endless && len(h.activeFaultByIndex) == 0 && c.GiveUpReason == "" {
+		c.GiveUpReason = fmt.Sprintf("%s keeps exiting by itself, even after %d restarts; %s", in.ID, loop.Exits-1, in.LogTail())
 		if !in.Builtin {
 			c.Instance = in.ID.String()
 		}
 	}
-	return c.GaveUp == ""
+	return c.GiveUpReason == ""
 }
 
-// isEndless reports whether a crash loop has lasted so long that the harness should stop restarting the instance.
-// The time limit is as long as package drain would wait for a running instance. The limit is long because a
-// correct instance may keep exiting until the lease of its previous process has expired. The loop must also have a
-// minimum number of exits, so that a target does not fail just because the machine is slow.
-func (n *Nemesis) isEndless(loop history.CrashLoop, role faults.Role) bool {
-	exits, minTime := maxExits, wait.MinDialTime
+// isEndlessCrashLoop reports whether a crash loop has lasted so long that the harness should stop restarting the
+// instance. The time limit is as long as package drain would wait for a running instance. The limit is long
+// because a correct instance may keep exiting until the lease of its previous process has expired. The loop must
+// also have a minimum number of exits, so that a target does not fail just because the machine is slow.
+func (n *Nemesis) isEndlessCrashLoop(loop history.CrashLoop, role faults.Role) bool {
+	exits, minTime := maxConsecutiveExits, wait.MinConnectTimeout
 	if n.Policy.Recheck {
-		exits /= wait.RecheckDivisor
+		exits /= wait.RecheckTimeoutDivisor
 	}
 	if role == faults.Consumer {
-		minTime = wait.MinStuckTime
+		minTime = wait.MinStuckConsumerTimeout
 	}
-	timeout := max(minTime, n.Policy.LossTimeout(), wait.BackoffFactor*n.Policy.Outage, n.Health.SilenceTimeout(role))
-	return loop.Exits > exits && loop.Time >= n.Policy.Scale(timeout)
+	timeout := max(minTime, n.Policy.LostEventTimeout(), wait.OutageBackoffFactor*n.Policy.Outage, n.Health.DeadConnectionTimeout(role))
+	return loop.Exits > exits && loop.Time >= n.Policy.ShortenIfRecheck(timeout)
 }

@@ -25,7 +25,7 @@ func supervised(t *testing.T, script string, ready targets.Ready, timeout time.D
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := port.Vacate(); err != nil {
+	if err := port.FreeForStart(); err != nil {
 		t.Fatal(err)
 	}
 	relay := &target.Instance{
@@ -105,7 +105,7 @@ func TestNotReadyInTimeWithAFault(t *testing.T) {
 	if err := n.Health.AwaitReady(t.Context(), faults.Relay); err != nil {
 		t.Fatal(err)
 	}
-	if _, healthy, _ := n.Health.Status(); !healthy || n.Instances.AllReady(faults.Relay) || !n.Instances.AnyLate(faults.Relay) {
+	if _, healthy, _ := n.Health.Status(); !healthy || n.Instances.AllReady(faults.Relay) || !n.Instances.AnyMissedReadyTimeout(faults.Relay) {
 		t.Errorf("healthy: %v, the relays are up: %v", healthy, n.Instances.AllReady(faults.Relay))
 	}
 	if late := n.Instances.DescribeProblems(); !strings.Contains(late, "relay.0 was not ready within 300ms: waited for its port") {
@@ -146,7 +146,7 @@ func TestALifeIsReadyByItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(250 * time.Millisecond) // a mistake would be seen by then; nothing else is decided
-	if s := relay.Status(); s.StartOver || !s.Starting {
+	if s := relay.Status(); s.StartOver || !s.IsStarting {
 		t.Error("it is ready by the line of the life before")
 	}
 	events := n.Recorder.History()
@@ -196,7 +196,7 @@ func TestExitsOnError(t *testing.T) {
 		var failure error
 		eventually(t, "the end of patience", func() bool { _, _, failure = n.Health.Status(); return failure != nil })
 		wantTargetError(t, failure, "exited with status 1", "cannot")
-		if got := lives(n); got != maxExits+1 {
+		if got := lives(n); got != maxConsecutiveExits+1 {
 			t.Errorf("%d lives", got)
 		}
 	})
@@ -208,8 +208,8 @@ func TestExitsOnError(t *testing.T) {
 		if err := relay.Start(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "more lives than restarts", func() bool { return lives(n) > maxExits+2 })
-		if lost := n.Health.CrashLoop().GaveUp; lost != "" {
+		eventually(t, "more lives than restarts", func() bool { return lives(n) > maxConsecutiveExits+2 })
+		if lost := n.Health.CrashLoop().GiveUpReason; lost != "" {
 			t.Errorf("given up: %s", lost)
 		}
 	})
@@ -223,7 +223,7 @@ func TestAnExitBecauseThePortIsTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
-	n.Instances.Exited <- relay // as if the other program took the port while the relay was starting
+	n.Instances.ExitedInstances <- relay // as if the other program took the port while the relay was starting
 	var failure error
 	eventually(t, "the trouble", func() bool { _, _, failure = n.Health.Status(); return failure != nil })
 	var taken *ports.TakenError

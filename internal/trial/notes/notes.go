@@ -27,7 +27,7 @@ const (
 
 // Observations are what a fault-free trial saw in addition to its history.
 type Observations struct {
-	// Published are the first messages that the target sent to the broker. Stored are the first
+	// Published are the first messages that the target sent to the broker. StoredMessages are the first
 	// messages in the broker's log.
 	Published, Stored []history.RawMessage
 	// Subjects are the subjects that the trial's stream stores. The field is set only for a broker that does not
@@ -37,21 +37,22 @@ type Observations struct {
 	AckWait time.Duration
 	// Errors are the errors of the target that did not end a dry run.
 	Errors []*target.TargetError
-	// Idle is true if the relays have finished all the work that they found. Resting is true if the relays have
-	// not connected to PostgreSQL and have used almost no CPU time for a whole delivery deadline.
+	// Idle is true if the relays have finished all the work that they found. RelaysIdleWithoutConnecting is true
+	// if the relays have not connected to PostgreSQL and have used almost no CPU time for a whole delivery
+	// deadline.
 	Idle, Resting bool
 }
 
 // Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.
 type Collector struct {
-	// DryRun is true if [Collector.Postpone] may collect errors instead of returning them.
+	// DryRun is true if [Collector.CollectErrorInDryRun] may collect errors instead of returning them.
 	DryRun bool
 
-	mu   sync.Mutex
-	seen Observations
+	mu           sync.Mutex
+	observations Observations
 }
 
-func (c *Collector) locked(do func()) {
+func (c *Collector) withLock(do func()) {
 	if c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -61,54 +62,54 @@ func (c *Collector) locked(do func()) {
 
 // Observations returns what was collected so far.
 func (c *Collector) Observations() (seen Observations) {
-	c.locked(func() { seen = c.seen })
+	c.withLock(func() { seen = c.observations })
 	return seen
 }
 
 // SetSubjects notes the subjects of the trial's stream.
 func (c *Collector) SetSubjects(subjects []string) {
-	c.locked(func() { c.seen.Subjects = subjects })
+	c.withLock(func() { c.observations.Subjects = subjects })
 }
 
 // AddAckWait notes how long the broker waits for a consumer's acknowledgement.
 func (c *Collector) AddAckWait(timeout time.Duration) {
-	c.locked(func() { c.seen.AckWait = max(c.seen.AckWait, timeout) })
+	c.withLock(func() { c.observations.AckWait = max(c.observations.AckWait, timeout) })
 }
 
 // AddPublished notes a message that passed a proxy on its way to the broker.
 func (c *Collector) AddPublished(o wire.Observation) {
-	c.locked(func() {
-		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.seen.Published) < maxSamples {
-			c.seen.Published = append(c.seen.Published, history.RawMessage{
-				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: bodyStart(m.Data),
+	c.withLock(func() {
+		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.Published) < maxSamples {
+			c.observations.Published = append(c.observations.Published, history.RawMessage{
+				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: truncateBody(m.Data),
 			})
 		}
 	})
 }
 
-// AddStored notes a message of the broker's log. A message that is read twice is noted once.
-func (c *Collector) AddStored(m broker.Message) {
-	c.locked(func() {
-		known := slices.ContainsFunc(c.seen.Stored, func(s history.RawMessage) bool { return s.Position == m.Sequence })
-		if !known && len(c.seen.Stored) < maxSamples {
-			c.seen.Stored = append(c.seen.Stored, history.RawMessage{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: bodyStart(m.Data)})
+// AddStoredMessage notes a message of the broker's log. A message that is read twice is noted once.
+func (c *Collector) AddStoredMessage(m broker.Message) {
+	c.withLock(func() {
+		known := slices.ContainsFunc(c.observations.Stored, func(s history.RawMessage) bool { return s.Position == m.Sequence })
+		if !known && len(c.observations.Stored) < maxSamples {
+			c.observations.Stored = append(c.observations.Stored, history.RawMessage{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: truncateBody(m.Data)})
 		}
 	})
 }
 
-func bodyStart(data []byte) []byte { return bytes.Clone(data[:min(len(data), maxSampleBytes)]) }
+func truncateBody(data []byte) []byte { return bytes.Clone(data[:min(len(data), maxSampleBytes)]) }
 
 // Postpone lets a dry run continue after an error of a consumer, of the manifest's `pending` query or of its
-// `applied` query. For such an error Postpone returns nil, and saves the first error of each stage and instance.
+// `applied` query. For such an error the method returns nil, and saves the first error of each stage and instance.
 // Every other error is returned unchanged. Outside a dry run, all errors are returned unchanged.
 func (c *Collector) Postpone(err error) error {
 	e, ok := errors.AsType[*target.TargetError](err)
 	if c == nil || !c.DryRun || !ok || e.Stage != target.StagePending && e.Stage != target.StageApplied && faults.Role(e.Role()) != faults.Consumer {
 		return err
 	}
-	c.locked(func() {
-		if !slices.ContainsFunc(c.seen.Errors, func(known *target.TargetError) bool { return known.Stage == e.Stage && known.Instance == e.Instance }) {
-			c.seen.Errors = append(c.seen.Errors, e)
+	c.withLock(func() {
+		if !slices.ContainsFunc(c.observations.Errors, func(known *target.TargetError) bool { return known.Stage == e.Stage && known.Instance == e.Instance }) {
+			c.observations.Errors = append(c.observations.Errors, e)
 		}
 	})
 	return nil

@@ -22,9 +22,9 @@ import (
 // the harness. To prevent this, the pool uses ports below the ephemeral range, which the system never assigns by
 // itself.
 type Pool struct {
-	// low and high are the limits of the pool's port range. The two are equal if the ephemeral range is unknown or
-	// leaves too few ports below it. In that case the system chooses the port.
-	low, high int
+	// rangeStart and rangeEnd are the limits of the pool's port range. The two are equal if the ephemeral range is
+	// unknown or leaves too few ports below it. In that case the system chooses the port.
+	rangeStart, rangeEnd int
 
 	mu    sync.Mutex
 	inUse map[int]bool
@@ -47,10 +47,10 @@ func NewPool() *Pool {
 }
 
 func newPool(systemRange string) *Pool {
-	p := &Pool{low: minPort, high: minPort, inUse: map[int]bool{}}
+	p := &Pool{rangeStart: minPort, rangeEnd: minPort, inUse: map[int]bool{}}
 	if fields := strings.Fields(systemRange); len(fields) == 2 {
 		if first, err := strconv.Atoi(fields[0]); err == nil && first-minPort >= minRangeSize {
-			p.high = first
+			p.rangeEnd = first
 		}
 	}
 	return p
@@ -61,10 +61,10 @@ func (p *Pool) Take(instance string) (*Port, error) {
 	var lastErr error
 	for range maxTries {
 		n := 0
-		if p.high > p.low {
-			n = p.low + rand.IntN(p.high-p.low)
+		if p.rangeEnd > p.rangeStart {
+			n = p.rangeStart + rand.IntN(p.rangeEnd-p.rangeStart)
 		}
-		listener, err := net.Listen("tcp", loopback(n))
+		listener, err := net.Listen("tcp", loopbackAddress(n))
 		if err != nil {
 			lastErr = err
 			continue
@@ -75,7 +75,7 @@ func (p *Pool) Take(instance string) (*Port, error) {
 		p.inUse[n] = true
 		p.mu.Unlock()
 		if !inUse {
-			return &Port{number: n, instance: instance, pool: p, listener: listener}, nil
+			return &Port{number: n, instanceName: instance, pool: p, listener: listener}, nil
 		}
 		_ = listener.Close()
 	}
@@ -84,9 +84,9 @@ func (p *Pool) Take(instance string) (*Port, error) {
 
 // Port belongs to one instance for a whole trial, across restarts.
 type Port struct {
-	number   int
-	instance string // the name of the port's user, for errors
-	pool     *Pool
+	number       int
+	instanceName string // the name of the port's user, for errors
+	pool         *Pool
 
 	mu       sync.Mutex
 	listener net.Listener // nil after the instance's first start
@@ -95,9 +95,9 @@ type Port struct {
 // String returns the port number.
 func (p *Port) String() string { return strconv.Itoa(p.number) }
 
-// Vacate frees the port for the next start of the instance. It returns a *[TakenError] if another program listens
+// FreeForStart frees the port for the next start of the instance. It returns a *[TakenError] if another program listens
 // on the port.
-func (p *Port) Vacate() error {
+func (p *Port) FreeForStart() error {
 	if held, err := p.closeListener(); held {
 		return err
 	}
@@ -121,12 +121,12 @@ func (p *Port) closeListener() (held bool, err error) {
 // process.
 func (p *Port) CheckFree() error {
 	const timeout = time.Second // a listener may be slow, and a free port refuses at once
-	conn, err := net.DialTimeout("tcp", loopback(p.number), timeout)
+	conn, err := net.DialTimeout("tcp", loopbackAddress(p.number), timeout)
 	if err != nil {
 		return nil
 	}
 	_ = conn.Close()
-	return &TakenError{Instance: p.instance, Port: p.number}
+	return &TakenError{Instance: p.instanceName, Port: p.number}
 }
 
 // Release returns the port to its pool.
@@ -149,4 +149,4 @@ func (e *TakenError) Error() string {
 	return fmt.Sprintf("port %d, which was free when it was given to %s, is taken by something that is not %s: another program, or a child that it left behind; see what listens there (ss -ltnp)", e.Port, e.Instance, e.Instance)
 }
 
-func loopback(number int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(number)) }
+func loopbackAddress(number int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(number)) }

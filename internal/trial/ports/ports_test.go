@@ -21,14 +21,14 @@ func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
 		{"low high", minPort},
 	} {
 		p := newPool(c.text)
-		if p.low != minPort || p.high != c.high {
-			t.Errorf("%q: from %d to %d, want %d to %d", c.text, p.low, p.high, minPort, c.high)
+		if p.rangeStart != minPort || p.rangeEnd != c.high {
+			t.Errorf("%q: from %d to %d, want %d to %d", c.text, p.rangeStart, p.rangeEnd, minPort, c.high)
 		}
 		port, err := p.Take("app.0")
 		if err != nil {
 			t.Fatalf("%q: %v", c.text, err)
 		}
-		if c.high > minPort && (port.number < p.low || port.number >= p.high) {
+		if c.high > minPort && (port.number < p.rangeStart || port.number >= p.rangeEnd) {
 			t.Errorf("%q: got port %d", c.text, port.number)
 		}
 		if err := port.Release(); err != nil {
@@ -41,7 +41,7 @@ func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
 func TestNoPortIsGivenTwice(t *testing.T) {
 	const room = 40
 	p := newPool("")
-	p.low, p.high = 20011, 20011+room
+	p.rangeStart, p.rangeEnd = 20011, 20011+room
 	seen := map[int]bool{}
 	var all []*Port
 	for range room / 2 {
@@ -54,7 +54,7 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 		}
 		seen[port.number] = true
 		all = append(all, port)
-		if err := port.Vacate(); err != nil {
+		if err := port.FreeForStart(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -75,27 +75,27 @@ func TestAnotherProgramOnAPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if l, err := net.Listen("tcp", loopback(port.number)); err == nil {
+	if l, err := net.Listen("tcp", loopbackAddress(port.number)); err == nil {
 		_ = l.Close()
 		t.Error("the port is not held")
 	}
 	for range 3 { // runs that do not listen
-		if err := port.Vacate(); err != nil {
+		if err := port.FreeForStart(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	stranger, err := net.Listen("tcp", loopback(port.number))
+	stranger, err := net.Listen("tcp", loopbackAddress(port.number))
 	if err != nil {
 		t.Fatalf("the port is not free for its instance: %v", err)
 	}
 	var taken *TakenError
-	if err := port.Vacate(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
+	if err := port.FreeForStart(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
 		t.Errorf("with a stranger there: %v", err)
 	}
 	if err := stranger.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(port.Vacate(), port.Release()); err != nil {
+	if err := errors.Join(port.FreeForStart(), port.Release()); err != nil {
 		t.Error(err)
 	}
 }

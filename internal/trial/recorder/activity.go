@@ -15,84 +15,84 @@ import (
 // Activity summarises what the relays have done, and whether an instance has resumed its work after a fault.
 // An app that contains the relay counts as a relay here.
 type Activity struct {
-	publisher faults.Role
-	start     time.Time
-	now       func() time.Time
+	publisherRole faults.Role
+	trialStart    time.Time
+	now           func() time.Time
 
-	mu          *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
-	tally       Tally
-	instances   map[faults.Instance]*InstanceActivity
-	unmarked    unmarkedEvents
-	firstClaims firstClaims
-	rereads     rereads
-	duplicates  duplicates
+	mu                 *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
+	relayStats         RelayStats
+	activityByInstance map[faults.Instance]*InstanceActivity
+	unmarkedEvents     unmarkedEvents
+	firstRowClaims     firstRowClaimTracker
+	repeatedPolls      repeatedPollTracker
+	duplicatePublishes duplicateTracker
 }
 
-// Tally holds counts and times for the exchanges of all relays together.
-type Tally struct {
+// RelayStats holds counts and times for the exchanges of all relays together.
+type RelayStats struct {
 	// IdlePolls is the number of polls that found nothing. IdlePollsSinceWork is the number of such polls after
-	// the time LastWork.
+	// the time LastWorkAt.
 	IdlePolls, IdlePollsSinceWork int
-	// LastExchange is the time of the last exchange of any kind. LastWork is the time of the last exchange
-	// that returned rows, changed rows or published. LastDial is the time of the last new connection.
-	LastExchange, LastWork, LastDial time.Time
+	// LastExchangeAt is the time of the last exchange of any kind. LastWorkAt is the time of the last exchange
+	// that returned rows, changed rows or published. LastConnectAt is the time of the last new connection.
+	LastExchangeAt, LastWorkAt, LastConnectAt time.Time
 	// Seen is true after the first exchange of a relay.
 	Seen bool
-	// FirstReply is the time from the trial's start until a server first replied to a relay. The value is 0 until
+	// TimeToFirstReply is the time from the trial's start until a server first replied to a relay. The value is 0 until
 	// that reply. It shows how fast the target starts on this machine.
-	FirstReply time.Duration
+	TimeToFirstReply time.Duration
 }
 
 func newActivity(mu *sync.Mutex, publisher faults.Role, start time.Time, now func() time.Time) *Activity {
 	return &Activity{
-		publisher: publisher, start: start, now: now, mu: mu, tally: Tally{LastExchange: start, LastWork: start},
-		instances: map[faults.Instance]*InstanceActivity{},
-		unmarked:  newUnmarkedEvents(), firstClaims: newFirstClaims(), rereads: rereads{}, duplicates: newDuplicates(),
+		publisherRole: publisher, trialStart: start, now: now, mu: mu, relayStats: RelayStats{LastExchangeAt: start, LastWorkAt: start},
+		activityByInstance: map[faults.Instance]*InstanceActivity{},
+		unmarkedEvents:     newUnmarkedEvents(), firstRowClaims: newFirstRowClaimTracker(), repeatedPolls: repeatedPollTracker{}, duplicatePublishes: newDuplicateTracker(),
 	}
 }
 
-func (a *Activity) instance(id faults.Instance) *InstanceActivity {
-	a.instances[id] = cmp.Or(a.instances[id], &InstanceActivity{})
-	return a.instances[id]
+func (a *Activity) ensureInstanceActivity(id faults.Instance) *InstanceActivity {
+	a.activityByInstance[id] = cmp.Or(a.activityByInstance[id], &InstanceActivity{})
+	return a.activityByInstance[id]
 }
 
-// add updates the summary with an event that does not come from a proxy.
-func (a *Activity) add(e properties.Event) {
-	a.duplicates.add(e)
+// observeHistoryEvent updates the summary with an event that does not come from a proxy.
+func (a *Activity) observeHistoryEvent(e properties.Event) {
+	a.duplicatePublishes.observeHistoryEvent(e)
 	if e.Fault == nil || e.Fault.On == "" {
 		return
 	}
 	if id, err := faults.ParseInstance(history.InstanceOf(e.Fault.On)); err == nil {
-		a.instance(id).lastDisturbed = a.now()
+		a.ensureInstanceActivity(id).lastFaultOrRestartAt = a.now()
 		if e.Fault.What == history.FaultFired {
-			a.unmarked.interrupt(id)
+			a.unmarkedEvents.noteRelayInterrupted(id)
 		}
 	}
 }
 
 func (a *Activity) noteRestart(id faults.Instance) {
-	a.instance(id).lastDisturbed = a.now()
-	a.unmarked.interrupt(id)
-	a.firstClaims.reset(id)
+	a.ensureInstanceActivity(id).lastFaultOrRestartAt = a.now()
+	a.unmarkedEvents.noteRelayInterrupted(id)
+	a.firstRowClaims.reset(id)
 }
 
 func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 	if o.Link.Is(faults.Consumer) && label.Of(o.Label) == label.Ack {
-		a.instance(o.Link.Instance).LastActive = a.now()
+		a.ensureInstanceActivity(o.Link.Instance).LastActiveAt = a.now()
 	}
-	if !o.Link.Is(a.publisher) {
+	if !o.Link.Is(a.publisherRole) {
 		return
 	}
 	now := a.now()
-	a.unmarked.observe(o, w)
-	a.duplicates.observe(o, w, now)
+	a.unmarkedEvents.observe(o, w)
+	a.duplicatePublishes.observe(o, w, now)
 	switch o.What {
 	case properties.WireOpen:
-		a.tally.LastDial = now
+		a.relayStats.LastConnectAt = now
 	case properties.WireRequest, properties.WirePush, properties.WireAnswered:
-		a.tally.LastExchange, a.tally.Seen = now, true
+		a.relayStats.LastExchangeAt, a.relayStats.Seen = now, true
 	case properties.WireReply, properties.WireOneWay:
-		a.tally.LastExchange, a.tally.Seen = now, true
+		a.relayStats.LastExchangeAt, a.relayStats.Seen = now, true
 		a.countExchange(o, now)
 	}
 }
@@ -100,46 +100,46 @@ func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 // countExchange counts a relay's completed exchange as an idle poll or as work. Some exchanges, such as a
 // handshake, count as neither.
 func (a *Activity) countExchange(o wire.Observation, now time.Time) {
-	a.tally.FirstReply = cmp.Or(a.tally.FirstReply, now.Sub(a.start))
-	switch relay := a.instance(o.Link.Instance); {
-	case a.rereads.isIdlePoll(o):
-		a.tally.IdlePolls++
-		a.tally.IdlePollsSinceWork++
-		relay.Idle, relay.LastActive = true, now
+	a.relayStats.TimeToFirstReply = cmp.Or(a.relayStats.TimeToFirstReply, now.Sub(a.trialStart))
+	switch relay := a.ensureInstanceActivity(o.Link.Instance); {
+	case a.repeatedPolls.isIdlePoll(o):
+		a.relayStats.IdlePolls++
+		a.relayStats.IdlePollsSinceWork++
+		relay.Idle, relay.LastActiveAt = true, now
 	case o.Event.Write || o.Event.Rows > 0 || label.Of(o.Label) == label.Publish:
-		a.firstClaims.observe(o, now)
-		a.tally.IdlePollsSinceWork, a.tally.LastWork = 0, now
-		relay.Idle, relay.LastActive = false, now
+		a.firstRowClaims.observe(o, now)
+		a.relayStats.IdlePollsSinceWork, a.relayStats.LastWorkAt = 0, now
+		relay.Idle, relay.LastActiveAt = false, now
 	}
 }
 
-// Tally returns the current counts.
-func (a *Activity) Tally() Tally {
+// RelayStats returns the current counts.
+func (a *Activity) RelayStats() RelayStats {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.tally
+	return a.relayStats
 }
 
 // Of returns what the instance was last seen doing.
 func (a *Activity) Of(id faults.Instance) InstanceActivity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return *a.instance(id)
+	return *a.ensureInstanceActivity(id)
 }
 
 // InstanceActivity says what one instance was last seen doing.
 type InstanceActivity struct {
-	// LastActive is when a relay last polled or worked, or when a consumer last acknowledged a message.
-	LastActive time.Time
+	// LastActiveAt is when a relay last polled or worked, or when a consumer last acknowledged a message.
+	LastActiveAt time.Time
 	// Idle is true for a relay whose last poll found nothing, and that has done no work after that poll.
 	Idle bool
-	// lastDisturbed is when a fault last began or ended on the instance, or when the instance was restarted.
-	lastDisturbed time.Time
+	// lastFaultOrRestartAt is when a fault last began or ended on the instance, or when the instance was restarted.
+	lastFaultOrRestartAt time.Time
 }
 
 // HasResumed reports whether the instance has polled or worked after its last fault or restart. An instance that
 // has not resumed may be about to publish a duplicate. On a slow machine a process that is still starting looks
 // idle.
 func (i InstanceActivity) HasResumed() bool {
-	return i.lastDisturbed.IsZero() || i.LastActive.After(i.lastDisturbed)
+	return i.lastFaultOrRestartAt.IsZero() || i.LastActiveAt.After(i.lastFaultOrRestartAt)
 }

@@ -84,7 +84,7 @@ func TestOnlyWhatTakesRowsIsAClaim(t *testing.T) {
 		rec := New(nil, nil, faults.Relay, time.Now)
 		relaySends(rec, 0, reset, take, reset, "publish")
 		relaySends(rec, 1, c.standby...)
-		if got := !rec.Activity.LastUnpublishedClaim().IsZero(); got != c.claims {
+		if got := !rec.Activity.LastRowClaimBeforeFirstPublish().IsZero(); got != c.claims {
 			t.Errorf("%s, and has a claim: %t", name, got)
 		}
 	}
@@ -192,7 +192,7 @@ func TestWhatIsReadAgainIsAPollUntilTheRelayActs(t *testing.T) {
 			for _, o := range c.what {
 				r.Observe(o)
 			}
-			if got := r.Activity.Tally(); got.IdlePolls != c.polls || got.IdlePollsSinceWork != c.since {
+			if got := r.Activity.RelayStats(); got.IdlePolls != c.polls || got.IdlePollsSinceWork != c.since {
 				t.Errorf("%d polls, %d since work; want %d and %d", got.IdlePolls, got.IdlePollsSinceWork, c.polls, c.since)
 			}
 		})

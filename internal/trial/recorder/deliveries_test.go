@@ -62,7 +62,7 @@ func TestAConsumerOfADeadProcessIsAbandoned(t *testing.T) {
 		{"somebody waits for it", []step{started, deliver("old"), started, deliver("young")}, broker.Consumer{Name: "old", HasReader: true}, young, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := recorderAfter(c.what...).Deliveries.IsAbandoned(c.old, []broker.Consumer{c.old, c.young}); got != c.want {
+			if got := recorderAfter(c.what...).Deliveries.IsConsumerAbandoned(c.old, []broker.Consumer{c.old, c.young}); got != c.want {
 				t.Errorf("abandoned: %t, want %t", got, c.want)
 			}
 		})
@@ -77,15 +77,15 @@ func TestMembersOfDeadProcesses(t *testing.T) {
 		return onConsumerLink(0, properties.WireRequest, "api join group", frame.Event{Member: &frame.Member{Group: "kitchen", ID: id}})
 	}
 	r := recorderAfter(started, join("m1"), join("m1"))
-	if dead := r.Deliveries.TakeDeadMembers(); len(dead) > 0 {
+	if dead := r.Deliveries.TakeDeadGroupMembers(); len(dead) > 0 {
 		t.Errorf("%v of a process that lives", dead)
 	}
 	started(r)
 	join("m2")(r)
-	if dead := r.Deliveries.TakeDeadMembers(); len(dead) != 1 || dead[0] != (broker.Member{Group: "kitchen", ID: "m1"}) {
+	if dead := r.Deliveries.TakeDeadGroupMembers(); len(dead) != 1 || dead[0] != (broker.Member{Group: "kitchen", ID: "m1"}) {
 		t.Errorf("got %v, want m1", dead)
 	}
-	if dead := r.Deliveries.TakeDeadMembers(); len(dead) > 0 {
+	if dead := r.Deliveries.TakeDeadGroupMembers(); len(dead) > 0 {
 		t.Errorf("%v again", dead)
 	}
 }
@@ -115,7 +115,7 @@ func TestWhatAGroupPassesOver(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			group := broker.Consumer{Name: "kitchen", Pending: 3, WithoutOffset: []broker.RecordPosition{{Topic: "orders"}, {Topic: "orders", Offset: 1}, {Topic: "orders", Offset: 2}}}
-			if got := recorderAfter(c.what...).Deliveries.CountSkipped(group); got != c.want {
+			if got := recorderAfter(c.what...).Deliveries.CountSkippedMessages(group); got != c.want {
 				t.Errorf("%d passed over, want %d", got, c.want)
 			}
 		})
@@ -143,7 +143,7 @@ func TestWhichParkedTopicsAreRead(t *testing.T) {
 	}
 	see("consumer", "pull", frame.Event{Missed: []string{"later", "dead"}, Fetch: &frame.Fetch{From: []frame.Place{{Topic: "orders"}, {Topic: "again"}}}})
 	see("consumer", "pull", frame.Event{Missed: []string{"later"}})
-	if got := p.hasReader(); !maps.Equal(got, map[string]bool{"again": true, "later": true, "dead": false}) {
+	if got := p.hasReaderByTopic(); !maps.Equal(got, map[string]bool{"again": true, "later": true, "dead": false}) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -13,21 +13,21 @@ import (
 // show whether a queue accepted a message.
 type publishResults struct {
 	stream broker.PublishObserver // nil if the broker's own log shows what it accepted
-	// unconfirmed holds the publishes that the broker has not confirmed yet, by connection and exchange number.
+	// unconfirmedByConn holds the publishes that the broker has not confirmed yet, by connection and exchange number.
 	// transactionsByConn holds the open transactions, by connection and transaction name.
-	unconfirmed  map[int]map[uint64]func(taken bool)
-	transactions map[int]map[string]*transaction
+	unconfirmedByConn  map[int]map[uint64]func(taken bool)
+	transactionsByConn map[int]map[string]*brokerTransaction
 }
 
-// transaction is a client's open transaction on the broker.
-type transaction struct {
-	messages   []func(taken bool)
-	commitSent bool
+// brokerTransaction is a client's open transaction on the broker.
+type brokerTransaction struct {
+	resultCallbacks []func(taken bool)
+	wasCommitSent   bool
 }
 
 func newPublishResults(stream broker.Stream) publishResults {
 	watched, _ := stream.(broker.PublishObserver)
-	return publishResults{stream: watched, unconfirmed: map[int]map[uint64]func(bool){}, transactions: map[int]map[string]*transaction{}}
+	return publishResults{stream: watched, unconfirmedByConn: map[int]map[uint64]func(bool){}, transactionsByConn: map[int]map[string]*brokerTransaction{}}
 }
 
 // observe updates the results with an observation from a link to the broker. A reply of the broker counts even if
@@ -40,16 +40,16 @@ func (p publishResults) observe(o wire.Observation) {
 	case wire.Request, wire.OneWay:
 		if m := o.Event.Message; m != nil && label.Of(o.Event.Label) == label.Publish {
 			p.notePublish(o, m)
-		} else if t := p.transactions[o.Conn][o.Event.Transaction]; t != nil {
-			t.commitSent = o.Event.Label == amqpwire.Commit
+		} else if t := p.transactionsByConn[o.Conn][o.Event.Transaction]; t != nil {
+			t.wasCommitSent = o.Event.Label == amqpwire.Commit
 		}
 	case wire.Reply, wire.Answered:
-		if report := p.unconfirmed[o.Conn][o.Exchange]; report != nil {
+		if report := p.unconfirmedByConn[o.Conn][o.Exchange]; report != nil {
 			report(o.Event.Error != amqpwire.Refused)
-			delete(p.unconfirmed[o.Conn], o.Exchange)
-		} else if t := p.transactions[o.Conn][o.Event.Transaction]; t != nil {
+			delete(p.unconfirmedByConn[o.Conn], o.Exchange)
+		} else if t := p.transactionsByConn[o.Conn][o.Event.Transaction]; t != nil {
 			t.end(o.Event.Error == "")
-			delete(p.transactions[o.Conn], o.Event.Transaction)
+			delete(p.transactionsByConn[o.Conn], o.Event.Transaction)
 		}
 	case wire.Close, wire.Opaque:
 		p.closeConn(o.Conn)
@@ -61,22 +61,22 @@ func (p publishResults) notePublish(o wire.Observation, m *frame.Message) {
 	report := p.stream.ObservePublish(broker.Message{Topic: m.Subject, Key: m.Key, Header: m.Header, Data: m.Data}, name != "")
 	switch {
 	case name != "":
-		if innerMap(p.transactions, o.Conn)[name] == nil {
-			p.transactions[o.Conn][name] = &transaction{}
+		if getOrCreateInnerMap(p.transactionsByConn, o.Conn)[name] == nil {
+			p.transactionsByConn[o.Conn][name] = &brokerTransaction{}
 		}
-		t := p.transactions[o.Conn][name]
-		t.messages = append(t.messages, report)
+		t := p.transactionsByConn[o.Conn][name]
+		t.resultCallbacks = append(t.resultCallbacks, report)
 	case o.What == wire.Request:
-		innerMap(p.unconfirmed, o.Conn)[o.Exchange] = report
+		getOrCreateInnerMap(p.unconfirmedByConn, o.Conn)[o.Exchange] = report
 	default:
 		report(true) // no confirmation will follow
 	}
 }
 
 // end reports the transaction's messages as accepted if the transaction has committed.
-func (t *transaction) end(succeeded bool) {
-	for _, report := range t.messages {
-		if t.commitSent && succeeded {
+func (t *brokerTransaction) end(succeeded bool) {
+	for _, report := range t.resultCallbacks {
+		if t.wasCommitSent && succeeded {
 			report(true)
 		}
 	}
@@ -85,12 +85,12 @@ func (t *transaction) end(succeeded bool) {
 // closeConn reports the unconfirmed messages of a closed connection as accepted. The broker still processes
 // everything that it has received, including a commit.
 func (p publishResults) closeConn(conn int) {
-	for _, report := range p.unconfirmed[conn] {
+	for _, report := range p.unconfirmedByConn[conn] {
 		report(true)
 	}
-	for _, t := range p.transactions[conn] {
+	for _, t := range p.transactionsByConn[conn] {
 		t.end(true)
 	}
-	delete(p.unconfirmed, conn)
-	delete(p.transactions, conn)
+	delete(p.unconfirmedByConn, conn)
+	delete(p.transactionsByConn, conn)
 }

@@ -27,49 +27,51 @@ const MaxEvents = 200_000
 
 // Recorder holds the history of one trial. It is safe for concurrent use.
 type Recorder struct {
-	// Now returns the current time on the trial's clock. The times in the history are relative to the field Start.
+	// Now returns the current time on the trial's clock. The times in the history are relative to the field StartTime.
 	Now   func() time.Time
 	Start time.Time
 	// The summaries share the recorder's lock, so they always agree with the history.
 	Activity   *Activity
 	Deliveries *Deliveries
 
-	reader *manifest.EventReader
-	orders *manifest.OrderFinder
+	eventReader *manifest.EventReader
+	orderFinder *manifest.OrderFinder
 
-	mu        sync.Mutex
-	events    []properties.Event
-	wall      wallClock
-	changed   chan struct{}
-	publishes publishResults
-	// ledgerChanges is the number of events that may have changed a ledger.
-	ledgerChanges int
+	mu             sync.Mutex
+	events         []properties.Event
+	wallClock      wallClock
+	changed        chan struct{}
+	publishResults publishResults
+	// ledgerChangeCount is the number of events that may have changed a ledger.
+	ledgerChangeCount int
 }
 
 // New returns an empty recorder. The recorder uses reader to find events in broker messages, and uses orders to
 // find the trial's orders in database rows. The publisher is the role that takes events from the outbox to the
 // broker.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, publisher faults.Role, now func() time.Time) *Recorder {
-	r := &Recorder{Now: now, Start: now(), reader: reader, orders: orders, changed: make(chan struct{})}
+	r := &Recorder{Now: now, Start: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{})}
 	r.Activity, r.Deliveries = newActivity(&r.mu, publisher, r.Start, now), newDeliveries(&r.mu, now)
 	return r
 }
 
 // ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream implements
 // [broker.PublishObserver]. Call this method before the first [Recorder.Observe].
-func (r *Recorder) ReportPublishesTo(stream broker.Stream) { r.publishes = newPublishResults(stream) }
+func (r *Recorder) ReportPublishesTo(stream broker.Stream) {
+	r.publishResults = newPublishResults(stream)
+}
 
 // Add appends an event to the history.
 func (r *Recorder) Add(e properties.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if e.Kind != properties.KindLedger {
-		r.ledgerChanges++
+		r.ledgerChangeCount++
 	}
 	r.append(e)
-	r.Activity.add(e)
+	r.Activity.observeHistoryEvent(e)
 	if e.Process != nil && e.Process.What == history.ProcessStarted {
-		if id, err := faults.ParseInstance(e.Process.Instance); err == nil && r.Deliveries.countStart(id) > 1 {
+		if id, err := faults.ParseInstance(e.Process.Instance); err == nil && r.Deliveries.countProcessStart(id) > 1 {
 			r.Activity.noteRestart(id)
 		}
 	}
@@ -85,7 +87,7 @@ func (r *Recorder) append(e properties.Event) {
 	}
 	now := r.Now()
 	e.Seq, e.At = len(r.events)+1, now.Sub(r.Start)
-	r.wall.note(now, e.At)
+	r.wallClock.sampleIfDrifted(now, e.At)
 	r.events = append(r.events, e)
 }
 
@@ -121,44 +123,44 @@ func (r *Recorder) Until(ctx context.Context, done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		if err := wait.NextPoll(ctx, changed); err != nil {
+		if err := wait.UntilNextPoll(ctx, changed); err != nil {
 			return err
 		}
 	}
 }
 
-// LedgerChanges returns the number of events so far that may have changed a ledger.
-func (r *Recorder) LedgerChanges() int {
+// LedgerChangeCount returns the number of events so far that may have changed a ledger.
+func (r *Recorder) LedgerChangeCount() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.ledgerChanges
+	return r.ledgerChangeCount
 }
 
-// TimeOf converts a wall-clock time to the time since the start of the trial.
-func (r *Recorder) TimeOf(wall time.Time) time.Duration {
+// TimeSinceTrialStart converts a wall-clock time to the time since the start of the trial.
+func (r *Recorder) TimeSinceTrialStart(wall time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.wall.at(wall)
+	return r.wallClock.toHistoryTime(wall)
 }
 
 // Observe records what a proxy saw. It runs while [wire.Board] holds its mutex, so it must not call any method of
 // wire.Board.
 func (r *Recorder) Observe(o wire.Observation) {
-	w := r.wireEvent(o)
+	w := r.toWireEvent(o)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Activity.observe(o, w)
 	r.Deliveries.observe(o)
-	r.publishes.observe(o)
+	r.publishResults.observe(o)
 	if o.Event.Ended == history.EndedCommit && !o.Event.Idle || o.What == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
-		r.ledgerChanges++
+		r.ledgerChangeCount++
 	}
 	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
 }
 
-// wireEvent converts an observation to its form in the history. The content of a message or a replicated row is
+// toWireEvent converts an observation to its form in the history. The content of a message or a replicated row is
 // dropped, except for the orders and events that the content refers to.
-func (r *Recorder) wireEvent(o wire.Observation) *properties.Wire {
+func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	w := &properties.Wire{
 		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,
 		Ended: o.Event.Ended, Write: o.Event.Write, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.Stored,
@@ -180,7 +182,7 @@ func (r *Recorder) wireEvent(o wire.Observation) *properties.Wire {
 }
 
 func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
-	for _, e := range r.reader.Events(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}) {
+	for _, e := range r.eventReader.Events(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}) {
 		if e.Err == nil && e.Event {
 			events = append(events, properties.Carried{Order: e.Order, EventID: e.ID})
 		}
@@ -190,7 +192,7 @@ func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
 
 // OrdersIn returns the trial's orders that the text names.
 func (r *Recorder) OrdersIn(text string) []string {
-	token, err := r.orders.Find(text)
+	token, err := r.orderFinder.Find(text)
 	if several, ok := errors.AsType[*manifest.AmbiguousError](err); ok {
 		return several.Tokens
 	}
@@ -205,8 +207,8 @@ func IsPublish(o wire.Observation) bool {
 	return label.Of(o.Label) == label.Publish && (o.What == properties.WireRequest || o.What == properties.WireOneWay)
 }
 
-// innerMap returns the map that is stored under the key, and creates it first if there is none.
-func innerMap[Outer, Inner comparable, V any](m map[Outer]map[Inner]V, key Outer) map[Inner]V {
+// getOrCreateInnerMap returns the map that is stored under the key, and creates it first if there is none.
+func getOrCreateInnerMap[Outer, Inner comparable, V any](m map[Outer]map[Inner]V, key Outer) map[Inner]V {
 	if m[key] == nil {
 		m[key] = map[Inner]V{}
 	}

@@ -6,30 +6,30 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// rereads tracks polls that return the same rows as the previous poll. Such a poll is idle if the relay ignores
-// those rows. The poll is not idle if the relay has published, or changed rows on another connection, after the
-// previous poll. In that case the relay is about to process the rows again.
-type rereads map[faults.Instance]map[int]connProgress
+// repeatedPollTracker tracks polls that return the same rows as the previous poll. Such a poll is idle if the
+// relay ignores those rows. The poll is not idle if the relay has published, or changed rows on another
+// connection, after the previous poll. In that case the relay is about to process the rows again.
+type repeatedPollTracker map[faults.Instance]map[int]connProgress
 
 // connProgress holds two exchange numbers of one connection. The first is the last exchange that was answered. The
 // second is the last exchange that was answered before the relay last published or changed rows.
-type connProgress struct{ lastAnswered, lastBeforeWork uint64 }
+type connProgress struct{ lastAnsweredExchange, lastExchangeBeforeWork uint64 }
 
 // isIdlePoll records a relay's completed exchange, and reports whether the exchange is a poll that found nothing
 // to do.
-func (r rereads) isIdlePoll(o wire.Observation) (idle bool) {
-	conns := innerMap(r, o.Link.Instance)
+func (r repeatedPollTracker) isIdlePoll(o wire.Observation) (idle bool) {
+	conns := getOrCreateInnerMap(r, o.Link.Instance)
 	if o.Link.Server == faults.Postgres {
 		s := conns[o.Conn]
-		idle = o.Event.Idle && (o.Event.Same == 0 || o.Event.Same > s.lastBeforeWork)
-		s.lastAnswered = max(s.lastAnswered, o.Exchange)
+		idle = o.Event.Idle && (o.Event.Same == 0 || o.Event.Same > s.lastExchangeBeforeWork)
+		s.lastAnsweredExchange = max(s.lastAnsweredExchange, o.Exchange)
 		conns[o.Conn] = s
 	}
 	// The PostgreSQL protocol decoder already handles changes on the same connection.
 	if label.Of(o.Label) == label.Publish || o.Event.Write && !o.Event.Idle {
 		for conn, s := range conns {
 			if conn != o.Conn {
-				conns[conn] = connProgress{s.lastAnswered, s.lastAnswered}
+				conns[conn] = connProgress{s.lastAnsweredExchange, s.lastAnsweredExchange}
 			}
 		}
 	}

@@ -24,48 +24,48 @@ type Stopwatch struct {
 	HealthySince time.Time
 	Stalls       []properties.Stall
 
-	rec         *Recorder
-	rounds      history.StallDetector
-	begin       time.Time
-	pollsBefore int // idle polls before HealthySince
+	recorder               *Recorder
+	stallDetector          history.StallDetector
+	startedAt              time.Time
+	idlePollsBeforeHealthy int // idle polls before HealthySince
 }
 
 // NewStopwatch starts a stopwatch and its first round.
 func (r *Recorder) NewStopwatch() *Stopwatch {
-	s := &Stopwatch{rec: r}
+	s := &Stopwatch{recorder: r}
 	s.Tick()
-	s.begin = s.Now
-	s.ResetHealthy()
+	s.startedAt = s.Now
+	s.ResetHealthyTime()
 	return s
 }
 
-// ResetHealthy sets HealthySince to the start of the current round. This also restarts the delivery deadline.
-func (s *Stopwatch) ResetHealthy() {
-	s.HealthySince, s.pollsBefore = s.Now, s.rec.Activity.Tally().IdlePolls
+// ResetHealthyTime sets HealthySince to the start of the current round. This also restarts the delivery deadline.
+func (s *Stopwatch) ResetHealthyTime() {
+	s.HealthySince, s.idlePollsBeforeHealthy = s.Now, s.recorder.Activity.RelayStats().IdlePolls
 }
 
 // Tick begins a round, and reports whether the harness stalled before it.
 func (s *Stopwatch) Tick() (stalled bool) {
-	s.Now = s.rec.Now()
-	stall, stalled := s.rounds.Tick(s.Now.Sub(s.rec.Start))
+	s.Now = s.recorder.Now()
+	stall, stalled := s.stallDetector.Tick(s.Now.Sub(s.recorder.Start))
 	if stalled {
 		s.Stalls = append(s.Stalls, stall)
-		s.rec.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
+		s.recorder.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
 	}
 	return stalled
 }
 
-// BeginRound calls Tick. It also calls ResetHealthy if the harness stalled or the target was unhealthy.
+// BeginRound calls Tick. It also calls ResetHealthyTime if the harness stalled or the target was unhealthy.
 func (s *Stopwatch) BeginRound(lastUnhealthy time.Time, healthy bool) {
 	if stalled := s.Tick(); stalled || !healthy || lastUnhealthy.After(s.HealthySince) {
-		s.ResetHealthy()
+		s.ResetHealthyTime()
 	}
 }
 
 // StalledInRound reports whether the harness has stalled in the current round. After a stall, the data that was
 // read in this round is out of date.
 func (s *Stopwatch) StalledInRound() bool {
-	return !s.TooManyStalls() && s.rec.Now().Sub(s.Now) > history.MinStall
+	return !s.TooManyStalls() && s.recorder.Now().Sub(s.Now) > history.MinStall
 }
 
 // TooManyStalls reports whether the harness stalls so often that the wait should end.
@@ -73,14 +73,16 @@ func (s *Stopwatch) TooManyStalls() bool { return len(s.Stalls) > maxStalls }
 
 // Since returns the duration from the given time to the start of the current round, excluding stalls.
 func (s *Stopwatch) Since(then time.Time) time.Duration {
-	return history.CountedTime(s.Stalls, then.Sub(s.rec.Start), s.Now.Sub(s.rec.Start))
+	return history.CountedTime(s.Stalls, then.Sub(s.recorder.Start), s.Now.Sub(s.recorder.Start))
 }
 
 // HealthyTime returns how long the target has been healthy.
 func (s *Stopwatch) HealthyTime() time.Duration { return s.Since(s.HealthySince) }
 
-// HealthyPolls returns the number of idle polls that the relays have made after the time HealthySince.
-func (s *Stopwatch) HealthyPolls() int { return s.rec.Activity.Tally().IdlePolls - s.pollsBefore }
+// IdlePollsWhileHealthy returns the number of idle polls that the relays have made after the time HealthySince.
+func (s *Stopwatch) IdlePollsWhileHealthy() int {
+	return s.recorder.Activity.RelayStats().IdlePolls - s.idlePollsBeforeHealthy
+}
 
 // Expired reports whether the wait has taken longer than the timeout, or has had too many stalls.
 func (s *Stopwatch) Expired(timeout time.Duration) bool {
@@ -89,7 +91,7 @@ func (s *Stopwatch) Expired(timeout time.Duration) bool {
 
 // Elapsed returns how long the wait has taken, without stalls.
 func (s *Stopwatch) Elapsed() time.Duration {
-	elapsed := s.Now.Sub(s.begin)
+	elapsed := s.Now.Sub(s.startedAt)
 	for _, stall := range s.Stalls {
 		elapsed -= stall.For
 	}

@@ -16,16 +16,16 @@ import (
 // relay between those two steps, the message is published again when the lease on its row expires. The relays look
 // idle until the lease expires.
 type unmarkedEvents struct {
-	// byRelay holds the unmarked messages of each relay. A fault or a restart moves the relay's messages to the
+	// messagesByRelay holds the unmarked messages of each relay. A fault or a restart moves the relay's messages to the
 	// set interruptedMessages.
-	byRelay     map[faults.Instance]map[string]bool
-	interrupted map[string]bool
-	// wrote is true for a connection whose open transaction has changed rows.
-	wrote map[int]bool
+	messagesByRelay     map[faults.Instance]map[string]bool
+	interruptedMessages map[string]bool
+	// hasOpenWriteByConn is true for a connection whose open transaction has changed rows.
+	hasOpenWriteByConn map[int]bool
 }
 
 func newUnmarkedEvents() unmarkedEvents {
-	return unmarkedEvents{byRelay: map[faults.Instance]map[string]bool{}, interrupted: map[string]bool{}, wrote: map[int]bool{}}
+	return unmarkedEvents{messagesByRelay: map[faults.Instance]map[string]bool{}, interruptedMessages: map[string]bool{}, hasOpenWriteByConn: map[int]bool{}}
 }
 
 // observe updates the state with an observation from a relay's link. A reply of the server counts even if the
@@ -35,8 +35,8 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 	if o.Link.Server == faults.Broker {
 		if IsPublish(o) && o.Event.Message != nil {
 			message := messageKey(w, o.Event.Message)
-			innerMap(u.byRelay, relay)[message] = true
-			delete(u.interrupted, message)
+			getOrCreateInnerMap(u.messagesByRelay, relay)[message] = true
+			delete(u.interruptedMessages, message)
 		}
 		return
 	}
@@ -44,13 +44,13 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 	case properties.WireOneWay:
 		// The relay confirms a WAL position for its replication slot, which marks its messages as sent.
 		if !o.Event.Idle {
-			delete(u.byRelay, relay)
+			delete(u.messagesByRelay, relay)
 		}
 	case properties.WireReply, properties.WireAnswered:
-		wrote := u.wrote[o.Conn] || o.Event.Write
-		u.wrote[o.Conn] = wrote && o.Event.InTransaction
+		wrote := u.hasOpenWriteByConn[o.Conn] || o.Event.Write
+		u.hasOpenWriteByConn[o.Conn] = wrote && o.Event.InTransaction
 		if wrote && o.Event.Ended == history.EndedCommit {
-			delete(u.byRelay, relay)
+			delete(u.messagesByRelay, relay)
 		}
 	}
 }
@@ -64,10 +64,10 @@ func messageKey(w *properties.Wire, m *frame.Message) string {
 	return fmt.Sprintf("%x", sha256.Sum256(m.Data))
 }
 
-// interrupt notes that a fault hit the relay, or that the relay was restarted.
-func (u unmarkedEvents) interrupt(relay faults.Instance) {
-	maps.Copy(u.interrupted, u.byRelay[relay])
-	delete(u.byRelay, relay)
+// noteRelayInterrupted notes that a fault hit the relay, or that the relay was restarted.
+func (u unmarkedEvents) noteRelayInterrupted(relay faults.Instance) {
+	maps.Copy(u.interruptedMessages, u.messagesByRelay[relay])
+	delete(u.messagesByRelay, relay)
 }
 
 // MayRepublish reports whether a fault or a restart has interrupted a relay between publishing a message and
@@ -75,5 +75,5 @@ func (u unmarkedEvents) interrupt(relay faults.Instance) {
 func (a *Activity) MayRepublish(anyRelay bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.unmarked.interrupted) > 0 || anyRelay && len(a.unmarked.byRelay) > 0
+	return len(a.unmarkedEvents.interruptedMessages) > 0 || anyRelay && len(a.unmarkedEvents.messagesByRelay) > 0
 }

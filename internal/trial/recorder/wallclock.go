@@ -11,25 +11,27 @@ import (
 type wallClock []clockReading
 
 type clockReading struct {
-	wall time.Time
-	at   time.Duration
+	wallTime        time.Time
+	sinceTrialStart time.Duration
 }
 
-// note stores the current time of both clocks if they have drifted apart after the last stored pair.
-func (c *wallClock) note(now time.Time, at time.Duration) {
+// sampleIfDrifted stores the current time of both clocks if they have drifted apart after the last stored pair.
+func (c *wallClock) sampleIfDrifted(now time.Time, at time.Duration) {
 	const maxDrift = 50 * time.Microsecond
 	if wall := now.Round(0); len(*c) == 0 || ((*c)[len(*c)-1].historyTime(wall)-at).Abs() > maxDrift {
 		*c = append(*c, clockReading{wall, at})
 	}
 }
 
-func (r clockReading) historyTime(wall time.Time) time.Duration { return r.at + wall.Sub(r.wall) }
+func (r clockReading) historyTime(wall time.Time) time.Duration {
+	return r.sinceTrialStart + wall.Sub(r.wallTime)
+}
 
-// at converts a wall-clock time by using the last pair of clock values before that time. At least one pair exists,
-// because the first event of a history stores one.
-func (c wallClock) at(wall time.Time) time.Duration {
+// toHistoryTime converts a wall-clock time by using the last pair of clock values before that time. At least one
+// pair exists, because the first event of a history stores one.
+func (c wallClock) toHistoryTime(wall time.Time) time.Duration {
 	for _, r := range slices.Backward(c) {
-		if !r.wall.After(wall) {
+		if !r.wallTime.After(wall) {
 			return r.historyTime(wall)
 		}
 	}

@@ -44,17 +44,17 @@ func startProcess(ctx context.Context, s proc.Spec, c *container) (Process, erro
 // container is the container of one instance, with its network. Each restart of the instance reuses the same
 // container.
 type container struct {
-	shared  *Containers
-	engine  *engine.Engine
-	network *engine.Network
-	role    targets.Container
-	image   string
-	files   folder            // the path is inside the container
-	hosts   map[string]string // a map from host name to IP address
+	sharedResources *Containers
+	engine          *engine.Engine
+	network         *engine.Network
+	config          targets.Container
+	image           string
+	files           instanceFiles     // the path is inside the container
+	ipByHostName    map[string]string // a map from host name to IP address
 
-	created *engine.Container // nil before the first start
-	watch   atomic.Pointer[func(line string)]
-	ip      atomic.Pointer[string]
+	engineContainer *engine.Container // nil before the first start
+	logLineWatcher  atomic.Pointer[func(line string)]
+	ip              atomic.Pointer[string]
 }
 
 // newContainer prepares the container of an instance, or returns nil for a role that runs as a local process. The
@@ -63,9 +63,9 @@ func (l *Launcher) newContainer(ctx context.Context, role string) (*container, e
 	if !l.Target.Process(role).InContainer() {
 		return nil, nil
 	}
-	c := &container{shared: l.Containers, role: l.Target.Process(role).Container, hosts: map[string]string{}}
+	c := &container{sharedResources: l.Containers, config: l.Target.Process(role).Container, ipByHostName: map[string]string{}}
 	var err error
-	if c.image, err = l.Containers.image(ctx, l.Target, role, c.role); err != nil {
+	if c.image, err = l.Containers.ensureImage(ctx, l.Target, role, c.config); err != nil {
 		return nil, err
 	}
 	if c.engine, c.network, err = l.Containers.takeNetwork(ctx); err != nil {
@@ -76,32 +76,32 @@ func (l *Launcher) newContainer(ctx context.Context, role string) (*container, e
 
 // start creates and starts the container, or restarts it.
 func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
-	c.watch.Store(&s.Watch)
+	c.logLineWatcher.Store(&s.Watch)
 	files := map[string]engine.File{}
-	for name, text := range c.files.texts {
+	for name, text := range c.files.contentByPath {
 		// The image may run as any user. Nobody outside the container can read the file.
 		files[path.Join(c.files.path, name)] = engine.File{Text: []byte(text), Mode: 0o644}
 	}
-	if c.created == nil {
+	if c.engineContainer == nil {
 		started, err := c.engine.StartRole(ctx, engine.Spec{
-			Name: s.Name, Image: c.image, Entrypoint: c.role.Entrypoint, Command: s.Argv, Env: s.Env, Dir: s.Dir, User: c.role.User,
-			Network: c.network, Hosts: c.hosts, Mounts: c.role.Mounts, Files: files,
-			Log: s.Log, MaxLog: s.MaxLog, Secrets: s.Secrets, Stdin: s.Stdin, Stdout: s.Stdout, Watch: c.onLine,
+			Name: s.Name, Image: c.image, Entrypoint: c.config.Entrypoint, Command: s.Argv, Env: s.Env, Dir: s.Dir, User: c.config.User,
+			Network: c.network, Hosts: c.ipByHostName, Mounts: c.config.Mounts, Files: files,
+			Log: s.Log, MaxLog: s.MaxLog, Secrets: s.Secrets, Stdin: s.Stdin, Stdout: s.Stdout, Watch: c.onLogLine,
 		})
 		if err != nil {
 			return nil, err
 		}
-		c.created = started
+		c.engineContainer = started
 	} else {
-		if err := c.created.WriteFiles(ctx, files); err != nil {
+		if err := c.engineContainer.WriteFiles(ctx, files); err != nil {
 			return nil, err
 		}
-		if err := c.created.Restart(ctx); err != nil {
+		if err := c.engineContainer.Restart(ctx); err != nil {
 			return nil, err
 		}
 	}
-	run := newContainerRun(c.created)
-	ip, err := c.created.IP(ctx)
+	run := newContainerRun(c.engineContainer)
+	ip, err := c.engineContainer.IP(ctx)
 	if err != nil {
 		ip = "" // the container has already exited
 	}
@@ -109,8 +109,8 @@ func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 	return run, nil
 }
 
-func (c *container) onLine(line string) {
-	if watch := c.watch.Load(); watch != nil && *watch != nil {
+func (c *container) onLogLine(line string) {
+	if watch := c.logLineWatcher.Load(); watch != nil && *watch != nil {
 		(*watch)(line)
 	}
 }
@@ -123,17 +123,17 @@ func (c *container) dial(ctx context.Context) (net.Conn, error) {
 		return nil, errors.New("the container has no address")
 	}
 	from := &net.TCPAddr{IP: net.ParseIP(c.network.Gateway)}
-	return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", net.JoinHostPort(*ip, c.role.Listens()))
+	return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", net.JoinHostPort(*ip, c.config.Listens()))
 }
 
 // remove removes the container and releases its network.
 func (c *container) remove() error {
-	if c.created != nil {
-		if err := c.created.Remove(); err != nil {
+	if c.engineContainer != nil {
+		if err := c.engineContainer.Remove(); err != nil {
 			return fmt.Errorf("remove a container: %w", err)
 		}
 	}
-	c.shared.releaseNetwork(c.network)
+	c.sharedResources.releaseNetwork(c.network)
 	return nil
 }
 

@@ -17,17 +17,17 @@ import (
 // images and a pool of networks. Only one instance uses a network at a time. All jobs of a run share one
 // Containers value. Closing the engine removes everything that the engine created.
 type Containers struct {
-	connect func(ctx context.Context) (*engine.Engine, error)
+	connectToEngine func(ctx context.Context) (*engine.Engine, error)
 
-	mu           sync.Mutex
-	freeNetworks []*engine.Network
-	images       map[string]string // the key is the build folder, the Dockerfile and the build arguments
+	mu               sync.Mutex
+	freeNetworks     []*engine.Network
+	imageNameByBuild map[string]string // the key is the build folder, the Dockerfile and the build arguments
 }
 
 // NewContainers returns a Containers that has no images and no networks yet. The function connect is called each
 // time that a role needs a container. That function must return the same engine until the engine is closed.
 func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *Containers {
-	return &Containers{connect: connect, images: map[string]string{}}
+	return &Containers{connectToEngine: connect, imageNameByBuild: map[string]string{}}
 }
 
 // prepareImage checks, before the first trial, that a container engine is available and that the role's image can
@@ -40,20 +40,20 @@ func (l *Launcher) prepareImage(ctx context.Context, role string) error {
 	if l.Containers == nil {
 		return fmt.Errorf("run %s in a container: the job has no container engine", role)
 	}
-	if _, err := l.Containers.connect(ctx); err != nil {
+	if _, err := l.Containers.connectToEngine(ctx); err != nil {
 		return fmt.Errorf("run %s in a container: %w", role, err)
 	}
-	_, err := l.Containers.image(ctx, l.Target, role, config)
+	_, err := l.Containers.ensureImage(ctx, l.Target, role, config)
 	return err
 }
 
-// image returns the name of the role's image, and builds it first if the manifest names a Dockerfile. The error is
-// a [*TargetError] if the build fails.
-func (c *Containers) image(ctx context.Context, target targets.Target, role string, config targets.Container) (string, error) {
+// ensureImage returns the name of the role's image, and builds it first if the manifest names a Dockerfile. The
+// error is a [*TargetError] if the build fails.
+func (c *Containers) ensureImage(ctx context.Context, target targets.Target, role string, config targets.Container) (string, error) {
 	if config.Dockerfile == "" {
 		return config.Image, nil
 	}
-	e, err := c.connect(ctx)
+	e, err := c.connectToEngine(ctx)
 	if err != nil {
 		return "", fmt.Errorf("build the image of %s: %w", role, err)
 	}
@@ -61,8 +61,8 @@ func (c *Containers) image(ctx context.Context, target targets.Target, role stri
 	key := fmt.Sprintf("%q %q %q", dir, file, config.Arguments) // fmt prints a map in the order of its keys
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.images[key] != "" {
-		return c.images[key], nil
+	if c.imageNameByBuild[key] != "" {
+		return c.imageNameByBuild[key], nil
 	}
 	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments})
 	if err != nil {
@@ -71,16 +71,16 @@ func (c *Containers) image(ctx context.Context, target targets.Target, role stri
 		}
 		return "", &TargetError{
 			Stage: StageBuild, What: fmt.Sprintf("the image of %s cannot be built from %s: %v", role, config.Dockerfile, err),
-			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + buildCommand(dir, file, config.Arguments),
+			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + dockerBuildCommand(dir, file, config.Arguments),
 		}
 	}
-	c.images[key] = name
+	c.imageNameByBuild[key] = name
 	return name, nil
 }
 
-// buildCommand returns the docker command with which a user can repeat the build. The command omits the values of
+// dockerBuildCommand returns the docker command with which a user can repeat the build. The command omits the values of
 // the build arguments, because they may be secret. Docker then reads the values from the environment.
-func buildCommand(dir, file string, arguments map[string]string) string {
+func dockerBuildCommand(dir, file string, arguments map[string]string) string {
 	words := []string{"docker", "build", "--file", filepath.Join(dir, filepath.FromSlash(file))}
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {
 		words = append(words, "--build-arg", name)
@@ -90,7 +90,7 @@ func buildCommand(dir, file string, arguments map[string]string) string {
 
 // takeNetwork returns a network that no instance uses. The caller must release it.
 func (c *Containers) takeNetwork(ctx context.Context) (*engine.Engine, *engine.Network, error) {
-	e, err := c.connect(ctx)
+	e, err := c.connectToEngine(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// OpIntroduce is the operation that registers an order's customer with the app. The other operations of a [Call]
+// OpRegisterCustomer is the operation that registers an order's customer with the app. The other operations of a [Call]
 // are [history.OpPlace] and [history.OpAbort].
-const OpIntroduce = "introduce"
+const OpRegisterCustomer = "introduce"
 
 // Driver sends orders to one process of the app.
 type Driver interface {
@@ -50,8 +50,8 @@ func (in *Instance) newDriver(p Process) Driver {
 	switch {
 	case in.Spec.Stdin:
 		return newStdioDriver(p)
-	case in.ID.Is(faults.App) && in.group.http != nil:
-		return newHTTPDriver(in.group.ctx, in.group.http, in)
+	case in.ID.Is(faults.App) && in.group.httpApp != nil:
+		return newHTTPDriver(in.group.ctx, in.group.httpApp, in)
 	}
 	return nil
 }
@@ -62,9 +62,9 @@ func (in *Instance) Driver() (Driver, <-chan struct{}) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.isReady {
-		return nil, in.ready
+		return nil, in.readySignal
 	}
-	return in.driver, in.ready
+	return in.driver, in.readySignal
 }
 
 // RecordCall records a call that is about to be sent through the driver d. If the driver's process has died,
@@ -80,16 +80,17 @@ func (in *Instance) RecordCall(d Driver, call properties.Event) bool {
 	return true
 }
 
-// NeedsIntroduction reports whether the app needs [OpIntroduce] before it can take an order of the customer.
-func (g *Group) NeedsIntroduction(customer string) bool {
-	return g.http != nil && g.http.needsIntroduction(customer)
+// NeedsCustomerRegistration reports whether the app needs [OpRegisterCustomer] before it can take an order of the
+// customer.
+func (g *Group) NeedsCustomerRegistration(customer string) bool {
+	return g.httpApp != nil && g.httpApp.needsCustomerRegistration(customer)
 }
 
 // NoAnswerError returns the error for an app that does not answer its calls.
 func (in *Instance) NoAnswerError(what string) *TargetError {
 	fix := "the app must answer each JSON line with one JSON line, see docs/stdio.md"
 	switch {
-	case in.group.http != nil:
+	case in.group.httpApp != nil:
 		fix = "the harness places an order with the requests in app.place"
 	case !in.HasReadyRule():
 		fix += "; if the app starts slowly, set app.ready, see docs/manifest.md"

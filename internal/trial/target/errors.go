@@ -60,32 +60,32 @@ const (
 	StageApplied   Stage = "applied"   // the applied query fails
 )
 
-// RunInForeground is the suggested fix for a role whose child process keeps running after the role's main process
+// FixRunInForeground is the suggested fix for a role whose child process keeps running after the role's main process
 // has ended.
-const RunInForeground = "start it in the foreground: it must not daemonize, or hand its work to a process outside its process group"
+const FixRunInForeground = "start it in the foreground: it must not daemonize, or hand its work to a process outside its process group"
 
-// maxTailBytes is how much of the end of a log an error shows.
-const maxTailBytes = 2000
+// maxLogTailBytes is how much of the end of a log an error shows.
+const maxLogTailBytes = 2000
 
-// deepFrames is a pattern for the frames of a stack trace after the first three. These frames would push the error
-// message out of the part of the log that is shown.
-var deepFrames = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
+// extraStackFramesPattern is a pattern for the frames of a stack trace after the first three. These frames would
+// push the error message out of the part of the log that is shown.
+var extraStackFramesPattern = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
 
 func logTail(path string) string {
 	text, _ := os.ReadFile(path) // a missing log counts as empty
-	return formatTail(filepath.Base(path), text)
+	return formatLogTail(filepath.Base(path), text)
 }
 
-func formatTail(name string, text []byte) string {
+func formatLogTail(name string, text []byte) string {
 	if len(text) == 0 {
 		return "its log is empty"
 	}
-	lines := bytes.SplitAfter(deepFrames.ReplaceAll(text, []byte("$1\t...\n")), []byte("\n"))
+	lines := bytes.SplitAfter(extraStackFramesPattern.ReplaceAll(text, []byte("$1\t...\n")), []byte("\n"))
 	// A process that keeps crashing writes the same line many times, so show that line once. Keep repeated lines
 	// that are indented, because they are the stack frames of a recursive function.
 	lines = slices.CompactFunc(lines, func(a, b []byte) bool { return bytes.Equal(a, b) && !bytes.ContainsAny(a[:min(1, len(a))], " \t") })
-	if text = bytes.Join(lines, nil); len(text) > maxTailBytes {
-		text = text[len(text)-maxTailBytes:]
+	if text = bytes.Join(lines, nil); len(text) > maxLogTailBytes {
+		text = text[len(text)-maxLogTailBytes:]
 		if _, wholeLines, ok := bytes.Cut(text, []byte("\n")); ok {
 			text = wholeLines
 		}

@@ -37,22 +37,22 @@ type Group struct {
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger
-	// Exited is a channel that receives each instance that exits without being killed or stopped by the harness.
-	// [NewGroup] creates the channel.
-	Exited chan *Instance
+	// ExitedInstances is a channel that receives each instance that exits without being killed or stopped by the
+	// harness. [NewGroup] creates the channel.
+	ExitedInstances chan *Instance
 
-	ctx       context.Context // lasts for the whole trial
-	http      *httpApp        // nil if the app does not take orders by HTTP
-	filesDir  string
-	instances []*Instance // in the order in which they start
-	watchers  sync.WaitGroup
+	ctx               context.Context // lasts for the whole trial
+	httpApp           *httpApp        // nil if the app does not take orders by HTTP
+	filesDir          string
+	instances         []*Instance // in the order in which they start
+	watcherGoroutines sync.WaitGroup
 }
 
 // NewGroup returns a group without instances, for a target with the given app. The context must last for the
 // whole trial. The caller must call [Group.Release].
 func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 	http, err := newHTTPApp(app)
-	return &Group{ctx: ctx, http: http, Exited: make(chan *Instance, 64)}, err
+	return &Group{ctx: ctx, httpApp: http, ExitedInstances: make(chan *Instance, 64)}, err
 }
 
 // Replicas returns how many instances of each role a scenario runs, by the role's name.
@@ -81,8 +81,8 @@ func (l *Launcher) Populate(g *Group, s scenario.Scenario, database string, stre
 			if err != nil {
 				return err
 			}
-			in.Addresses = l.addresses(in.ID, database, postgresAddr, brokerAddr, stream)
-			if err := l.configure(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
+			in.Addresses = l.instanceAddresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			if err := l.configureInstance(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
 				return err
 			}
 		}
@@ -92,7 +92,7 @@ func (l *Launcher) Populate(g *Group, s scenario.Scenario, database string, stre
 
 // Add adds an instance that has not been started.
 func (g *Group) Add(in *Instance) {
-	in.group, in.ready = g, make(chan struct{})
+	in.group, in.readySignal = g, make(chan struct{})
 	g.instances = append(g.instances, in)
 }
 
@@ -138,13 +138,13 @@ func (g *Group) Start(roles ...faults.Role) error {
 func (g *Group) AllReady(role faults.Role) bool {
 	return !g.Any(role, func(in *Instance) bool {
 		s := in.Status()
-		return !s.Running || !s.StartOver || s.LateReason != ""
+		return !s.Running || !s.StartOver || s.NotReadyReason != ""
 	})
 }
 
-// AnyLate reports whether an instance of the role has missed its timeout and is still not ready.
-func (g *Group) AnyLate(role faults.Role) bool {
-	return g.Any(role, func(in *Instance) bool { return in.Status().LateReason != "" })
+// AnyMissedReadyTimeout reports whether an instance of the role has missed its timeout and is still not ready.
+func (g *Group) AnyMissedReadyTimeout(role faults.Role) bool {
+	return g.Any(role, func(in *Instance) bool { return in.Status().NotReadyReason != "" })
 }
 
 // DescribeProblems lists the instances that were not ready in time or that keep exiting. Each entry begins with a
@@ -152,8 +152,8 @@ func (g *Group) AnyLate(role faults.Role) bool {
 func (g *Group) DescribeProblems() (text string) {
 	for _, in := range g.instances {
 		s := in.Status()
-		if s.LateReason != "" {
-			text += "; " + in.ID.String() + " " + s.LateReason
+		if s.NotReadyReason != "" {
+			text += "; " + in.ID.String() + " " + s.NotReadyReason
 		}
 		if s.Exits > 1 {
 			text += fmt.Sprintf("; %s exited by itself %d times; %s", in.ID, s.Exits, in.LogTail())
@@ -197,7 +197,7 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 				case <-changed:
 				case <-timedOut:
 					name := map[faults.Server]string{faults.Postgres: "PostgreSQL", faults.Broker: "the broker"}[server]
-					return in.NewError(StageExit, fmt.Sprintf("left a process behind that holds its connections: those to %s were still open %v after it was dead", name, timeout), RunInForeground)
+					return in.NewError(StageExit, fmt.Sprintf("left a process behind that holds its connections: those to %s were still open %v after it was dead", name, timeout), FixRunInForeground)
 				case <-g.ctx.Done():
 					return g.ctx.Err()
 				}
@@ -216,7 +216,7 @@ func (g *Group) Stop() (err error) {
 		err = g.AwaitDisconnected(g.instances)
 	}
 	err = errors.Join(err, g.Board.Close())
-	g.watchers.Wait()
+	g.watcherGoroutines.Wait()
 	return err
 }
 

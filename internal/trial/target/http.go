@@ -22,27 +22,27 @@ import (
 const (
 	// maxBodyBytes limits how much of a response is read.
 	maxBodyBytes = 1 << 20
-	// lastAnswerTimeout is how long a response may still arrive after the app's process has died. The limit is
+	// responseTimeoutAfterExit is how long a response may still arrive after the app's process has died. The limit is
 	// needed because a child process may keep the app's connections open.
-	lastAnswerTimeout = time.Second
+	responseTimeoutAfterExit = time.Second
 )
 
 // httpDriver sends orders by HTTP to one process of the app, without a proxy. A caller that times out does not
 // close its connection, so the app's behaviour does not depend on how long the caller waits.
 type httpDriver struct {
-	app *httpApp
-	in  *Instance
+	app      *httpApp
+	instance *Instance
 
 	ctx    context.Context // for all requests; it ends with the process
 	cancel context.CancelFunc
 
-	mu      sync.Mutex
-	closed  bool
-	running sync.WaitGroup
+	mu           sync.Mutex
+	closed       bool
+	runningCalls sync.WaitGroup
 }
 
 func newHTTPDriver(ctx context.Context, app *httpApp, in *Instance) *httpDriver {
-	d := &httpDriver{app: app, in: in}
+	d := &httpDriver{app: app, instance: in}
 	d.ctx, d.cancel = context.WithCancel(ctx)
 	return d
 }
@@ -52,9 +52,9 @@ func (d *httpDriver) Open(ctx context.Context) (Call, error) {
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := d.in.dial(ctx)
+	conn, err := d.instance.dial(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("port %s: %s", d.in.Addresses.Port, failureReason(err))
+		return nil, fmt.Errorf("port %s: %s", d.instance.Addresses.Port, connectionFailureReason(err))
 	}
 	return &httpCall{driver: d, conn: conn}, nil
 }
@@ -65,9 +65,9 @@ func (d *httpDriver) close() {
 	d.mu.Lock()
 	d.closed = true
 	d.mu.Unlock()
-	timer := time.AfterFunc(lastAnswerTimeout, d.cancel)
+	timer := time.AfterFunc(responseTimeoutAfterExit, d.cancel)
 	defer timer.Stop()
-	d.running.Wait()
+	d.runningCalls.Wait()
 	d.cancel()
 }
 
@@ -103,15 +103,15 @@ func (c *httpCall) Send(op string, o scenario.Order) <-chan Answer {
 		close(ch)
 		return ch
 	}
-	d.running.Go(func() {
+	d.runningCalls.Go(func() {
 		defer c.Discard()
-		ch <- c.run(op, o)
+		ch <- c.sendRequests(op, o)
 	})
 	return ch
 }
 
-// run sends the requests of an operation, and stops at the first one that fails.
-func (c *httpCall) run(op string, o scenario.Order) Answer {
+// sendRequests sends the requests of an operation, and stops at the first one that fails.
+func (c *httpCall) sendRequests(op string, o scenario.Order) Answer {
 	// Each request gets a new connection, so net/http never retries a request by itself. Redirects are not
 	// followed, because a 3xx status counts as the app's answer.
 	transport := &http.Transport{
@@ -119,39 +119,39 @@ func (c *httpCall) run(op string, o scenario.Order) Answer {
 			if conn := c.takeConn(); conn != nil {
 				return conn, nil
 			}
-			return c.driver.in.dial(ctx)
+			return c.driver.instance.dial(ctx)
 		},
 		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxBodyBytes,
 	}
 	defer transport.CloseIdleConnections()
 	app := c.driver.app
-	addresses := c.driver.in.Addresses
+	addresses := c.driver.instance.Addresses
 	addresses.Order, addresses.Customer = o.Order, o.Customer
 	addresses.Saved = app.customerVars(o.Customer)
-	requests := app.requests(op)
+	requests := app.requestsForOperation(op)
 	a := Answer{Outcome: properties.OK}
 	for i, r := range requests {
 		response, failed := c.sendRequest(transport, r, addresses)
 		if failed != nil {
-			if op == OpIntroduce {
+			if op == OpRegisterCustomer {
 				failed.Outcome = properties.Failed // the order itself was never sent
 			}
 			return *failed
 		}
 		last := i == len(requests)-1
-		if !r.accepts(response.status) {
-			app.noteRefusal(o.Customer, response.status)
-			return c.refusal(r, response, addresses)
+		if !r.isSuccessStatus(response.status) {
+			app.forgetCustomerIfUnauthorized(o.Customer, response.status)
+			return c.answerForErrorStatus(r, response, addresses)
 		}
-		saved, err := r.reader.Read(response.header, response.body)
-		if err != nil && (!last || op == OpIntroduce) {
-			return c.withError(Answer{Outcome: properties.Failed, Reason: fmt.Sprintf("the answer to %s with HTTP %d: %v", r.HTTP, response.status, err)},
+		saved, err := r.responseReader.Read(response.header, response.body)
+		if err != nil && (!last || op == OpRegisterCustomer) {
+			return c.withTargetError(Answer{Outcome: properties.Failed, Reason: fmt.Sprintf("the answer to %s with HTTP %d: %v", r.HTTP, response.status, err)},
 				fmt.Sprintf("answered %s with HTTP %d: %v", r.HTTP, response.status, err), "correct the request's save")
 		}
 		maps.Copy(addresses.Saved, saved)
 		a.Accepted = last && op == history.OpPlace && response.status == http.StatusAccepted
 	}
-	if op == OpIntroduce {
+	if op == OpRegisterCustomer {
 		app.saveCustomerVars(o.Customer, addresses.Saved)
 	}
 	return a
@@ -166,7 +166,7 @@ type httpResponse struct {
 // sendRequest sends one request and reads its response. If that fails, it returns the answer for the whole call.
 func (c *httpCall) sendRequest(transport *http.Transport, r httpRequest, addresses manifest.Addresses) (httpResponse, *Answer) {
 	cannotSend := func(err error) (httpResponse, *Answer) {
-		a := c.withError(Answer{Outcome: properties.Failed, Reason: fmt.Sprintf("%s cannot be sent: %v", r.HTTP, err)},
+		a := c.withTargetError(Answer{Outcome: properties.Failed, Reason: fmt.Sprintf("%s cannot be sent: %v", r.HTTP, err)},
 			fmt.Sprintf("cannot be sent %s: %v", r.HTTP, err), "correct the request")
 		return httpResponse{}, &a
 	}
@@ -195,45 +195,45 @@ func (c *httpCall) sendRequest(transport *http.Transport, r httpRequest, address
 		if body, err = io.ReadAll(io.LimitReader(response.Body, maxBodyBytes)); err == nil {
 			return httpResponse{response.StatusCode, response.Header, body}, nil
 		}
-		err = fmt.Errorf("the response broke off: %s", failureReason(err))
+		err = fmt.Errorf("the response broke off: %s", connectionFailureReason(err))
 	}
-	a := c.withError(UnknownAnswer(fmt.Sprintf("no answer to %s: %s", r.HTTP, failureReason(err))),
-		fmt.Sprintf("gave no answer to %s: %s", r.HTTP, failureReason(err)), "")
+	a := c.withTargetError(UnknownAnswer(fmt.Sprintf("no answer to %s: %s", r.HTTP, connectionFailureReason(err))),
+		fmt.Sprintf("gave no answer to %s: %s", r.HTTP, connectionFailureReason(err)), "")
 	return httpResponse{}, &a
 }
 
-// refusal returns the answer for a status that does not mean success.
-func (c *httpCall) refusal(r httpRequest, response httpResponse, addresses manifest.Addresses) Answer {
+// answerForErrorStatus returns the answer for a status that does not mean success.
+func (c *httpCall) answerForErrorStatus(r httpRequest, response httpResponse, addresses manifest.Addresses) Answer {
 	text := fmt.Sprintf("HTTP %d", response.status)
-	if body := c.bodyStart(response.body, addresses); body != "" {
+	if body := c.bodyExcerpt(response.body, addresses); body != "" {
 		text += ": " + body
 	}
 	fix := fmt.Sprintf("correct what %s sends; if this status says that it worked, write it into accepted", r.HTTP)
 	if response.status >= http.StatusInternalServerError {
 		fix = fmt.Sprintf("read the app's own error, and check that the schema and the request %s are what the app expects", r.HTTP)
 	}
-	return c.withError(Answer{Outcome: properties.Failed, Reason: text}, fmt.Sprintf("answered %s with %s", r.HTTP, text), fix)
+	return c.withTargetError(Answer{Outcome: properties.Failed, Reason: text}, fmt.Sprintf("answered %s with %s", r.HTTP, text), fix)
 }
 
-// withError adds an error to the answer. The user sees that error only in a fault-free trial.
-func (c *httpCall) withError(a Answer, what, fix string) Answer {
-	a.TargetError = c.driver.in.NewError(StageOrder, what, fix)
+// withTargetError adds an error to the answer. The user sees that error only in a fault-free trial.
+func (c *httpCall) withTargetError(a Answer, what, fix string) Answer {
+	a.TargetError = c.driver.instance.NewError(StageOrder, what, fix)
 	return a
 }
 
-// bodyStart returns the start of a response body, on one line and without secrets.
-func (c *httpCall) bodyStart(body []byte, addresses manifest.Addresses) string {
+// bodyExcerpt returns the start of a response body, on one line and without secrets.
+func (c *httpCall) bodyExcerpt(body []byte, addresses manifest.Addresses) string {
 	text := strings.ToValidUTF8(string(body), "?")
-	text = maskSecrets(text, slices.AppendSeq(slices.Clone(c.driver.in.Spec.Secrets), maps.Values(addresses.Saved)))
+	text = maskSecrets(text, slices.AppendSeq(slices.Clone(c.driver.instance.Spec.Secrets), maps.Values(addresses.Saved)))
 	text = strings.Join(strings.Fields(text), " ")
-	if len(text) > maxShownBytes {
-		text = strings.ToValidUTF8(text[:maxShownBytes], "") + "..."
+	if len(text) > maxBodyExcerptBytes {
+		text = strings.ToValidUTF8(text[:maxBodyExcerptBytes], "") + "..."
 	}
 	return text
 }
 
-// failureReason says why a connection failed, without its addresses.
-func failureReason(err error) string {
+// connectionFailureReason says why a connection failed, without its addresses.
+func connectionFailureReason(err error) string {
 	switch op, ok := errors.AsType[*net.OpError](err); {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return "the connection was closed"

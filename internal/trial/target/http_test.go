@@ -186,13 +186,13 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 	c := driverFor(t, s, app)
 	introduce := func(want properties.Outcome, stranger bool) {
 		t.Helper()
-		if !c.app.needsIntroduction("c1") {
+		if !c.app.needsCustomerRegistration("c1") {
 			t.Error("the customer is known already")
 		}
-		if a := c.must(t, OpIntroduce, "o1"); a.Outcome != want || a.Accepted {
+		if a := c.must(t, OpRegisterCustomer, "o1"); a.Outcome != want || a.Accepted {
 			t.Errorf("the introduction is %s: %s", a.Outcome, a.Reason)
 		}
-		if c.app.needsIntroduction("c1") != stranger {
+		if c.app.needsCustomerRegistration("c1") != stranger {
 			t.Errorf("after it the customer is a stranger: %v", !stranger)
 		}
 	}
@@ -216,7 +216,7 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 	}
 	// If the connection breaks during a login, the order was never sent, so it has failed.
 	s.answer = raw("")
-	if a := c.must(t, OpIntroduce, "o4"); a.Outcome != properties.Failed {
+	if a := c.must(t, OpRegisterCustomer, "o4"); a.Outcome != properties.Failed {
 		t.Errorf("a login without an answer is %s", a.Outcome)
 	}
 }
@@ -261,7 +261,7 @@ func TestNobodyListens(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := driverFor(t, &shop{}, targets.App{Place: []targets.Request{plain}})
-	c.in.Addresses.Port = port
+	c.instance.Addresses.Port = port
 	if _, err := c.Open(t.Context()); err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("got %v", err)
 	}

@@ -15,19 +15,19 @@ import (
 // httpApp holds the HTTP requests that place an order. It also holds the values, such as a login token, that the
 // app has returned for each customer.
 type httpApp struct {
-	place, abort    []httpRequest
-	hasIntroduction bool // true if the manifest has a request that is sent only before a customer's first order
+	placeRequests, abortRequests []httpRequest
+	hasRegistrationRequest       bool // true if the manifest has a request that is sent only before a customer's first order
 
-	mu        sync.Mutex
-	customers map[string]map[string]string // the values that were saved from the responses to those requests
+	mu                    sync.Mutex
+	savedValuesByCustomer map[string]map[string]string // the values that were saved from the responses to those requests
 }
 
 // httpRequest is a request of the manifest, with the reader for the values that it saves.
 type httpRequest struct {
 	targets.Request
-	reader *manifest.ResponseReader
-	// accepts reports whether a status means success.
-	accepts func(status int) bool
+	responseReader *manifest.ResponseReader
+	// isSuccessStatus reports whether a status means success.
+	isSuccessStatus func(status int) bool
 }
 
 // newHTTPApp returns nil if the app does not take orders by HTTP.
@@ -35,41 +35,41 @@ func newHTTPApp(app targets.App) (*httpApp, error) {
 	if len(app.Place) == 0 {
 		return nil, nil
 	}
-	h := &httpApp{customers: map[string]map[string]string{}}
+	h := &httpApp{savedValuesByCustomer: map[string]map[string]string{}}
 	compile := func(key string, list []targets.Request, accepts func(i, status int) bool) (out []httpRequest, err error) {
 		for i, r := range list {
 			reader, err := manifest.CompileSave(r)
 			if err != nil {
 				return nil, &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s[%d].%v", key, i, err)}
 			}
-			out = append(out, httpRequest{Request: r, reader: reader, accepts: func(status int) bool { return accepts(i, status) }})
-			h.hasIntroduction = h.hasIntroduction || r.ForCustomer()
+			out = append(out, httpRequest{Request: r, responseReader: reader, isSuccessStatus: func(status int) bool { return accepts(i, status) }})
+			h.hasRegistrationRequest = h.hasRegistrationRequest || r.ForCustomer()
 		}
 		return out, nil
 	}
 	var err error
-	if h.place, err = compile("app.place", app.Place, func(i, status int) bool { return app.Place[i].Accepts(status) }); err != nil {
+	if h.placeRequests, err = compile("app.place", app.Place, func(i, status int) bool { return app.Place[i].Accepts(status) }); err != nil {
 		return nil, err
 	}
-	if h.abort, err = compile("app.abort", app.AbortBy, app.AbortAccepts); err != nil {
+	if h.abortRequests, err = compile("app.abort", app.AbortBy, app.AbortAccepts); err != nil {
 		return nil, err
 	}
 	return h, nil
 }
 
-// requests returns the requests of an operation, in order.
-func (h *httpApp) requests(op string) []httpRequest {
-	list := h.place
+// requestsForOperation returns the requests of an operation, in order.
+func (h *httpApp) requestsForOperation(op string) []httpRequest {
+	list := h.placeRequests
 	if op == history.OpAbort {
-		list = h.abort
+		list = h.abortRequests
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(r httpRequest) bool { return r.ForCustomer() != (op == OpIntroduce) })
+	return slices.DeleteFunc(slices.Clone(list), func(r httpRequest) bool { return r.ForCustomer() != (op == OpRegisterCustomer) })
 }
 
-func (h *httpApp) needsIntroduction(customer string) bool {
+func (h *httpApp) needsCustomerRegistration(customer string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.hasIntroduction && h.customers[customer] == nil
+	return h.hasRegistrationRequest && h.savedValuesByCustomer[customer] == nil
 }
 
 // customerVars returns a copy of the values that were saved for the customer.
@@ -77,23 +77,23 @@ func (h *httpApp) customerVars(customer string) map[string]string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	vars := map[string]string{}
-	maps.Copy(vars, h.customers[customer])
+	maps.Copy(vars, h.savedValuesByCustomer[customer])
 	return vars
 }
 
 func (h *httpApp) saveCustomerVars(customer string, vars map[string]string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.customers[customer] = vars
+	h.savedValuesByCustomer[customer] = vars
 }
 
-// noteRefusal deletes the customer's saved values after the status 401 or 403. The customer is then registered
-// with the app again before the next order.
-func (h *httpApp) noteRefusal(customer string, status int) {
+// forgetCustomerIfUnauthorized deletes the customer's saved values after the status 401 or 403. The customer is
+// then registered with the app again before the next order.
+func (h *httpApp) forgetCustomerIfUnauthorized(customer string, status int) {
 	if status != http.StatusUnauthorized && status != http.StatusForbidden {
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	delete(h.customers, customer)
+	delete(h.savedValuesByCustomer, customer)
 }

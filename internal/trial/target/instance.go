@@ -31,25 +31,25 @@ type Instance struct {
 	Ready        targets.Ready
 	ReadyTimeout time.Duration
 
-	files     folder
+	files     instanceFiles
 	container *container // nil for a local process
 	group     *Group
 
-	mu      sync.Mutex
-	process Process
-	launch  chan struct{} // closed when the current start has finished; nil if no start is in progress
-	driver  Driver        // nil unless the instance is a running app
-	// exits is the number of exits that the harness did not cause, counted from the last call of
-	// [Instance.ResetExits].
-	exits    int
-	lastExit string // how the last run ended
-	// exitExpected is set before the harness kills or stops the process, so that the exit does not count as a
+	mu             sync.Mutex
+	process        Process
+	launchFinished chan struct{} // closed when the current start has finished; nil if no start is in progress
+	driver         Driver        // nil unless the instance is a running app
+	// unexpectedExitCount is the number of exits that the harness did not cause, counted from the last call of
+	// [Instance.ResetExitCount].
+	unexpectedExitCount int
+	lastExitDescription string // how the last run ended
+	// isExitExpected is set before the harness kills or stops the process, so that the exit does not count as a
 	// crash.
-	exitExpected bool
-	isReady      bool
-	ready        chan struct{} // closed while isReady is true
-	lateReason   string        // set while the process is not ready although ReadyTimeout has passed
-	exitRecorded chan struct{} // closed when the end of the current run is in the history
+	isExitExpected bool
+	isReady        bool
+	readySignal    chan struct{} // closed while isReady is true
+	notReadyReason string        // set while the process is not ready although ReadyTimeout has passed
+	exitRecorded   chan struct{} // closed when the end of the current run is in the history
 }
 
 // startError says that the program of an instance does not start.
@@ -69,24 +69,24 @@ func (in *Instance) Start() error {
 		in.mu.Unlock()
 		return nil
 	}
-	in.launch = make(chan struct{})
+	in.launchFinished = make(chan struct{})
 	in.mu.Unlock()
 	p, probe, err := in.launchProcess()
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	close(in.launch)
-	in.launch = nil
+	close(in.launchFinished)
+	in.launchFinished = nil
 	if err != nil {
 		return err
 	}
 	exitRecorded := make(chan struct{})
-	in.process, in.exitExpected, in.exitRecorded, in.driver = p, false, exitRecorded, in.newDriver(p)
-	in.group.watchers.Go(func() { in.watchExit(p, probe, exitRecorded) })
+	in.process, in.isExitExpected, in.exitRecorded, in.driver = p, false, exitRecorded, in.newDriver(p)
+	in.group.watcherGoroutines.Go(func() { in.watchExit(p, probe, exitRecorded) })
 	if probe == nil {
 		in.isReady = true
-		close(in.ready)
+		close(in.readySignal)
 	} else {
-		in.group.watchers.Go(func() { in.watchReadiness(p, probe) })
+		in.group.watcherGoroutines.Go(func() { in.watchReadiness(p, probe) })
 	}
 	return nil
 }
@@ -96,23 +96,23 @@ func (in *Instance) Start() error {
 // blocked for so long.
 func (in *Instance) lockAfterLaunch() {
 	in.mu.Lock()
-	for in.launch != nil {
-		launched := in.launch
+	for in.launchFinished != nil {
+		launched := in.launchFinished
 		in.mu.Unlock()
 		<-launched
 		in.mu.Lock()
 	}
 }
 
-func (in *Instance) launchProcess() (Process, *probe, error) {
+func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 	spec, probe, err := in.prepareStart()
 	if err != nil {
 		return nil, nil, fmt.Errorf("start %s: %w", in.ID, err)
 	}
-	in.record(history.ProcessStarted, "")
+	in.recordProcessEvent(history.ProcessStarted, "")
 	p, err := startProcess(in.group.ctx, spec, in.container)
 	if err != nil {
-		in.record(history.ProcessFailedToStart, err.Error())
+		in.recordProcessEvent(history.ProcessFailedToStart, err.Error())
 		return nil, nil, &startError{in.ID, err}
 	}
 	return p, probe, nil
@@ -120,13 +120,13 @@ func (in *Instance) launchProcess() (Process, *probe, error) {
 
 // prepareStart writes the instance's files and frees its port. It returns the process spec and the readiness probe
 // for this start.
-func (in *Instance) prepareStart() (proc.Spec, *probe, error) {
+func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 	spec := in.Spec
 	if err := in.files.write(); err != nil {
 		return spec, nil, err
 	}
 	if in.Port != nil {
-		if err := in.Port.Vacate(); err != nil {
+		if err := in.Port.FreeForStart(); err != nil {
 			return spec, nil, err
 		}
 	}
@@ -135,37 +135,37 @@ func (in *Instance) prepareStart() (proc.Spec, *probe, error) {
 	return spec, probe, err
 }
 
-func (in *Instance) record(what, status string) {
+func (in *Instance) recordProcessEvent(what, status string) {
 	in.group.Record(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
 }
 
 // watchExit waits for the end of one run and records it.
-func (in *Instance) watchExit(p Process, probe *probe, exitRecorded chan struct{}) {
+func (in *Instance) watchExit(p Process, probe *readinessProbe, exitRecorded chan struct{}) {
 	defer close(exitRecorded)
 	<-p.Done()
 	in.mu.Lock()
-	expected, driver := in.exitExpected, in.driver
-	in.lastExit = p.State().String()
+	expected, driver := in.isExitExpected, in.driver
+	in.lastExitDescription = p.State().String()
 	if in.isReady {
-		in.ready = make(chan struct{})
+		in.readySignal = make(chan struct{})
 	} else if probe != nil {
-		in.lastExit += ", before it was ready: the harness waited for " + in.describe(probe)
+		in.lastExitDescription += ", before it was ready: the harness waited for " + in.describeProbe(probe)
 	}
-	in.process, in.driver, in.isReady, in.lateReason = nil, nil, false, ""
+	in.process, in.driver, in.isReady, in.notReadyReason = nil, nil, false, ""
 	if !expected {
-		in.exits++
+		in.unexpectedExitCount++
 	}
 	in.mu.Unlock()
 	if driver != nil {
 		driver.close()
 	}
 	if expected {
-		in.record(history.ProcessKilled, p.State().String())
+		in.recordProcessEvent(history.ProcessKilled, p.State().String())
 		return
 	}
-	in.record(history.ProcessExited, p.State().String())
+	in.recordProcessEvent(history.ProcessExited, p.State().String())
 	_ = p.Kill() // the process may have left children that hold its connections
-	in.group.Exited <- in
+	in.group.ExitedInstances <- in
 }
 
 // Process returns the running process, or nil. It also returns a channel that is closed when the exit of the
@@ -173,7 +173,7 @@ func (in *Instance) watchExit(p Process, probe *probe, exitRecorded chan struct{
 func (in *Instance) Process(expectExit bool) (Process, <-chan struct{}) {
 	in.lockAfterLaunch()
 	defer in.mu.Unlock()
-	in.exitExpected = in.exitExpected || expectExit
+	in.isExitExpected = in.isExitExpected || expectExit
 	return in.process, in.exitRecorded
 }
 
@@ -194,17 +194,18 @@ func (in *Instance) Kill() error {
 // Status is a snapshot of an instance.
 type Status struct {
 	Running bool
-	// Starting is true while the instance is not ready and its timeout has not passed.
-	Starting bool
+	// IsStarting is true while the instance is not ready and its timeout has not passed.
+	IsStarting bool
 	// StartOver is true if there is no reason to wait for the instance to become ready. Either the instance is
 	// ready, or its readiness timeout has expired, or it has no readiness rule.
 	StartOver bool
-	// LateReason is a message that says why the instance was not ready within its timeout. The message is cleared
+	// NotReadyReason is a message that says why the instance was not ready within its timeout. The message is cleared
 	// when the instance becomes ready.
-	LateReason string
-	// Exits is the number of exits that the harness did not cause. LastExit describes how the last process ended.
-	Exits    int
-	LastExit string
+	NotReadyReason string
+	// Exits is the number of exits that the harness did not cause. LastExitDescription describes how the last
+	// process ended.
+	Exits               int
+	LastExitDescription string
 
 	process Process
 }
@@ -213,10 +214,10 @@ type Status struct {
 func (in *Instance) Status() Status {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	over := in.isReady || in.lateReason != ""
+	over := in.isReady || in.notReadyReason != ""
 	return Status{
-		Running: in.process != nil, Starting: in.launch != nil || in.process != nil && !over, StartOver: over || !in.HasReadyRule(),
-		LateReason: in.lateReason, Exits: in.exits, LastExit: in.lastExit, process: in.process,
+		Running: in.process != nil, IsStarting: in.launchFinished != nil || in.process != nil && !over, StartOver: over || !in.HasReadyRule(),
+		NotReadyReason: in.notReadyReason, Exits: in.unexpectedExitCount, LastExitDescription: in.lastExitDescription, process: in.process,
 	}
 }
 
@@ -224,7 +225,7 @@ func (in *Instance) Status() Status {
 func (in *Instance) ResetExits() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.exits = 0
+	in.unexpectedExitCount = 0
 }
 
 // BusyTime returns how long the process has had work to do. It returns false if that is unknown, as for a container.
@@ -239,7 +240,7 @@ func (in *Instance) BusyTime() (time.Duration, bool) {
 func (in *Instance) LogTail() string {
 	if p := in.Status().process; p != nil {
 		// The end of a long log reaches the file only when the process exits.
-		return formatTail(filepath.Base(in.Spec.Log), []byte(p.Tail()))
+		return formatLogTail(filepath.Base(in.Spec.Log), []byte(p.Tail()))
 	}
 	return logTail(in.Spec.Log)
 }
@@ -277,26 +278,26 @@ func (in *Instance) releasePort() error {
 func (in *Instance) HasReadyRule() bool { return in.Ready != (targets.Ready{}) }
 
 // watchReadiness follows one run until the process is ready or has exited.
-func (in *Instance) watchReadiness(p Process, probe *probe) {
-	if !probe.awaitReady(in.group.ctx, p, in.ReadyTimeout, func() { in.reportLate(p, probe) }) {
+func (in *Instance) watchReadiness(p Process, probe *readinessProbe) {
+	if !probe.awaitReady(in.group.ctx, p, in.ReadyTimeout, func() { in.reportMissedReadyTimeout(p, probe) }) {
 		return
 	}
 	in.mu.Lock()
-	if in.process == p && !in.exitExpected {
-		in.record(history.ProcessReady, "")
-		in.isReady, in.lateReason = true, ""
-		close(in.ready)
+	if in.process == p && !in.isExitExpected {
+		in.recordProcessEvent(history.ProcessReady, "")
+		in.isReady, in.notReadyReason = true, ""
+		close(in.readySignal)
 	}
 	in.mu.Unlock()
 	in.group.Health.MarkUnhealthy() // the delivery deadline counts from now
 }
 
-// reportLate reports that the process was not ready within its timeout. The process keeps running, and may still
-// become ready. In a fault-free trial, a missed timeout is an error of the target. In a trial with faults, package
-// drain decides how the missed timeout affects the result.
-func (in *Instance) reportLate(p Process, probe *probe) {
+// reportMissedReadyTimeout reports that the process was not ready within its timeout. The process keeps running,
+// and may still become ready. In a fault-free trial, a missed timeout is an error of the target. In a trial with
+// faults, package drain decides how the missed timeout affects the result.
+func (in *Instance) reportMissedReadyTimeout(p Process, probe *readinessProbe) {
 	late := in.notReadyError(probe)
-	isCurrent := func() bool { return in.process == p && !in.exitExpected }
+	isCurrent := func() bool { return in.process == p && !in.isExitExpected }
 	in.mu.Lock()
 	current := isCurrent()
 	in.mu.Unlock()
@@ -314,14 +315,16 @@ func (in *Instance) reportLate(p Process, probe *probe) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if isCurrent() {
-		in.lateReason = late.What
+		in.notReadyReason = late.What
 	}
 }
 
-func (in *Instance) notReadyError(p *probe) *TargetError {
-	return in.NewError(StageReady, fmt.Sprintf("was not ready within %v: waited for %s", in.ReadyTimeout, in.describe(p)),
+func (in *Instance) notReadyError(p *readinessProbe) *TargetError {
+	return in.NewError(StageReady, fmt.Sprintf("was not ready within %v: waited for %s", in.ReadyTimeout, in.describeProbe(p)),
 		fmt.Sprintf("check that it starts and that %[1]s.ready in the manifest describes when it is ready, or raise %[1]s.ready-within", in.ID.Role))
 }
 
-// describe returns a description of what the probe waits for. It masks the passwords that a response may contain.
-func (in *Instance) describe(p *probe) string { return maskSecrets(p.String(), in.Spec.Secrets) }
+// describeProbe returns a description of what the probe waits for. It masks the passwords that a response may contain.
+func (in *Instance) describeProbe(p *readinessProbe) string {
+	return maskSecrets(p.String(), in.Spec.Secrets)
+}

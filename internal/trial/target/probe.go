@@ -24,70 +24,70 @@ const (
 	maxProbeInterval = 250 * time.Millisecond
 	// probeTimeout is how long one readiness check waits for a response.
 	probeTimeout = 5 * time.Second
-	// maxShownBytes is how much of a response body an error shows.
-	maxShownBytes = 200
-	// readyTick is the interval at which the probe measures how long a process has been starting.
-	readyTick = 50 * time.Millisecond
+	// maxBodyExcerptBytes is how much of a response body an error shows.
+	maxBodyExcerptBytes = 200
+	// startupClockInterval is the interval at which the probe measures how long a process has been starting.
+	startupClockInterval = 50 * time.Millisecond
 	// A process that is short of CPU time may take up to maxTimeoutFactor times its readiness timeout to start.
 	// cpuWaitCheckInterval is how often the probe checks how long the process has waited for a CPU.
-	maxStarvedFactor     = 5
-	starvedCheckInterval = time.Second
+	maxTimeoutFactor     = 5
+	cpuWaitCheckInterval = time.Second
 )
 
-// probe checks whether a started process is ready. The probe does not use a proxy, so its requests are not in the
-// history.
-type probe struct {
-	ready   targets.Ready
-	pattern *regexp.Regexp
-	port    string
-	connect func(ctx context.Context) (net.Conn, error)
-	matched chan struct{} // closed by the first line that matches
-	once    sync.Once
+// readinessProbe checks whether a started process is ready. The probe does not use a proxy, so its requests are
+// not in the history.
+type readinessProbe struct {
+	rule             targets.Ready
+	logPattern       *regexp.Regexp
+	port             string
+	connect          func(ctx context.Context) (net.Conn, error)
+	logLineMatched   chan struct{} // closed by the first line that matches
+	closeMatchedOnce sync.Once
 
 	mu         sync.Mutex
 	lastResult string
 }
 
 // newProbe returns nil if the role has no readiness rule.
-func newProbe(in *Instance) (*probe, error) {
+func newProbe(in *Instance) (*readinessProbe, error) {
 	if !in.HasReadyRule() {
 		return nil, nil
 	}
-	p := &probe{ready: in.Ready, port: in.Addresses.Port, connect: in.dial, matched: make(chan struct{})}
+	p := &readinessProbe{rule: in.Ready, port: in.Addresses.Port, connect: in.dial, logLineMatched: make(chan struct{})}
 	if in.Ready.Log != "" {
 		pattern, err := regexp.Compile(in.Ready.Log)
 		if err != nil {
 			return nil, fmt.Errorf("ready.log: %w", err)
 		}
-		p.pattern = pattern
+		p.logPattern = pattern
 	}
 	return p, nil
 }
 
 // lineWatcher returns the function that takes each line of the process's output, or nil if the probe does not read
 // the log.
-func (p *probe) lineWatcher() func(string) {
-	if p == nil || p.pattern == nil {
+func (p *readinessProbe) lineWatcher() func(string) {
+	if p == nil || p.logPattern == nil {
 		return nil
 	}
 	return func(lineWatcher string) {
 		select {
-		case <-p.matched:
+		case <-p.logLineMatched:
 		default:
-			if p.pattern.MatchString(lineWatcher) {
-				p.once.Do(func() { close(p.matched) })
+			if p.logPattern.MatchString(lineWatcher) {
+				p.closeMatchedOnce.Do(func() { close(p.logLineMatched) })
 			}
 		}
 	}
 }
 
 // String says what the probe waits for, and what it last saw instead.
-func (p *probe) String() string {
-	text := fmt.Sprintf("a line of its log that matches %q", p.ready.Log)
+func (p *readinessProbe) String() string {
+	text := fmt.Sprintf("a line of its log that matches %q", p.rule.Log)
 	switch {
-	case p.ready.Get != "":
-		text = fmt.Sprintf("a 2xx to GET %s on its port %s", p.ready.Get, p.port)
-	case p.ready.Port:
+	case p.rule.Get != "":
+		text = fmt.Sprintf("a 2xx to GET %s on its port %s", p.rule.Get, p.port)
+	case p.rule.Port:
 		text = fmt.Sprintf("its port %s to take connections", p.port)
 	}
 	p.mu.Lock()
@@ -98,19 +98,19 @@ func (p *probe) String() string {
 	return text
 }
 
-// poll returns nil when the process is ready, or the context's error.
-func (p *probe) poll(ctx context.Context) error {
-	if p.pattern != nil {
+// pollUntilReady returns nil when the process is ready, or the context's error.
+func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
+	if p.logPattern != nil {
 		select {
-		case <-p.matched:
+		case <-p.logLineMatched:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	try := p.dial
-	if p.ready.Get != "" {
-		try = p.get
+	try := p.checkPort
+	if p.rule.Get != "" {
+		try = p.checkHTTPGet
 	}
 	for pause := minProbeInterval; ; pause = min(2*pause, maxProbeInterval) {
 		attempt, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -130,32 +130,32 @@ func (p *probe) poll(ctx context.Context) error {
 	}
 }
 
-func (p *probe) dial(ctx context.Context) (result string, up bool) {
+func (p *readinessProbe) checkPort(ctx context.Context) (result string, up bool) {
 	conn, err := p.connect(ctx)
 	if err != nil {
-		return probeFailure(err), false
+		return probeFailureReason(err), false
 	}
 	_ = conn.Close()
 	return "", true
 }
 
-func (p *probe) get(ctx context.Context) (result string, up bool) {
+func (p *readinessProbe) checkHTTPGet(ctx context.Context) (result string, up bool) {
 	// This transport ignores proxy settings of the environment, and keeps no connection open.
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return p.connect(ctx) },
 	}
 	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort("127.0.0.1", p.port)+p.ready.Get, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort("127.0.0.1", p.port)+p.rule.Get, nil)
 	if err != nil {
 		return err.Error(), false
 	}
 	response, err := transport.RoundTrip(request) // RoundTrip follows no redirect, so a 3xx means not ready
 	if err != nil {
-		return probeFailure(err), false
+		return probeFailureReason(err), false
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, _ := io.ReadAll(io.LimitReader(response.Body, maxShownBytes)) // a partial body is shown too
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxBodyExcerptBytes)) // a partial body is shown too
 	if response.StatusCode/100 == 2 {
 		return "", true
 	}
@@ -166,12 +166,12 @@ func (p *probe) get(ctx context.Context) (result string, up bool) {
 	return result, false
 }
 
-// probeFailure describes why a readiness check got no response. The text omits the network address.
-func probeFailure(err error) string {
+// probeFailureReason describes why a readiness check got no response. The text omits the network address.
+func probeFailureReason(err error) string {
 	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
 		return fmt.Sprintf("no answer within %v", probeTimeout)
 	}
-	return failureReason(err)
+	return connectionFailureReason(err)
 }
 
 // awaitReady waits until the process is ready. It returns false if the process exits or the context ends first.
@@ -179,18 +179,18 @@ func probeFailure(err error) string {
 //
 // Time in which the harness got no CPU does not count toward the timeout, because the process may have got none
 // either. Time in which the process waited for a CPU is also excluded, up to a limit.
-func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Duration, onLate func()) bool {
+func (p *readinessProbe) awaitReady(ctx context.Context, process Process, timeout time.Duration, onLate func()) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	up := make(chan struct{})
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	defer cancel()
 	polling.Go(func() {
-		if p.poll(ctx) == nil {
+		if p.pollUntilReady(ctx) == nil {
 			close(up)
 		}
 	})
-	ticker := time.NewTicker(readyTick)
+	ticker := time.NewTicker(startupClockInterval)
 	defer ticker.Stop()
 	begin := time.Now()
 	var turns history.StallDetector
@@ -214,16 +214,16 @@ func (p *probe) awaitReady(ctx context.Context, process Process, timeout time.Du
 		if onLate == nil || counted <= nextCheck {
 			continue
 		}
-		if nextCheck = counted + starvedCheckInterval; counted > timeout+min(starvedTime(process), (maxStarvedFactor-1)*timeout) {
+		if nextCheck = counted + cpuWaitCheckInterval; counted > timeout+min(cpuWaitTime(process), (maxTimeoutFactor-1)*timeout) {
 			onLate()
 			onLate = nil
 		}
 	}
 }
 
-// starvedTime returns how long the process has waited for a processor. It returns 0 if that is unknown, as for a
+// cpuWaitTime returns how long the process has waited for a processor. It returns 0 if that is unknown, as for a
 // container.
-func starvedTime(p Process) time.Duration {
+func cpuWaitTime(p Process) time.Duration {
 	if reporter, ok := p.(interface{ Starved() time.Duration }); ok {
 		return reporter.Starved()
 	}

@@ -39,7 +39,7 @@ func serveStatuses(t *testing.T, body string, statuses ...int) (port string, ask
 }
 
 // pollUntil runs the probe until the process is ready, or until the probe's last result is final.
-func pollUntil(t *testing.T, p *probe, final string) (up bool, seen string) {
+func pollUntil(t *testing.T, p *readinessProbe, final string) (up bool, seen string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -53,10 +53,10 @@ func pollUntil(t *testing.T, p *probe, final string) (up bool, seen string) {
 		}
 		cancel()
 	}()
-	return p.poll(ctx) == nil, lastResult()
+	return p.pollUntilReady(ctx) == nil, lastResult()
 }
 
-func mustProbe(t *testing.T, r targets.Ready, port string) *probe {
+func mustProbe(t *testing.T, r targets.Ready, port string) *readinessProbe {
 	t.Helper()
 	p, err := newProbe(&Instance{Ready: r, Addresses: manifest.Addresses{Port: port}})
 	if err != nil {
@@ -78,7 +78,7 @@ func TestReadyByHTTP(t *testing.T) {
 		{"later", []int{503, 404, 200}, "", true, "status 404"},
 		{"never", []int{503}, `{"status": "DOWN"}`, false, `status 503: "{\"status\": \"DOWN\"}"`},
 		{"elsewhere", []int{302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 302, 200}, "", false, "status 302"},
-		{"long", []int{500}, strings.Repeat("x", 1000), false, `status 500: "` + strings.Repeat("x", maxShownBytes) + `"`},
+		{"long", []int{500}, strings.Repeat("x", 1000), false, `status 500: "` + strings.Repeat("x", maxBodyExcerptBytes) + `"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			port, asked := serveStatuses(t, c.body, c.statuses...)
@@ -101,7 +101,7 @@ func freePort(t *testing.T) *ports.Port {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := port.Vacate(); err != nil {
+	if err := port.FreeForStart(); err != nil {
 		t.Fatal(err)
 	}
 	return port
@@ -125,7 +125,7 @@ func TestReadyByAPort(t *testing.T) {
 	// A process that accepts the connection and never responds is not ready by HTTP.
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if mustProbe(t, targets.Ready{Get: "/"}, port.String()).poll(ctx) == nil {
+	if mustProbe(t, targets.Ready{Get: "/"}, port.String()).pollUntilReady(ctx) == nil {
 		t.Error("up without an answer")
 	}
 }
@@ -211,7 +211,7 @@ func TestAStarvingProcessIsNotLate(t *testing.T) {
 	defer cancel()
 	begin := time.Now()
 	p.awaitReady(ctx, starving{begun: begin}, within, cancel)
-	if took := time.Since(begin); took < maxStarvedFactor*within {
-		t.Errorf("it is late after %v, want %v at the least", took, maxStarvedFactor*within)
+	if took := time.Since(begin); took < maxTimeoutFactor*within {
+		t.Errorf("it is late after %v, want %v at the least", took, maxTimeoutFactor*within)
 	}
 }

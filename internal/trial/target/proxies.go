@@ -54,8 +54,8 @@ func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream
 	addr, err := board.LinkAt(name, net.JoinHostPort(c.network.Gateway, port), upstream, protocol)
 	switch {
 	case err == nil:
-		for _, host := range append(namesOfServer(c.role.Hosts), namesOfServer(c.role.Aliases)...) {
-			c.hosts[host] = c.network.Gateway
+		for _, host := range append(namesOfServer(c.config.Hosts), namesOfServer(c.config.Aliases)...) {
+			c.ipByHostName[host] = c.network.Gateway
 		}
 		return addr, nil
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
@@ -64,7 +64,7 @@ func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream
 	case !errors.Is(err, syscall.EADDRINUSE):
 		return "", err
 	}
-	if names := namesOfServer(c.role.Hosts); len(names) > 0 {
+	if names := namesOfServer(c.config.Hosts); len(names) > 0 {
 		return "", fmt.Errorf("%s.hosts has %s lead to port %s, where another program of this machine listens for all networks (ss -ltnp shows it): "+
 			"stop it, or leave the name out and hand over the address by env: %w", name.Role, names[0], port, err)
 	}

@@ -37,7 +37,7 @@ func TestProxiesInANetwork(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			board := wire.New(wire.Options{})
 			defer func() { _ = board.Close() }()
-			b := &container{network: &engine.Network{Gateway: c.gateway}, role: c.role, hosts: map[string]string{}}
+			b := &container{network: &engine.Network{Gateway: c.gateway}, config: c.role, ipByHostName: map[string]string{}}
 			link := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
 			addr, err := b.addProxy(board, link, c.port, "127.0.0.1:1", nil)
 			if c.refused != "" {
@@ -52,7 +52,7 @@ func TestProxiesInANetwork(t *testing.T) {
 			if host, at, _ := net.SplitHostPort(addr); host != c.gateway || at == port {
 				t.Errorf("the proxy listens on %s", addr)
 			}
-			if known := slices.Sorted(maps.Keys(b.hosts)); !slices.Equal(known, c.known) {
+			if known := slices.Sorted(maps.Keys(b.ipByHostName)); !slices.Equal(known, c.known) {
 				t.Errorf("known: %v, want %v", known, c.known)
 			}
 		})

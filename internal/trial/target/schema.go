@@ -76,7 +76,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	c := l.Target.Schema.Command()
 	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}
 	s := proc.Spec{
-		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: secrets(a),
+		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
 		Env: append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
 		Log: filepath.Join(logs, "migration.log"),
 	}
@@ -107,17 +107,17 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 			return err
 		}
 	}
-	app.Addresses = l.addresses(app.ID, database, postgresAddr, brokerAddr, stream)
+	app.Addresses = l.instanceAddresses(app.ID, database, postgresAddr, brokerAddr, stream)
 	files := filepath.Join(l.Files, "template")
 	defer func() { err = errors.Join(err, app.releasePort(), os.RemoveAll(files)) }()
-	if err := l.configure(app, files, logs); err != nil {
+	if err := l.configureInstance(app, files, logs); err != nil {
 		return err
 	}
-	return startAndStop(ctx, app)
+	return runUntilReady(ctx, app)
 }
 
-// startAndStop runs the app until it is ready. It records nothing.
-func startAndStop(ctx context.Context, app *Instance) error {
+// runUntilReady runs the app until it is ready. It records nothing.
+func runUntilReady(ctx context.Context, app *Instance) error {
 	s, probe, err := app.prepareStart()
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func startAndStop(ctx context.Context, app *Instance) error {
 	case ready:
 		return nil
 	case exited:
-		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describe(probe))
+		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describeProbe(probe))
 		return cmp.Or[error](app.CheckPortFree(), &TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.Log)})
 	}
 	notReady := app.notReadyError(probe)

@@ -18,9 +18,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// addresses returns the server addresses and credentials that are passed to an instance. postgresAddr and
+// instanceAddresses returns the server addresses and credentials that are passed to an instance. postgresAddr and
 // brokerAddr have the form host:port.
-func (l *Launcher) addresses(id faults.Instance, database, postgresAddr, brokerAddr string, stream broker.Stream) manifest.Addresses {
+func (l *Launcher) instanceAddresses(id faults.Instance, database, postgresAddr, brokerAddr string, stream broker.Stream) manifest.Addresses {
 	host, port, _ := net.SplitHostPort(brokerAddr)
 	b := stream.Address(brokerAddr)
 	return manifest.Addresses{
@@ -36,9 +36,9 @@ func (l *Launcher) databaseAddress(database, addr string) manifest.PostgresAddre
 		URL: l.Stack.Postgres.URL(database, addr), Host: host, Port: port, User: user, Password: password, Database: database}
 }
 
-// configure sets the instance's port, files, readiness rule and command. The instance must already have its ID,
+// configureInstance sets the instance's port, files, readiness rule and command. The instance must already have its ID,
 // its addresses and its container, if it uses one. The caller must release the port, even after an error.
-func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
+func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) error {
 	p := l.Target.Process(in.ID.Role)
 	in.Ready, in.ReadyTimeout = p.Ready, p.StartBudget()
 	builtin, settings := l.builtinRole(in.ID)
@@ -51,7 +51,7 @@ func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
 	s := &in.Spec
 	*s = proc.Spec{
 		Name: in.ID.String(), Dir: l.Target.WorkDir(p), Log: filepath.Join(logsDir, in.ID.String()+".log"),
-		Stdin: usesStdio, Stdout: usesStdio, Guard: l.Guard, Secrets: secrets(a),
+		Stdin: usesStdio, Stdout: usesStdio, Guard: l.Guard, Secrets: passwordsIn(a),
 		Env: append(cleanEnvironment(), manifest.Environment(a)...),
 	}
 	if p.InContainer() { // a container inherits nothing from this machine
@@ -64,10 +64,10 @@ func (l *Launcher) configure(in *Instance, filesDir, logsDir string) error {
 		if err != nil {
 			return fmt.Errorf("write the settings of the role %s: %w", builtin, err)
 		}
-		l.runSelf(s, builtin)
+		l.useHarnessBinary(s, builtin)
 		s.Env = append(s.Env, roles.SettingsVariable+"="+string(text))
 	case l.Target.Go[in.ID.Role] != nil:
-		l.runSelf(s, roles.TargetRole(l.Target.Name, in.ID.Role))
+		l.useHarnessBinary(s, roles.TargetRole(l.Target.Name, in.ID.Role))
 	default:
 		command = p.Start
 	}
@@ -86,8 +86,8 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	return "", nil
 }
 
-// runSelf changes the spec s so that it starts the harness's own binary in the named role.
-func (l *Launcher) runSelf(s *proc.Spec, role string) {
+// useHarnessBinary changes the spec s so that it starts the harness's own binary in the named role.
+func (l *Launcher) useHarnessBinary(s *proc.Spec, role string) {
 	argv, env := l.Self(role)
 	s.Argv, s.Dir, s.Env = argv, "", append(s.Env, env...)
 }
@@ -97,7 +97,7 @@ func (l *Launcher) runSelf(s *proc.Spec, role string) {
 func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string, dir string) (err error) {
 	files := &in.files
 	if c := in.container; c != nil {
-		in.Addresses.Port, dir, files = c.role.Listens(), c.role.FilesInside(), &c.files
+		in.Addresses.Port, dir, files = c.config.Listens(), c.config.FilesInside(), &c.files
 	} else if in.Port, err = l.Ports.Take(in.ID.String()); err != nil {
 		return fmt.Errorf("prepare %s: %w", in.ID, err)
 	} else {
@@ -107,17 +107,17 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 		return nil
 	}
 	in.Addresses.Files = dir
-	*files = folder{path: dir, texts: map[string]string{}}
+	*files = instanceFiles{path: dir, contentByPath: map[string]string{}}
 	for name, template := range templates {
-		if files.texts[name], err = manifest.Expand(template, in.Addresses); err != nil {
+		if files.contentByPath[name], err = manifest.Expand(template, in.Addresses); err != nil {
 			return fmt.Errorf("%s.files.%s: %w", in.ID.Role, name, err)
 		}
 	}
 	return nil
 }
 
-// secrets returns the passwords in an instance's addresses, both plain and escaped as in a URL.
-func secrets(a manifest.Addresses) []string {
+// passwordsIn returns the passwords in an instance's addresses, both plain and escaped as in a URL.
+func passwordsIn(a manifest.Addresses) []string {
 	var list []string
 	for _, password := range []string{a.Postgres.Password, a.Broker.Password} {
 		list = append(list, password)
@@ -155,24 +155,24 @@ func cleanEnvironment() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 }
 
-// folder holds the files that the manifest defines for one instance.
-type folder struct {
-	path  string
-	texts map[string]string // by relative path, with slashes
+// instanceFiles holds the files that the manifest defines for one instance.
+type instanceFiles struct {
+	path          string
+	contentByPath map[string]string // by relative path, with slashes
 }
 
 // write creates the files, and restores those that have changed. It does not touch files that the instance has
 // added. The files may contain passwords, so only the current user can read them.
-func (f folder) write() error {
-	for _, name := range slices.Sorted(maps.Keys(f.texts)) {
+func (f instanceFiles) write() error {
+	for _, name := range slices.Sorted(maps.Keys(f.contentByPath)) {
 		path := filepath.Join(f.path, filepath.FromSlash(name))
-		if text, err := os.ReadFile(path); err == nil && string(text) == f.texts[name] {
+		if text, err := os.ReadFile(path); err == nil && string(text) == f.contentByPath[name] {
 			continue
 		}
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return fmt.Errorf("make the folder of the file %s: %w", name, err)
 		}
-		if err := os.WriteFile(path, []byte(f.texts[name]), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(f.contentByPath[name]), 0o600); err != nil {
 			return fmt.Errorf("write the file %s: %w", name, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestFilesAreWrittenWhereTheyAreNotAsTheyAreToBe(t *testing.T) {
-	f := folder{path: filepath.Join(t.TempDir(), "app.0"), texts: map[string]string{
+	f := instanceFiles{path: filepath.Join(t.TempDir(), "app.0"), contentByPath: map[string]string{
 		"app.properties": "password=x", "conf/deep/a.yaml": "a: 1", "empty": "",
 	}}
 	past := time.Unix(1e9, 0)
@@ -18,7 +18,7 @@ func TestFilesAreWrittenWhereTheyAreNotAsTheyAreToBe(t *testing.T) {
 		if err := f.write(); err != nil {
 			t.Fatal(err)
 		}
-		for name, want := range f.texts {
+		for name, want := range f.contentByPath {
 			text, err := os.ReadFile(at(name))
 			if err != nil || string(text) != want {
 				t.Errorf("%s is %q: %v", name, text, err)

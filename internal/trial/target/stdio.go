@@ -29,23 +29,23 @@ type stdioResponse struct {
 type stdioDriver struct {
 	process Process
 
-	mu      sync.Mutex
-	lastID  int
-	waiting map[int]chan Answer
-	closed  bool
-	done    chan struct{}
+	mu                sync.Mutex
+	lastID            int
+	pendingAnswerByID map[int]chan Answer
+	closed            bool
+	outputEnded       chan struct{}
 }
 
 func newStdioDriver(p Process) *stdioDriver {
-	d := &stdioDriver{process: p, waiting: map[int]chan Answer{}, done: make(chan struct{})}
+	d := &stdioDriver{process: p, pendingAnswerByID: map[int]chan Answer{}, outputEnded: make(chan struct{})}
 	go d.readAnswers()
 	return d
 }
 
 // readAnswers returns when the process has closed its output.
 func (d *stdioDriver) readAnswers() {
-	defer close(d.done)
-	defer d.endCalls()
+	defer close(d.outputEnded)
+	defer d.endPendingCalls()
 	for {
 		output, err := d.process.ReadLine(context.Background())
 		if err != nil {
@@ -56,8 +56,8 @@ func (d *stdioDriver) readAnswers() {
 			continue // not an answer: an app may print other things
 		}
 		d.mu.Lock()
-		ch := d.waiting[r.ID]
-		delete(d.waiting, r.ID)
+		ch := d.pendingAnswerByID[r.ID]
+		delete(d.pendingAnswerByID, r.ID)
 		d.mu.Unlock()
 		if ch != nil {
 			ch <- r.toAnswer()
@@ -86,7 +86,7 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 	}
 	d.lastID++
 	r := stdioRequest{ID: d.lastID, Op: op, Order: o.Order, Customer: o.Customer}
-	d.waiting[r.ID] = ch
+	d.pendingAnswerByID[r.ID] = ch
 	d.mu.Unlock()
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -100,16 +100,16 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 // Discard does nothing, because a call on standard input has no connection to close.
 func (d *stdioDriver) Discard() {}
 
-func (d *stdioDriver) close() { <-d.done }
+func (d *stdioDriver) close() { <-d.outputEnded }
 
-// endCalls ends every call that still waits, because no more answers will arrive.
-func (d *stdioDriver) endCalls() {
+// endPendingCalls ends every call that still waits, because no more answers will arrive.
+func (d *stdioDriver) endPendingCalls() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
-	for id, ch := range d.waiting {
+	for id, ch := range d.pendingAnswerByID {
 		close(ch)
-		delete(d.waiting, id)
+		delete(d.pendingAnswerByID, id)
 	}
 }
 

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// DeadlineFactor is how many delivery deadlines must pass before a missing event counts as lost,
+	// DeadlinesUntilLoss is how many delivery deadlines must pass before a missing event counts as lost,
 	// unless other evidence proves the loss earlier.
-	DeadlineFactor = 10
-	// RecheckDivisor is the number by which a recheck divides its timeouts. A recheck is a trial that only tests
+	DeadlinesUntilLoss = 10
+	// RecheckTimeoutDivisor is the number by which a recheck divides its timeouts. A recheck is a trial that only tests
 	// whether an already proven violation happens again.
-	RecheckDivisor = 5
-	// BackoffFactor is used to compute the minimum wait after an outage: the length of the outage times this
+	RecheckTimeoutDivisor = 5
+	// OutageBackoffFactor is used to compute the minimum wait after an outage: the length of the outage times this
 	// factor. A client with exponential backoff can pause for a few times the length of the outage before it
 	// retries.
-	BackoffFactor = 3
-	// MinDialTime is the minimum wait for a relay that is still connecting to a server. On a slow machine,
+	OutageBackoffFactor = 3
+	// MinConnectTimeout is the minimum wait for a relay that is still connecting to a server. On a slow machine,
 	// connecting can take longer than ten delivery deadlines if the deadline is short.
-	MinDialTime = 10 * time.Second
-	// MinStuckTime is the minimum wait for a consumer to apply a message that the broker holds for it.
+	MinConnectTimeout = 10 * time.Second
+	// MinStuckConsumerTimeout is the minimum wait for a consumer to apply a message that the broker holds for it.
 	// The lease of a dead process usually expires within a minute.
-	MinStuckTime = 80 * time.Second
+	MinStuckConsumerTimeout = 80 * time.Second
 )
 
 // Policy holds the facts about one trial that decide how long its parts wait.
@@ -44,20 +44,21 @@ type Policy struct {
 	DryRun bool
 }
 
-// LossTimeout returns the delivery deadline multiplied by [DeadlineFactor].
-func (p Policy) LossTimeout() time.Duration { return DeadlineFactor * p.Deadline.Time }
+// LostEventTimeout returns the delivery deadline multiplied by [DeadlinesUntilLoss].
+func (p Policy) LostEventTimeout() time.Duration { return DeadlinesUntilLoss * p.Deadline.Time }
 
-// Scale returns the given timeout unchanged, or divided by [RecheckDivisor] if the trial is a recheck.
-func (p Policy) Scale(proof time.Duration) time.Duration {
+// ShortenIfRecheck returns the given timeout unchanged, or divided by [RecheckTimeoutDivisor] if the trial is a
+// recheck.
+func (p Policy) ShortenIfRecheck(proof time.Duration) time.Duration {
 	if p.Recheck {
-		return proof / RecheckDivisor
+		return proof / RecheckTimeoutDivisor
 	}
 	return proof
 }
 
 // ScaledDeadline returns the delivery deadline by which this trial decides that an event is lost.
 func (p Policy) ScaledDeadline() history.Promise {
-	return history.Promise{Polls: p.Deadline.Polls, Time: p.Scale(p.Deadline.Time)}
+	return history.Promise{Polls: p.Deadline.Polls, Time: p.ShortenIfRecheck(p.Deadline.Time)}
 }
 
 // Sleep waits for d. It returns the context's error if the context ends first.
@@ -70,9 +71,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// NextPoll waits between two iterations of a polling loop, until the channel is closed or a short time has passed.
+// UntilNextPoll waits between two iterations of a polling loop, until the channel is closed or a short time has passed.
 // It always sleeps a little, so that a busy target cannot turn the loop into a busy loop.
-func NextPoll(ctx context.Context, changed <-chan struct{}) error {
+func UntilNextPoll(ctx context.Context, changed <-chan struct{}) error {
 	const minPause, maxPause = 2 * time.Millisecond, 25 * time.Millisecond
 	if err := Sleep(ctx, minPause); err != nil {
 		return err

@@ -18,19 +18,19 @@ const (
 	// answerTimeout limits the wait for the app's answer. If the timeout expires, the verdict is unknown. An
 	// expired timeout never causes a violation.
 	answerTimeout = 30 * time.Second
-	// faultTimeout is how long a caller waits while a fault is active on its app. The outcome is then unknown,
-	// as it is for any client that times out.
-	faultTimeout = 200 * time.Millisecond
-	// silenceTimeout is how long a caller waits for an app after a silence fault has broken one of the app's
-	// connections. An order that hangs is not committed, so it violates no property.
-	silenceTimeout = 3 * time.Second
+	// answerTimeoutDuringFault is how long a caller waits while a fault is active on its app. The outcome is then
+	// unknown, as it is for any client that times out.
+	answerTimeoutDuringFault = 200 * time.Millisecond
+	// answerTimeoutOnDeadConnection is how long a caller waits for an app after a silence fault has broken one of
+	// the app's connections. An order that hangs is not committed, so it violates no property.
+	answerTimeoutOnDeadConnection = 3 * time.Second
 )
 
 // client simulates a user of the app. It sends one request, waits for the answer, and records both.
 type client struct {
 	Config
-	// isHeld reports whether the harness is holding one of the app's requests to PostgreSQL.
-	isHeld func(app faults.Instance) bool
+	// isAppRequestHeld reports whether the harness is holding one of the app's requests to PostgreSQL.
+	isAppRequestHeld func(app faults.Instance) bool
 }
 
 // call sends the request to one instance of the app, and records the answer.
@@ -45,18 +45,18 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 	defer timeout.Stop()
 	o := r.order
 	event := properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: r.op, Order: o.Order, Customer: o.Customer, Instance: in.ID.String()}}
-	if a := c.introduce(ctx, in, o, timeout); a.Outcome != properties.OK {
+	if a := c.registerCustomer(ctx, in, o, timeout); a.Outcome != properties.OK {
 		c.Recorder.Add(event)
-		c.failIfUnexplained(ctx, o, a)
+		c.failOnUnexpectedError(ctx, o, a)
 		return a
 	}
-	driver, call, err := c.open(ctx, in, &event, timeout)
+	driver, call, err := c.openCall(ctx, in, &event, timeout)
 	if err != nil {
 		c.Recorder.Add(event)
 		return target.UnknownAnswer(err.Error())
 	}
 	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
-	c.failIfUnexplained(ctx, o, a)
+	c.failOnUnexpectedError(ctx, o, a)
 	if !a.Accepted {
 		return a
 	}
@@ -66,44 +66,44 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 	return target.Answer{Outcome: properties.OK, Accepted: true}
 }
 
-// introduce registers the order's customer with the app, if the app requires registration and does not know the
+// registerCustomer registers the order's customer with the app, if the app requires registration and does not know the
 // customer yet.
-func (c *client) introduce(ctx context.Context, in *target.Instance, o scenario.Order, timeout *time.Timer) target.Answer {
-	if !c.Instances.NeedsIntroduction(o.Customer) {
+func (c *client) registerCustomer(ctx context.Context, in *target.Instance, o scenario.Order, timeout *time.Timer) target.Answer {
+	if !c.Instances.NeedsCustomerRegistration(o.Customer) {
 		return target.Answer{Outcome: properties.OK}
 	}
-	driver, call, err := c.open(ctx, in, nil, timeout)
+	driver, call, err := c.openCall(ctx, in, nil, timeout)
 	if err != nil {
 		return target.UnknownAnswer(err.Error())
 	}
-	a := c.awaitAnswer(ctx, in, driver, "the requests for customer "+o.Customer, call.Send(target.OpIntroduce, o), timeout)
+	a := c.awaitAnswer(ctx, in, driver, "the requests for customer "+o.Customer, call.Send(target.OpRegisterCustomer, o), timeout)
 	if a.Outcome == properties.Unknown {
 		a.Outcome = properties.Failed // the order itself was never sent
 	}
 	return a
 }
 
-// introduceBoth registers the customers of two concurrent orders in advance. Otherwise the harness might delay the
-// commit of a registration instead of the commit of an order. If a registration fails, the call that places the
-// order reports the failure.
-func (c *client) introduceBoth(ctx context.Context, firstApp faults.Instance, first scenario.Order, secondApp faults.Instance, second scenario.Order) {
+// registerBothCustomers registers the customers of two concurrent orders in advance. Otherwise the harness might
+// delay the commit of a registration instead of the commit of an order. If a registration fails, the call that
+// places the order reports the failure.
+func (c *client) registerBothCustomers(ctx context.Context, firstApp faults.Instance, first scenario.Order, secondApp faults.Instance, second scenario.Order) {
 	timeout := time.NewTimer(answerTimeout)
 	defer timeout.Stop()
-	c.introduce(ctx, c.Instances.Get(firstApp), first, timeout)
-	c.introduce(ctx, c.Instances.Get(secondApp), second, timeout)
+	c.registerCustomer(ctx, c.Instances.Get(firstApp), first, timeout)
+	c.registerCustomer(ctx, c.Instances.Get(secondApp), second, timeout)
 }
 
-// failIfUnexplained ends the trial if the answer is an error that neither a fault nor a competing order explains.
-func (c *client) failIfUnexplained(ctx context.Context, o scenario.Order, a target.Answer) {
-	if a.TargetError != nil && !c.Policy.HasFaults && !hasCompetitor(c.Scenario, o) && ctx.Err() == nil {
+// failOnUnexpectedError ends the trial if the answer is an error that neither a fault nor a competing order explains.
+func (c *client) failOnUnexpectedError(ctx context.Context, o scenario.Order, a target.Answer) {
+	if a.TargetError != nil && !c.Policy.HasFaults && !hasConflictingOrder(c.Scenario, o) && ctx.Err() == nil {
 		c.Health.Fail(a.TargetError)
 	}
 }
 
-// hasCompetitor reports whether the app may correctly refuse the order because of a concurrent order. The app may
+// hasConflictingOrder reports whether the app may correctly refuse the order because of a concurrent order. The app may
 // refuse one of two orders that are sent together. It may also refuse one of two orders whose transactions overlap
 // for a long time, or overlap and have the same customer.
-func hasCompetitor(s scenario.Scenario, o scenario.Order) bool {
+func hasConflictingOrder(s scenario.Scenario, o scenario.Order) bool {
 	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
 		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool {
 			return step.Has(o.Order) && (len(step.Together) == 2 || step.Open > 0 || len(step.Overlap) == 2 && step.Overlap[0].Customer == step.Overlap[1].Customer)
@@ -111,16 +111,16 @@ func hasCompetitor(s scenario.Scenario, o scenario.Order) bool {
 	})
 }
 
-// open waits until the instance has a process that accepts a call. If event is not nil, open records the event as
+// openCall waits until the instance has a process that accepts a call. If event is not nil, open records the event as
 // a call to that process. The timeout does not expire while the instance is starting. Each start has its own
 // timeout, and a fault can cause a second start.
-func (c *client) open(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
+func (c *client) openCall(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
 	const retryInterval = 10 * time.Millisecond
 	for {
 		changed := c.Recorder.Changed()
 		driver, ready := in.Driver()
 		timeoutErr := fmt.Errorf("%s was not running for %v", in.ID, answerTimeout)
-		if late := in.Status().LateReason; late != "" {
+		if late := in.Status().NotReadyReason; late != "" {
 			timeoutErr = fmt.Errorf("%s %s", in.ID, late)
 		}
 		var retry <-chan time.Time
@@ -136,7 +136,7 @@ func (c *client) open(ctx context.Context, in *target.Instance, event *propertie
 			timeoutErr = fmt.Errorf("%s took no order for %v: %w", in.ID, answerTimeout, err)
 			ready, changed, retry = nil, nil, time.After(retryInterval)
 		}
-		if err := c.trialEnded(); err != nil {
+		if err := c.checkTrialEnded(); err != nil {
 			return nil, nil, err
 		}
 		select {
@@ -145,7 +145,7 @@ func (c *client) open(ctx context.Context, in *target.Instance, event *propertie
 		case <-changed:
 		case <-retry:
 		case <-timeout.C:
-			if in.Status().Starting {
+			if in.Status().IsStarting {
 				timeout.Reset(answerTimeout)
 				continue
 			}
@@ -157,10 +157,10 @@ func (c *client) open(ctx context.Context, in *target.Instance, event *propertie
 	}
 }
 
-// trialEnded returns an error if the trial has failed, or if an instance is no longer restarted.
-func (c *client) trialEnded() error {
+// checkTrialEnded returns an error if the trial has failed, or if an instance is no longer restarted.
+func (c *client) checkTrialEnded() error {
 	err := c.Health.Err()
-	if gaveUp := c.Health.CrashLoop().GaveUp; err == nil && gaveUp != "" {
+	if gaveUp := c.Health.CrashLoop().GiveUpReason; err == nil && gaveUp != "" {
 		return errors.New(gaveUp)
 	}
 	return err
@@ -189,9 +189,9 @@ func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver ta
 			}
 			return target.UnknownAnswer("the app's process died before it answered")
 		case <-changed:
-		case <-time.After(faultTimeout):
+		case <-time.After(answerTimeoutDuringFault):
 		case <-timeout.C:
-			if c.isHeld(in.ID) { // the app is waiting for the harness
+			if c.isAppRequestHeld(in.ID) { // the app is waiting for the harness
 				timeout.Reset(answerTimeout)
 				continue
 			}
@@ -209,10 +209,10 @@ func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver ta
 // fault blocks the app.
 func (c *client) timeoutUnderFault(app faults.Instance) time.Duration {
 	switch {
-	case c.Health.SilenceTimeout(faults.App) > 0:
-		return silenceTimeout
+	case c.Health.DeadConnectionTimeout(faults.App) > 0:
+		return answerTimeoutOnDeadConnection
 	case c.Health.HasActiveFault(app):
-		return faultTimeout
+		return answerTimeoutDuringFault
 	}
 	return 0
 }
@@ -249,24 +249,24 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 		} else if faultSince.IsZero() {
 			faultSince = time.Now()
 		}
-		switch err := c.trialEnded(); {
+		switch err := c.checkTrialEnded(); {
 		case err != nil:
 			return false, err
-		case !faultSince.IsZero() && time.Since(faultSince) >= faultTimeout:
+		case !faultSince.IsZero() && time.Since(faultSince) >= answerTimeoutDuringFault:
 			return false, fmt.Errorf("accepted, but the caller timed out while a fault was active on %s", app)
-		case time.Since(begin) > c.Policy.LossTimeout():
-			return false, fmt.Errorf("accepted, and not committed within %v", c.Policy.LossTimeout())
-		case time.Since(begin) > deadline && (c.Policy.DryRun || mayHaveDropped(c.Recorder.History(), app, order)):
+		case time.Since(begin) > c.Policy.LostEventTimeout():
+			return false, fmt.Errorf("accepted, and not committed within %v", c.Policy.LostEventTimeout())
+		case time.Since(begin) > deadline && (c.Policy.DryRun || appMayHaveLostOrder(c.Recorder.History(), app, order)):
 			return false, fmt.Errorf("accepted, and not committed within %v", deadline)
 		}
 		return false, nil
 	})
 }
 
-// mayHaveDropped reports whether the app may have lost the order. The order may be lost if the app was restarted
+// appMayHaveLostOrder reports whether the app may have lost the order. The order may be lost if the app was restarted
 // after it received the order. The order may also be lost if any fault fired after the start of the process that
 // received it.
-func mayHaveDropped(events []properties.Event, app faults.Instance, order string) (dropped bool) {
+func appMayHaveLostOrder(events []properties.Event, app faults.Instance, order string) (dropped bool) {
 	called := false
 	for _, e := range events {
 		switch {

@@ -38,7 +38,7 @@ func TestAnAppThatStartsIsWaitedFor(t *testing.T) {
 	timeout := time.NewTimer(time.Millisecond)
 	defer timeout.Stop()
 	c := &client{Config: Config{Recorder: rec, Health: health}}
-	_, call, err := c.open(t.Context(), app, nil, timeout)
+	_, call, err := c.openCall(t.Context(), app, nil, timeout)
 	if err != nil {
 		t.Fatalf("the client timed out while the app was starting: %v", err)
 	}

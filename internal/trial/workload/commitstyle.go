@@ -12,26 +12,26 @@ import (
 
 // CommitStyle describes how the app commits an order, so that the harness can recognise and delay the commit.
 type CommitStyle struct {
-	// label is the label of the request that commits the order. requestsToSkip is the number of earlier requests
+	// commitLabel is the label of the request that commits the order. requestsToSkip is the number of earlier requests
 	// with the same label that the app sends for one order.
-	label string
-	skip  int
-	// change and changedTable identify one write of the transaction, such as an insert into the order table.
-	change, table string
-	// racy is true if another connection of the app sends a request with the same label as the commit. The two
-	// requests may then arrive in either order.
-	racy bool
-	// confirmed is true if the style was observed on an order whose commit the harness tried to delay. A confirmed
+	commitLabel    string
+	requestsToSkip int
+	// changeKind and changedTable identify one write of the transaction, such as an insert into the order table.
+	changeKind, changedTable string
+	// isLabelUsedByOtherConn is true if another connection of the app sends a request with the same label as the
+	// commit. The two requests may then arrive in either order.
+	isLabelUsedByOtherConn bool
+	// isConfirmed is true if the style was observed on an order whose commit the harness tried to delay. A confirmed
 	// style is not replaced by the style of other orders.
-	confirmed bool
+	isConfirmed bool
 }
 
 // NewCommitStyle returns the style to assume before any order was seen: a plain COMMIT.
-func NewCommitStyle() *CommitStyle { return &CommitStyle{label: string(label.Commit)} }
+func NewCommitStyle() *CommitStyle { return &CommitStyle{commitLabel: string(label.Commit)} }
 
-// findStyle finds out how the order was committed. If the parameter order is empty, findStyle uses the last order
-// that was placed without a concurrent call and without a fault.
-func (h *commitHolder) findStyle(view *history.View, commits []history.Transaction, order string) (style CommitStyle, found bool) {
+// findCommitStyle finds out how the order was committed. If the parameter order is empty, findCommitStyle uses the
+// last order that was placed without a concurrent call and without a fault.
+func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Transaction, order string) (style CommitStyle, found bool) {
 	undisturbed := ""
 	calledAt := map[string]int{} // the index in the history of each unanswered call
 	for i, e := range view.Events {
@@ -46,8 +46,8 @@ func (h *commitHolder) findStyle(view *history.View, commits []history.Transacti
 		case e.Answer != nil:
 			if o := e.Answer.Order; o == cmp.Or(order, undisturbed) {
 				call := view.Events[calledAt[o] : i+1]
-				if s := styleOfCall(call, h.eventTransaction(view, commits, o), h.Commits.OrderTable); s.label != "" || !found {
-					style, found = s, s.label != ""
+				if s := commitStyleOfCall(call, h.eventTransaction(view, commits, o), h.Commits.OrderTable); s.commitLabel != "" || !found {
+					style, found = s, s.commitLabel != ""
 				}
 			}
 			delete(calledAt, e.Answer.Order)
@@ -79,11 +79,11 @@ func (h *commitHolder) eventTransaction(view *history.View, commits []history.Tr
 	return &commits[at]
 }
 
-// styleOfCall finds out how the app committed the transaction tx. The parameter call holds the history from the
-// call to its answer. If tx is nil, styleOfCall uses the first reply that reports a commit.
-func styleOfCall(call []properties.Event, tx *history.Transaction, orderTable string) CommitStyle {
+// commitStyleOfCall finds out how the app committed the transaction tx. The parameter call holds the history from the
+// call to its answer. If tx is nil, commitStyleOfCall uses the first reply that reports a commit.
+func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTable string) CommitStyle {
 	link := call[0].Call.Instance + "/" + string(faults.Postgres)
-	style := CommitStyle{change: history.ChangeInsert, table: orderTable}
+	style := CommitStyle{changeKind: history.ChangeInsert, changedTable: orderTable}
 	var commit *properties.Wire
 	if tx != nil && tx.By.Request.Wire.Link == link {
 		commit = tx.By.Request.Wire
@@ -93,7 +93,7 @@ func styleOfCall(call []properties.Event, tx *history.Transaction, orderTable st
 			if at := slices.IndexFunc(tx.Rows, func(r properties.Changed) bool {
 				return r.Kind == candidate.Kind && r.Table == cmp.Or(candidate.Table, r.Table)
 			}); at >= 0 {
-				style.change, style.table = candidate.Kind, tx.Rows[at].Table
+				style.changeKind, style.changedTable = candidate.Kind, tx.Rows[at].Table
 			}
 		}
 	}
@@ -107,11 +107,11 @@ func styleOfCall(call []properties.Event, tx *history.Transaction, orderTable st
 	if commit == nil {
 		return style
 	}
-	style.label = commit.Label
+	style.commitLabel = commit.Label
 	for _, e := range call {
-		if w := e.Wire; w != nil && w.What == properties.WireRequest && w.Link == link && w.Label == style.label {
-			if style.racy = style.racy || w.Conn != commit.Conn; w.N < commit.N {
-				style.skip++
+		if w := e.Wire; w != nil && w.What == properties.WireRequest && w.Link == link && w.Label == style.commitLabel {
+			if style.isLabelUsedByOtherConn = style.isLabelUsedByOtherConn || w.Conn != commit.Conn; w.N < commit.N {
+				style.requestsToSkip++
 			}
 		}
 	}

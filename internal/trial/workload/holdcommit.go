@@ -15,8 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// hold is a delay of one request, at a proxy or inside PostgreSQL.
-type hold interface {
+// requestHold is a delay of one request, at a proxy or inside PostgreSQL.
+type requestHold interface {
 	// Held returns a channel that is closed when the request is waiting.
 	Held() <-chan struct{}
 	Release()
@@ -25,17 +25,17 @@ type hold interface {
 // commitHolder delays the commit of one order, so that a second order can commit first.
 type commitHolder struct {
 	Config
-	tasks *sync.WaitGroup
+	backgroundTasks *sync.WaitGroup
 
-	gatedBackend atomic.Uint64 // the backend whose commit is held inside the server, or 0
-	heldAtProxy  []string      // the orders whose commits the proxy was asked to hold
-	missed       string        // an order whose commit should have been held but was not
+	heldBackendPID    atomic.Uint64 // the backend whose commit is held inside the server, or 0
+	ordersHeldAtProxy []string      // the orders whose commits the proxy was asked to hold
+	orderNotHeld      string        // an order whose commit should have been held but was not
 }
 
 // isHolding reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
 func (h *commitHolder) isHolding(app faults.Instance) bool {
 	link := h.Board.State(app.To(faults.Postgres))
-	return link.Held > 0 || slices.Contains(link.Backends, h.gatedBackend.Load())
+	return link.Held > 0 || slices.Contains(link.Backends, h.heldBackendPID.Load())
 }
 
 // holdNextCommit delays the commit of the app's next order. Earlier orders, in this trial or in an earlier trial
@@ -47,63 +47,64 @@ func (h *commitHolder) isHolding(app faults.Instance) bool {
 //
 // A deferred trigger writes during the COMMIT. The proxy delays a commit before such a trigger runs. If crossed is
 // true, the commit is delayed inside PostgreSQL instead, after the trigger has run.
-func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, order string, crossed bool) (hold, error) {
+func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, order string, crossed bool) (requestHold, error) {
 	commits, err := h.Commits.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
 	view := history.NewView(h.Recorder.History())
-	if seen, found := h.findStyle(view, view.Attribute(commits), ""); found && !h.CommitStyle.confirmed {
+	if seen, found := h.findCommitStyle(view, view.Attribute(commits), ""); found && !h.CommitStyle.isConfirmed {
 		*h.CommitStyle = seen
 	}
 	style := *h.CommitStyle
-	serverCanHold := label.Of(style.label) == label.Commit && style.table != ""
-	inServer := serverCanHold && style.confirmed && style.racy
+	serverCanHold := label.Of(style.commitLabel) == label.Commit && style.changedTable != ""
+	inServer := serverCanHold && style.isConfirmed && style.isLabelUsedByOtherConn
 	if serverCanHold && crossed && !inServer {
 		if inServer, err = h.DB.HasDeferredTriggers(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if history.OnlyCommits(style.label) && !inServer {
-		h.heldAtProxy = append(h.heldAtProxy, order)
-		return h.Board.HoldNext(app.To(faults.Postgres), style.label, style.skip), nil
+	if history.OnlyCommits(style.commitLabel) && !inServer {
+		h.ordersHeldAtProxy = append(h.ordersHeldAtProxy, order)
+		return h.Board.HoldNext(app.To(faults.Postgres), style.commitLabel, style.requestsToSkip), nil
 	}
-	return h.holdInServer(ctx, app, style)
+	return h.holdCommitInPostgres(ctx, app, style)
 }
 
-// serverHold is a commit that is held inside the server.
-type serverHold struct {
-	held chan struct{}
-	stop context.CancelFunc
+// postgresCommitHold is a commit that is held inside the server.
+type postgresCommitHold struct {
+	held    chan struct{}
+	release context.CancelFunc
 }
 
-func (s serverHold) Held() <-chan struct{} { return s.held }
-func (s serverHold) Release()              { s.stop() }
+func (s postgresCommitHold) Held() <-chan struct{} { return s.held }
+func (s postgresCommitHold) Release()              { s.release() }
 
-// holdInServer holds the app's next transaction inside PostgreSQL, just before the commit. Only a transaction that
-// makes the write described by style is held. The transactions of all other instances are not delayed.
-func (h *commitHolder) holdInServer(ctx context.Context, app faults.Instance, style CommitStyle) (hold, error) {
-	gate, err := h.DB.ShutGate(ctx, style.change, style.table)
+// holdCommitInPostgres holds the app's next transaction inside PostgreSQL, just before the commit. Only a
+// transaction that makes the write described by style is held. The transactions of all other instances are not
+// delayed.
+func (h *commitHolder) holdCommitInPostgres(ctx context.Context, app faults.Instance, style CommitStyle) (requestHold, error) {
+	gate, err := h.DB.ShutGate(ctx, style.changeKind, style.changedTable)
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	s := serverHold{make(chan struct{}), stop}
-	h.tasks.Go(func() {
+	s := postgresCommitHold{make(chan struct{}), stop}
+	h.backgroundTasks.Go(func() {
 		defer gate.Open()
-		if err := h.operateGate(ctx, gate, app, s.held); ctx.Err() == nil && !h.Health.AnyFaultFired() { // a fault may have stopped the server
+		if err := h.blockFirstAppBackend(ctx, gate, app, s.held); ctx.Err() == nil && !h.Health.AnyFaultFired() { // a fault may have stopped the server
 			h.Recorder.AddProblem(err.Error())
 		}
 	})
 	return s, nil
 }
 
-// operateGate keeps the first of the app's backends that reaches the [postgres.Gate] blocked, and lets all other
-// backends continue. It returns when the context ends or a query fails.
-func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app faults.Instance, held chan<- struct{}) error {
+// blockFirstAppBackend keeps the first of the app's backends that reaches the [postgres.Gate] blocked, and lets
+// all other backends continue. It returns when the context ends or a query fails.
+func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.Gate, app faults.Instance, held chan<- struct{}) error {
 	const pollInterval = 5 * time.Millisecond
 	var kept uint64
-	defer func() { h.gatedBackend.CompareAndSwap(kept, 0) }()
+	defer func() { h.heldBackendPID.CompareAndSwap(kept, 0) }()
 	for wait.Sleep(ctx, pollInterval) == nil {
 		waiting, err := gate.WaitingBackends(ctx)
 		if err != nil {
@@ -112,7 +113,7 @@ func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app
 		for _, pid := range waiting {
 			if kept == 0 && slices.Contains(h.Connections.Backends(app), pid) {
 				kept = pid
-				h.gatedBackend.Store(pid)
+				h.heldBackendPID.Store(pid)
 				close(held)
 			}
 			if pid == kept {
@@ -126,14 +127,14 @@ func (h *commitHolder) operateGate(ctx context.Context, gate *postgres.Gate, app
 	return ctx.Err()
 }
 
-// heldWrongCommit returns an order for which the proxy delayed the wrong transaction of the app, or an empty
+// orderWithWrongCommitHeld returns an order for which the proxy delayed the wrong transaction of the app, or an empty
 // string. The result is always empty in a trial with faults, because an app may commit an order twice after a
 // fault.
-func (h *commitHolder) heldWrongCommit(view *history.View) string {
+func (h *commitHolder) orderWithWrongCommitHeld(view *history.View) string {
 	if h.Policy.HasFaults {
 		return ""
 	}
-	for _, order := range h.heldAtProxy {
+	for _, order := range h.ordersHeldAtProxy {
 		tx := h.eventTransaction(view, view.Commits(), order)
 		if tx != nil && !slices.ContainsFunc(view.Events, func(e properties.Event) bool {
 			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.KeyOf(e.Wire) == history.KeyOf(tx.By.Request.Wire)

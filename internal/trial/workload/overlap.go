@@ -17,7 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// placeOverlapping places two orders on two instances of the app, so that their transactions overlap. The order
+// placeOverlappingOrders places two orders on two instances of the app, so that their transactions overlap. The order
 // that commits last is called the late order, and the other one the early order. The late order's commit is held
 // until the early order has committed and the relay has had time to publish the early event. If a lock makes one
 // transaction wait for the other, the two orders simply run one after the other.
@@ -25,24 +25,24 @@ import (
 // Normally the late order begins first. If step.Crossed is true, the early order begins first and makes its first
 // write before the late order arrives. The early order then has the lower transaction id, but the late order has
 // the lower outbox row id. Crossed has no effect on an app that writes everything in one statement.
-func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
+func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
 	late, early := request{history.OpPlace, step.Overlap[0]}, request{history.OpPlace, step.Overlap[1]}
 	lateApp, earlyApp := faults.App.Instance(0), faults.App.Instance(1)
-	w.client.introduceBoth(ctx, lateApp, late.order, earlyApp, early.order)
+	w.client.registerBothCustomers(ctx, lateApp, late.order, earlyApp, early.order)
 
 	// Setting up a hold inside PostgreSQL briefly locks a table. The hold must therefore be set up before either
 	// order locks that table.
-	commit, err := w.holder.holdNextCommit(ctx, lateApp, late.order.Order, step.Crossed)
+	commit, err := w.commitHolder.holdNextCommit(ctx, lateApp, late.order.Order, step.Crossed)
 	if err != nil {
 		return err
 	}
 	defer commit.Release()
 	var lateAnswered, earlyAnswered <-chan struct{}
-	if _, secondWrite := firstWrites(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
+	if _, secondWrite := firstTwoWriteLabels(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
 		write := w.Board.HoldNext(earlyApp.To(faults.Postgres), secondWrite, 0)
 		defer write.Release()
 		earlyAnswered = w.startCall(ctx, earlyApp, early)
-		if err := awaitEither(ctx, write.Held(), earlyAnswered); err != nil {
+		if err := awaitEitherClosed(ctx, write.Held(), earlyAnswered); err != nil {
 			return err
 		}
 		lateAnswered = w.startCall(ctx, lateApp, late)
@@ -52,7 +52,7 @@ func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, ste
 		write.Release()
 	} else {
 		lateAnswered = w.startCall(ctx, lateApp, late)
-		if err := awaitEither(ctx, commit.Held(), lateAnswered); err != nil {
+		if err := awaitEitherClosed(ctx, commit.Held(), lateAnswered); err != nil {
 			return err
 		}
 		if err := wait.Sleep(ctx, step.Open); err != nil {
@@ -66,11 +66,11 @@ func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, ste
 	select {
 	case <-commit.Held():
 	default:
-		w.holder.missed = late.order.Order
+		w.commitHolder.orderNotHeld = late.order.Order
 		return nil
 	}
 	if pace != scenario.Batch {
-		if err := w.awaitEarlyEvent(ctx, early.order.Order, commit, lateApp); err != nil {
+		if err := w.awaitEventWhileCommitHeld(ctx, early.order.Order, commit, lateApp); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (w *Workload) placeOverlapping(ctx context.Context, pace scenario.Pace, ste
 // awaitOvertake waits until channel a or b is closed, which shows that the app instance passing has overtaken the
 // instance held. The hold h is released if a lock of the held instance blocks the other instance for longer than
 // maxBlocked.
-func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
+func (w *Workload) awaitOvertake(ctx context.Context, h requestHold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
 	poll := time.NewTicker(connections.LockPollInterval)
 	defer poll.Stop()
 	var blockedSince time.Time
@@ -106,14 +106,14 @@ func (w *Workload) awaitOvertake(ctx context.Context, h hold, passing, held faul
 	}
 }
 
-// awaitEarlyEvent gives the relay time to publish the early order's event while the late order's commit is held.
-// It releases the commit if another instance waits for the locks of the held transaction. Otherwise a relay that
-// locks the whole table would block the harness's ledger queries forever.
-func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hold, lateApp faults.Instance) error {
+// awaitEventWhileCommitHeld gives the relay time to publish the early order's event while the late order's commit
+// is held. It releases the commit if another instance waits for the locks of the held transaction. Otherwise a
+// relay that locks the whole table would block the harness's ledger queries forever.
+func (w *Workload) awaitEventWhileCommitHeld(ctx context.Context, order string, commit requestHold, lateApp faults.Instance) error {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	w.tasks.Go(func() {
-		if w.Connections.AwaitBlocked(watching, func(faults.Instance) bool { return true }, lateApp, func() bool { return true }) {
+	w.backgroundTasks.Go(func() {
+		if w.Connections.AwaitBlockedByLock(watching, func(faults.Instance) bool { return true }, lateApp, func() bool { return true }) {
 			commit.Release()
 		}
 	})
@@ -130,18 +130,18 @@ func (w *Workload) awaitEarlyEvent(ctx context.Context, order string, commit hol
 // ledgers. The commit can succeed even after the app has timed out on it. The delivery deadline must not start
 // before the commit, or the event would get too little time. A transaction that is still open after five seconds
 // is ignored.
-func (w *Workload) releaseCommit(ctx context.Context, commit hold, app faults.Instance, answered <-chan struct{}) error {
+func (w *Workload) releaseCommit(ctx context.Context, commit requestHold, app faults.Instance, answered <-chan struct{}) error {
 	const timeout = 5 * time.Second
 	before, err := w.DB.Backends(ctx)
 	if err != nil {
 		return err
 	}
 	commit.Release()
-	if err := awaitAll(ctx, answered); err != nil {
+	if err := awaitAllClosed(ctx, answered); err != nil {
 		return err
 	}
 	own := w.Connections.Backends(app)
-	if _, err := w.Connections.AwaitNone(ctx, timeout, func(b postgres.Backend) bool {
+	if _, err := w.Connections.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool {
 		return b.XactStart != nil && slices.Contains(own, uint64(b.PID)) && slices.ContainsFunc(before, func(was postgres.Backend) bool {
 			return was.PID == b.PID && was.XactStart != nil && was.XactStart.Equal(*b.XactStart)
 		})
@@ -158,17 +158,17 @@ func (w *Workload) releaseCommit(ctx context.Context, commit hold, app faults.In
 // recorded a problem, so that the trial cannot pass. An order that was refused, or that got no answer because of a
 // fault, is ignored because it had no commit to hold.
 func (w *Workload) MissedOverlap() bool {
-	h, view := w.holder, history.NewView(w.Recorder.History())
-	order := cmp.Or(h.missed, h.heldWrongCommit(view))
+	h, view := w.commitHolder, history.NewView(w.Recorder.History())
+	order := cmp.Or(h.orderNotHeld, h.orderWithWrongCommitHeld(view))
 	if e := view.Answer(order); e == nil || e.Answer.Outcome != properties.OK {
 		return false
 	}
-	style, found := h.findStyle(view, view.Commits(), order)
-	if !found && (w.Commits.Available || !w.Ledgers.Last.Committed.Has(order)) {
+	style, found := h.findCommitStyle(view, view.Commits(), order)
+	if !found && (w.Commits.IsAvailable || !w.Ledgers.Last.Committed.Has(order)) {
 		return false // the app has committed nothing for the order, and the checker reports that
 	}
 	w.Recorder.AddProblem(fmt.Sprintf("the orders should have overlapped, but the harness could not hold the commit of %s", order))
-	style.confirmed = true
+	style.isConfirmed = true
 	*w.CommitStyle = style
 	return true
 }

@@ -10,27 +10,27 @@ import (
 // Progress is a counter of the workload steps in the current segment. Only steps that place orders are counted. It
 // is safe for concurrent use.
 type Progress struct {
-	mu     sync.Mutex
-	total  int
-	begun  int
-	done   int
-	doneAt time.Time // when the last step ended
-	// skipAt is the number of steps that had begun at the last call of [Progress.SkipNextWait], or -1.
-	skipAt int
+	mu              sync.Mutex
+	totalSteps      int
+	begunSteps      int
+	finishedSteps   int
+	lastStepEndedAt time.Time // when the last step ended
+	// skipWaitAfterStep is the number of steps that had begun at the last call of [Progress.SkipNextWait], or -1.
+	skipWaitAfterStep int
 }
 
 // BeginSegment resets the counts for a segment with these steps.
 func (p *Progress) BeginSegment(workload []scenario.Step) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.total, p.begun, p.done, p.skipAt = 0, 0, 0, -1
+	p.totalSteps, p.begunSteps, p.finishedSteps, p.skipWaitAfterStep = 0, 0, 0, -1
 	for _, step := range workload {
-		p.total += countPlacing(step)
+		p.totalSteps += oneIfStepPlacesOrders(step)
 	}
 }
 
-// countPlacing returns 1 for a step that places orders, and 0 for one that aborts an order.
-func countPlacing(s scenario.Step) int {
+// oneIfStepPlacesOrders returns 1 for a step that places orders, and 0 for one that aborts an order.
+func oneIfStepPlacesOrders(s scenario.Step) int {
 	if s.Abort != nil {
 		return 0
 	}
@@ -41,14 +41,14 @@ func countPlacing(s scenario.Step) int {
 func (p *Progress) BeginStep(s scenario.Step) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.begun += countPlacing(s)
+	p.begunSteps += oneIfStepPlacesOrders(s)
 }
 
 func (p *Progress) endStep(s scenario.Step, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s.Abort == nil {
-		p.done, p.doneAt = p.done+1, at
+		p.finishedSteps, p.lastStepEndedAt = p.finishedSteps+1, at
 	}
 }
 
@@ -56,7 +56,7 @@ func (p *Progress) endStep(s scenario.Step, at time.Time) {
 func (p *Progress) StepsBegun() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.begun
+	return p.begunSteps
 }
 
 // FinishedStepAfter reports whether step number begun+1 has finished. It also returns true if the segment has no
@@ -64,14 +64,14 @@ func (p *Progress) StepsBegun() int {
 func (p *Progress) FinishedStepAfter(begun int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.done > begun || begun >= p.total
+	return p.finishedSteps > begun || begun >= p.totalSteps
 }
 
 // LastStepEnd returns when the last step ended, or the zero time.
 func (p *Progress) LastStepEnd() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.doneAt
+	return p.lastStepEndedAt
 }
 
 // SkipNextWait tells the workload to place the next order immediately, because a fault has hit a relay. The relay
@@ -79,12 +79,12 @@ func (p *Progress) LastStepEnd() time.Time {
 func (p *Progress) SkipNextWait() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.skipAt = p.begun
+	p.skipWaitAfterStep = p.begunSteps
 }
 
 // SkipsNextWait reports whether the next order should be placed immediately.
 func (p *Progress) SkipsNextWait() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.skipAt == p.begun
+	return p.skipWaitAfterStep == p.begunSteps
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// placeTogether sends two requests to one instance of the app at the same time. The proxy holds the first
+// placeConcurrentOrders sends two requests to one instance of the app at the same time. The proxy holds the first
 // request's first write, so the second request arrives in the middle of that transaction. If the app uses one
 // connection per request, the second request overtakes the first. If the app shares one connection, the statements
 // of the two requests alternate.
@@ -18,25 +18,25 @@ import (
 // If step.After is set, the proxy holds nothing. This mode is for an app that takes a connection from its pool for
 // each statement. A held statement would keep its connection busy, so the second request would get a different
 // connection.
-func (w *Workload) placeTogether(ctx context.Context, app faults.Instance, step scenario.Step) error {
+func (w *Workload) placeConcurrentOrders(ctx context.Context, app faults.Instance, step scenario.Step) error {
 	// maxHold is the longest time for which the first request's write waits for the second request to finish. If
 	// the app serves one request at a time, this timeout always expires. No verdict depends on the value.
 	const maxHold = 500 * time.Millisecond
-	first, second := requestOf(step.Together[0]), requestOf(step.Together[1])
-	w.client.introduceBoth(ctx, app, first.order, app, second.order)
+	first, second := requestOfStep(step.Together[0]), requestOfStep(step.Together[1])
+	w.client.registerBothCustomers(ctx, app, first.order, app, second.order)
 	if step.After > 0 {
 		from := len(w.Recorder.History())
 		firstAnswered := w.startCall(ctx, app, first)
 		if err := w.awaitReplies(ctx, app, from, step.After, firstAnswered); err != nil {
 			return err
 		}
-		return awaitAll(ctx, firstAnswered, w.startCall(ctx, app, second))
+		return awaitAllClosed(ctx, firstAnswered, w.startCall(ctx, app, second))
 	}
-	firstWrite, _ := firstWrites(w.Recorder.History(), app)
+	firstWrite, _ := firstTwoWriteLabels(w.Recorder.History(), app)
 	hold := w.Board.HoldNext(app.To(faults.Postgres), firstWrite, 0)
 	defer hold.Release()
 	firstAnswered := w.startCall(ctx, app, first)
-	if err := awaitEither(ctx, hold.Held(), firstAnswered); err != nil {
+	if err := awaitEitherClosed(ctx, hold.Held(), firstAnswered); err != nil {
 		return err
 	}
 	secondAnswered := w.startCall(ctx, app, second)
@@ -47,7 +47,7 @@ func (w *Workload) placeTogether(ctx context.Context, app faults.Instance, step 
 		return ctx.Err()
 	}
 	hold.Release()
-	return awaitAll(ctx, firstAnswered, secondAnswered)
+	return awaitAllClosed(ctx, firstAnswered, secondAnswered)
 }
 
 // awaitReplies waits until PostgreSQL has sent count replies to the app, or until the app has answered its call.
@@ -74,9 +74,9 @@ func (w *Workload) awaitReplies(ctx context.Context, app faults.Instance, from, 
 	}
 }
 
-// firstWrites returns the labels of the first two different writes that the app made for its first order.
+// firstTwoWriteLabels returns the labels of the first two different writes that the app made for its first order.
 // A label is empty if there was no such write.
-func firstWrites(events []properties.Event, app faults.Instance) (first, second string) {
+func firstTwoWriteLabels(events []properties.Event, app faults.Instance) (first, second string) {
 	link, called := app.To(faults.Postgres).String(), false
 	for _, e := range events {
 		switch {

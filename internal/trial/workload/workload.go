@@ -51,22 +51,22 @@ type Config struct {
 type Drain interface {
 	AwaitFirstPoll(ctx context.Context) error
 	AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error
-	BetweenSteps(ctx context.Context) (giveUp bool, err error)
+	WaitBetweenSteps(ctx context.Context) (giveUp bool, err error)
 }
 
 // Workload runs the steps of one trial.
 type Workload struct {
 	Config
-	client *client
-	holder *commitHolder
-	tasks  sync.WaitGroup // calls and holds that run in the background
+	client          *client
+	commitHolder    *commitHolder
+	backgroundTasks sync.WaitGroup // calls and holds that run in the background
 }
 
 // New returns the workload of one trial.
 func New(c Config) *Workload {
 	w := &Workload{Config: c}
-	w.holder = &commitHolder{Config: c, tasks: &w.tasks}
-	w.client = &client{Config: c, isHeld: w.holder.isHolding}
+	w.commitHolder = &commitHolder{Config: c, backgroundTasks: &w.backgroundTasks}
+	w.client = &client{Config: c, isAppRequestHeld: w.commitHolder.isHolding}
 	return w
 }
 
@@ -90,7 +90,7 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 		}
 		w.Progress.endStep(step, w.Recorder.Now())
 		if s.Pace != scenario.Batch && i < len(s.Workload)-1 {
-			if giveUp, err := w.Drain.BetweenSteps(ctx); err != nil || giveUp {
+			if giveUp, err := w.Drain.WaitBetweenSteps(ctx); err != nil || giveUp {
 				return err
 			}
 		}
@@ -105,16 +105,16 @@ func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenari
 	app := faults.App.Instance(0)
 	switch {
 	case len(step.Together) > 0:
-		return w.placeTogether(ctx, app, step)
+		return w.placeConcurrentOrders(ctx, app, step)
 	case len(step.Overlap) > 0:
-		return w.placeOverlapping(ctx, pace, step)
+		return w.placeOverlappingOrders(ctx, pace, step)
 	}
-	w.client.call(ctx, app, requestOf(step))
+	w.client.call(ctx, app, requestOfStep(step))
 	return nil
 }
 
 // Wait waits for the workload's goroutines. They end when the instances are dead.
-func (w *Workload) Wait() { w.tasks.Wait() }
+func (w *Workload) Wait() { w.backgroundTasks.Wait() }
 
 // request asks the app to place or to abort an order.
 type request struct {
@@ -122,8 +122,8 @@ type request struct {
 	order scenario.Order
 }
 
-// requestOf returns the request of a step that has one order.
-func requestOf(s scenario.Step) request {
+// requestOfStep returns the request of a step that has one order.
+func requestOfStep(s scenario.Step) request {
 	if s.Abort != nil {
 		return request{history.OpAbort, *s.Abort}
 	}
@@ -133,15 +133,15 @@ func requestOf(s scenario.Step) request {
 // startCall calls the app in the background. The channel is closed when the call has ended.
 func (w *Workload) startCall(ctx context.Context, app faults.Instance, r request) <-chan struct{} {
 	answered := make(chan struct{})
-	w.tasks.Go(func() {
+	w.backgroundTasks.Go(func() {
 		defer close(answered)
 		w.client.call(ctx, app, r)
 	})
 	return answered
 }
 
-// awaitEither waits until one of the channels is closed.
-func awaitEither(ctx context.Context, a, b <-chan struct{}) error {
+// awaitEitherClosed waits until one of the channels is closed.
+func awaitEitherClosed(ctx context.Context, a, b <-chan struct{}) error {
 	select {
 	case <-a:
 	case <-b:
@@ -151,10 +151,10 @@ func awaitEither(ctx context.Context, a, b <-chan struct{}) error {
 	return nil
 }
 
-// awaitAll waits until all the channels are closed.
-func awaitAll(ctx context.Context, channels ...<-chan struct{}) error {
+// awaitAllClosed waits until all the channels are closed.
+func awaitAllClosed(ctx context.Context, channels ...<-chan struct{}) error {
 	for _, c := range channels {
-		if err := awaitEither(ctx, c, nil); err != nil {
+		if err := awaitEitherClosed(ctx, c, nil); err != nil {
 			return err
 		}
 	}
