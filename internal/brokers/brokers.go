@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// Kind names a broker, as the manifest's broker.kind does.
+// Kind is the name of a broker product, as written in the manifest key broker.kind.
 type Kind string
 
-// The kinds of broker.
+// These are the kinds of broker that outboxtest supports.
 const (
 	NATS     Kind = "nats"
 	RabbitMQ Kind = "rabbitmq"
 	Kafka    Kind = "kafka"
 	SQS      Kind = "sqs"
 
-	// Default is the broker of a manifest that names none.
+	// Default is the broker that is used if the manifest does not set broker.kind.
 	Default = NATS
 )
 
@@ -29,26 +29,26 @@ const (
 // that the broker does not have the feature.
 type Descriptor struct {
 	Kind Kind
-	// Title is the product's name, for people.
+	// Title is the product's name as it is shown to users, for example "RabbitMQ".
 	Title string
-	// Scheme begins the URL with which --broker names a running server.
+	// Scheme is the scheme of the URL that a user passes to --broker to use a running server.
 	Scheme string
-	// ClientScheme begins the URL that the roles of a target get.
+	// ClientScheme is the scheme of the broker URL that the target's processes get.
 	ClientScheme string
-	// Port is where clients expect the server by default.
+	// Port is the broker's default port.
 	Port string
 	// Image is the container image that the harness runs by default.
 	Image string
-	// Compose says how to recognize the server in a compose file.
+	// Compose describes how to recognize this broker in a Docker Compose file.
 	Compose Compose
 
-	// TopicNoun says what an entry of broker.topics is, for messages: "a subject".
+	// TopicNoun is what error messages call an entry of broker.topics, for example "a subject".
 	TopicNoun string
-	// CheckTopic returns an error that says how to fix an invalid entry of broker.topics.
+	// CheckTopic validates an entry of broker.topics. Its error says how to fix an invalid entry.
 	CheckTopic func(name string) error
 
-	// HasStreams means that the broker stores only the messages whose subject a stream
-	// covers. The manifest key broker.stream applies.
+	// HasStreams means that the broker stores a message only if a stream covers the message's subject. The
+	// manifest key broker.stream is for such a broker.
 	HasStreams bool
 	// HasExchanges means that the broker drops a message unless a queue is bound to the
 	// exchange that the message was published to.
@@ -57,7 +57,8 @@ type Descriptor struct {
 	HasVirtualHosts bool
 	// HasConsumerGroups means that a consumer joins a group and commits offsets.
 	HasConsumerGroups bool
-	// HasFIFOQueues means that the manifest key broker.deduplication-scope applies.
+	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope is for such
+	// a broker.
 	HasFIFOQueues bool
 
 	// AutoCommitInterval is how often clients commit their offsets by default.
@@ -66,29 +67,32 @@ type Descriptor struct {
 	ConnectsOnDemand bool
 }
 
-// Compose describes a broker as a service of a compose file.
+// Compose describes how a broker appears as a service in a Docker Compose file.
 type Compose struct {
 	// Images are the names of the broker's images, without registry and tag.
 	Images []string
-	// Schemes begin the URLs that the URL of the harness's broker can replace.
+	// Schemes lists the schemes of this broker's URLs. The harness can replace such a URL with the URL of its own
+	// broker.
 	Schemes []string
 	// Port is the port that all those images listen on. It is empty if they differ.
 	Port string
-	// NameHints begin the words that mark an environment variable as a setting for this broker.
+	// NameHints are word prefixes, such as "RABBIT". An environment variable whose name contains such a word is a
+	// setting for this broker.
 	NameHints []string
-	// User, Password and VirtualHost say where the service configures its login.
+	// User, Password and VirtualHost describe where the Compose service sets each of these three values.
 	User, Password, VirtualHost Setting
 }
 
-// Setting says where a compose service sets a value: in a flag of its command, or else in
-// the first of the variables that is not empty. Otherwise the default applies.
+// Setting describes where a Docker Compose service sets one value, such as a password. The value comes from the
+// command-line flag if the service has that flag. Otherwise it comes from the first non-empty environment variable
+// in the list, or else from the default.
 type Setting struct {
 	Flag      string
 	Variables []string
 	Default   string
 }
 
-// All returns the descriptors, in the order in which messages list them.
+// All returns the descriptors of all brokers, in the order in which error messages list them.
 func All() []Descriptor { return []Descriptor{nats(), rabbitMQ(), kafka(), sqs()} }
 
 // Find returns the first descriptor that matches.
@@ -100,8 +104,8 @@ func Find(matches func(Descriptor) bool) (Descriptor, bool) {
 	return Descriptor{}, false
 }
 
-// Of returns the descriptor for a manifest's broker.kind. An empty or unknown kind gets
-// the descriptor of [Default]: check a user's input against [Kinds] first.
+// Of returns the descriptor for a manifest's broker.kind. For an empty or unknown kind it returns the descriptor
+// of [Default]. So check a user's input against [Kinds] before you call Of.
 func Of[K ~string](kind K) Descriptor {
 	if d, ok := Find(func(d Descriptor) bool { return d.Kind == Kind(kind) }); ok {
 		return d

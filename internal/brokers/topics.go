@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// The longest names that the brokers allow, in bytes.
+// These are the maximum lengths of names on each broker, in bytes.
 const (
 	maxAMQPName   = 255
 	maxKafkaTopic = 249
 	maxSQSQueue   = 80
 )
 
-// These patterns leave out the lengths: compiling a repetition count in the hundreds would
-// add a millisecond to the start of every process.
+// These patterns do not check the length of a name. A pattern with a count such as {1,249} is slow to compile, and
+// would add a millisecond to the start of every process.
 var (
 	kafkaTopicPattern = regexp.MustCompile(`^[A-Za-z0-9._*-]+$`)
 	sqsQueuePattern   = regexp.MustCompile(`^[A-Za-z0-9_*-]+(\.fifo)?$`)
 )
 
-// checkNATSSubject follows https://docs.nats.io/nats-concepts/subjects.
+// checkNATSSubject validates a subject by the rules in https://docs.nats.io/nats-concepts/subjects.
 func checkNATSSubject(subject string) error {
 	tokens := strings.Split(subject, ".")
 	for i, token := range tokens {

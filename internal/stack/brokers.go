@@ -16,11 +16,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// IsBrokerRole reports whether a role of the harness's own binary is a broker's server.
+// IsBrokerRole reports whether the harness's own binary acts as a broker's server when it is started in this role.
 func IsBrokerRole(role string) bool { return role == natsbroker.Role }
 
-// BrokerMain runs the broker's server until it ends, if role names one. Otherwise it
-// returns false.
+// BrokerMain runs a broker's server in this process until the server ends. If the role is not a broker role,
+// BrokerMain returns false at once.
 func BrokerMain(ctx context.Context, role string) (handled bool, err error) {
 	if IsBrokerRole(role) {
 		return true, natsbroker.Main(ctx)
@@ -28,8 +28,8 @@ func BrokerMain(ctx context.Context, role string) (handled bool, err error) {
 	return false, nil
 }
 
-// startBroker connects to an external broker, or starts one in the first way that Options.Broker allows and that
-// works on this machine.
+// startBroker connects to an external broker, or starts a broker. It tries each start method that Options.Broker
+// allows until one works.
 func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	o := s.options
 	d, err := selectBroker(o.Kind, o.Broker)
@@ -70,7 +70,7 @@ func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) 
 	return s.launchBroker(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.Image)})
 }
 
-// launchBroker gives the broker a new folder and calls its driver.
+// launchBroker creates a new folder for the broker and calls the Start function of the broker's driver.
 func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server.Options) (broker.Broker, error) {
 	s.brokerCount++
 	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokerCount))

@@ -1,14 +1,16 @@
-// Package stack gives a job its servers: one PostgreSQL server and one broker.
+// Package stack provides the servers of one job: one PostgreSQL server and one broker. Together they are called a
+// stack. [Start] starts both servers or connects to them. [Stack.Close] drops the databases and streams that the
+// stack created, and stops the servers that it started.
 //
-// [Start] starts both or connects to them. [Stack.Close] drops what the stack created and stops what it started.
-// Trials run on a stack one after another. Each trial gets a fresh [postgres.Database], copied from a template,
-// and a fresh [broker.Stream]. The harness reads their ledgers on direct connections, never through a trial's
-// proxies.
+// Only one trial at a time uses these servers. Each trial gets a fresh [postgres.Database], copied from a
+// template, and a fresh [broker.Stream]. The harness reads the trial's results from both on direct connections,
+// never through the trial's proxies.
 //
-// A server that the stack started is called managed. Faults can kill it and restart it on the same port and data.
-// A server that the user names by URL is called external. There the stack touches only databases and streams whose
-// names have the form outboxtest_RUN_N.
+// A server that the harness started is called managed. Faults can kill it and restart it on the same port and
+// data. A server that the user names by URL is called external. On an external server the harness touches only
+// databases and streams whose names have the form outboxtest_RUN_N.
 //
-// Everything that could outlive the harness is registered with the guard process before it is created. [Undoers]
-// tells the guard how to remove it.
+// A separate guard process cleans up if the harness is killed. Before the harness creates anything that could be
+// left behind, it registers that resource with the guard process. [Undoers] returns the functions that remove such
+// resources.
 package stack

@@ -21,7 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// The values of Options.Postgres and Options.Broker that are not URLs.
+// These are the start methods that Options.Postgres and Options.Broker accept instead of a URL.
 const (
 	Auto      = server.Auto
 	Local     = server.Local
@@ -29,48 +29,50 @@ const (
 	Embedded  = server.Embedded
 )
 
-// Options say what to start.
+// Options configures the servers that [Start] starts or connects to.
 type Options struct {
-	// Postgres is a postgres:// URL or a way to start a server. Local uses this machine's binaries, Container the
-	// official image, and Embedded binaries that are downloaded once. Auto, or empty, tries these three in that
-	// order.
+	// Postgres is a postgres:// URL or a start method. Local uses the binaries that are installed on this machine.
+	// Container uses the official image. Embedded uses binaries that are downloaded once. The default, Auto, tries
+	// these three methods in that order.
 	Postgres string
 	// PostgresBin is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
 	PostgresBin string
 	// PostgresSettings override the settings of a managed server, for example synchronous_commit: off.
 	PostgresSettings map[string]string
-	// Seed is the initial data of a local PostgreSQL. If it is nil, the stack runs initdb.
+	// Seed is the data folder that a local PostgreSQL copies at its start. If it is nil, the harness runs initdb.
 	Seed *postgres.Seed
-	// Broker is a URL or a way to start a broker. Local starts a child process and Container a container. Auto, or
-	// empty, tries these two in that order.
+	// Broker is a URL or a start method. Local starts a child process, and Container starts a container. The
+	// default, Auto, tries these two methods in that order.
 	Broker string
-	// DeferBroker makes Start leave the broker to UseBroker, for callers that do not know the kind yet.
+	// DeferBroker tells Start not to start a broker. A caller that does not know the kind of broker yet sets it,
+	// and calls UseBroker later.
 	DeferBroker bool
-	// Kind is one of [brokers.Kinds]. Empty means the kind of the URL, or else NATS.
+	// Kind is the kind of broker, one of [brokers.Kinds]. If Kind is empty, the scheme of the broker's URL
+	// decides. Without a URL the default is NATS.
 	Kind string
-	// Engine returns the container engine. It must return the same engine for all stacks of a run, and the caller
-	// closes that engine after the stacks. If Engine is nil, containers are not available.
+	// Engine returns the container engine. It must return the same engine for all jobs of a run. The caller closes
+	// that engine after it has closed every [Stack]. If Engine is nil, containers are not available.
 	Engine func(ctx context.Context) (*engine.Engine, error)
 	// PostgresImage and BrokerImage replace the official images.
 	PostgresImage, BrokerImage string
 	// Dir is the folder for the servers' data and logs. Start creates it and Close removes it. Empty means a new
 	// folder in TempDir.
 	Dir string
-	// MaxLog limits the log of each server, as in [proc.Spec]. Zero means the default.
+	// MaxLog is the size limit of each server's log file, as in [proc.Spec]. Zero selects the default limit.
 	MaxLog int64
-	// Guard cleans up if the harness is killed. If it is nil, nothing is cleaned up.
+	// Guard is the process that cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
 	// Role returns the command and the extra environment variables that make the harness's own binary call
 	// [BrokerMain].
 	Role func(name string) (argv, env []string)
-	// Log receives the stack's messages. If it is nil, they are discarded.
+	// Log receives the harness's messages about the servers. If it is nil, the messages are discarded.
 	Log *slog.Logger
 	// RunID is part of the name of everything that the run creates on a server. It consists of lower-case letters
 	// and digits, and must differ between runs that share a server. Empty means a random id.
 	RunID string
 }
 
-// Stack is one Postgres and one broker.
+// Stack holds the servers of one job: one PostgreSQL server and one broker.
 type Stack struct {
 	Postgres *postgres.Server
 	Broker   broker.Broker
@@ -78,8 +80,8 @@ type Stack struct {
 	options     Options
 	brokerImage string // empty unless the broker runs in a container
 	dir         string
-	brokerCount int    // numbers the brokers' folders
-	release     func() // cancels the guard's task to remove dir
+	brokerCount int    // brokers started so far; used in the names of their folders
+	release     func() // tells the guard process that dir is gone
 	closeOnce   sync.Once
 	closeErr    error
 }
@@ -90,8 +92,9 @@ var validRunID = regexp.MustCompile(`^[a-z0-9]{1,24}$`)
 // its own error.
 const failureGracePeriod = time.Second
 
-// Start starts both servers in parallel, or connects to them. If one fails, Start soon cancels the other. The
-// context limits only the start. Close stops the servers, even after the context has ended.
+// Start starts both servers in parallel, or connects to them. If one server fails to start, Start cancels the
+// other after a short delay. Cancelling the context after Start has returned does not stop the servers. Call Close
+// to stop them.
 func Start(ctx context.Context, o Options) (*Stack, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -143,7 +146,8 @@ func (s *Stack) startPostgres(ctx context.Context) (*postgres.Server, error) {
 	})
 }
 
-// makeDir registers the stack's folder with the guard and then creates it.
+// makeDir creates the folder for the servers' data. Before that, it tells the guard process to remove the folder
+// if the harness is killed.
 func (s *Stack) makeDir() error {
 	dir := s.options.Dir
 	if dir == "" {
@@ -167,8 +171,9 @@ func (s *Stack) makeDir() error {
 	return nil
 }
 
-// UseBroker makes sure that the broker is of the given kind, one of [brokers.Kinds]. A broker of another kind is
-// closed, and its data is lost. The context limits only the start.
+// UseBroker makes sure that the running broker is of the given kind, one of [brokers.Kinds]. A broker of another
+// kind is closed, and its data is lost. Cancelling the context after UseBroker has returned does not stop the
+// broker.
 func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
@@ -190,8 +195,8 @@ func (s *Stack) Dir() string { return s.dir }
 // BrokerImage returns the image of the broker's container. It is empty if the harness started no container.
 func (s *Stack) BrokerImage() string { return s.brokerImage }
 
-// Close drops what the stack created, stops the managed servers and removes the stack's folder. A second call
-// returns the same result.
+// Close drops the databases and streams that the harness created, stops the managed servers and removes their
+// folder. A second call returns the same result.
 func (s *Stack) Close() error {
 	s.closeOnce.Do(func() {
 		var errs []error

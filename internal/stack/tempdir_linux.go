@@ -9,13 +9,14 @@ import (
 // memoryDir is the in-memory file system that all users of a Linux machine can write to.
 const memoryDir = "/dev/shm"
 
-// minMemoryDirSpace is the free space, in bytes, that memoryDir must have. A cluster with a few databases takes
-// 150 MB, and containers get only 64 MB by default.
+// minMemoryDirFreeBytes is the free space that memoryDir must have. A PostgreSQL cluster with a few databases
+// takes 150 MB, and in a container /dev/shm has only 64 MB by default.
 const minMemoryDirSpace = 1 << 30
 
-// TempDir returns the best parent folder for a stack. The first choice is TMPDIR. The second is the in-memory file
-// system, where creating a database is many times faster than on most disks. The last is the system's temporary
-// folder. A crash of a process has the same effect on all of them.
+// TempDir returns the best parent folder for the servers' data. The first choice is TMPDIR. The second choice is
+// the in-memory file system, where creating a database is many times faster than on most disks. The last choice is
+// the system's temporary folder. The choice does not affect test results, because files in all three folders
+// survive a process crash.
 func TempDir() string {
 	if os.Getenv("TMPDIR") != "" {
 		return os.TempDir()

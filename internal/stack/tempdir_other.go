@@ -4,5 +4,5 @@ package stack
 
 import "os"
 
-// TempDir returns the parent folder for a stack.
+// TempDir returns the parent folder for the servers' data.
 func TempDir() string { return os.TempDir() }

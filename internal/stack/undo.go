@@ -15,15 +15,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// undoRemoveAll is the guard's name for removing a path with everything below it.
+// undoRemoveAll is the name of the cleanup task that removes a path with everything below it.
 const undoRemoveAll = "remove-all"
 
-// Clean removes what this user's runs have left on this machine because they were killed together with their
-// guard. It also reports runs that are still alive. See [proc.Clean].
+// Clean removes what this user's earlier runs have left on this machine. A run leaves something behind if its
+// guard process, which normally cleans up, was killed too. Clean also reports runs that are still alive. See
+// [proc.Clean].
 func Clean() ([]proc.Leftover, error) { return proc.Clean(Undoers()) }
 
-// Undoers returns the table for [proc.GuardMain]. It removes what a stack creates, and any other path that is
-// registered as remove-all.
+// Undoers returns the cleanup functions by task name, for [proc.GuardMain]. They remove everything that this
+// package creates, and any other path that is registered with the task remove-all.
 func Undoers() map[string]proc.Undoer {
 	table := postgres.Undoers()
 	table[undoRemoveAll], table[engine.UndoRemove] = removeAll, engine.Undo

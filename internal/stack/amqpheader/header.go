@@ -1,6 +1,6 @@
-// Package amqpheader turns the properties and headers of a RabbitMQ message into named text values. It gives the
-// same result as the wire's codec. So a manifest's rules read an event in the same way on a link, in the broker's
-// log and in a consumer.
+// Package amqpheader converts the properties and headers of a RabbitMQ message into a map from names to text
+// values. The proxy's AMQP decoder produces the same map. So a manifest's rules find the same values in a proxy,
+// in the broker's log and in a consumer.
 package amqpheader
 
 import (
@@ -38,7 +38,8 @@ func OfDelivery(d amqp.Delivery) map[string][]string {
 		"content-type": d.ContentType, "content-encoding": d.ContentEncoding, "correlation-id": d.CorrelationId, "reply-to": d.ReplyTo,
 		"expiration": d.Expiration, "message-id": d.MessageId, "type": d.Type, "user-id": d.UserId, "app-id": d.AppId,
 	}
-	// The client library reports a missing property as 0, and 0 is not a meaningful value for these.
+	// The client library reports a missing property as zero. So a zero value of the next three properties is left
+	// out.
 	if d.DeliveryMode != 0 {
 		properties["delivery-mode"] = d.DeliveryMode
 	}
@@ -91,7 +92,7 @@ func formatScalar(value any) string {
 	}
 }
 
-// formatDecimal formats an AMQP decimal. Its scale is the number of digits after the point.
+// formatDecimal formats an AMQP decimal. The decimal's scale is the number of digits after the decimal point.
 func formatDecimal(d amqp.Decimal) string {
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
 	return new(big.Rat).SetFrac(big.NewInt(int64(d.Value)), unit).FloatString(int(d.Scale))

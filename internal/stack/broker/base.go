@@ -36,8 +36,8 @@ func (b *Base) Addr() string { return b.ServerAddr }
 // Version implements [Broker].
 func (b *Base) Version() string { return b.ServerVersion }
 
-// UnproxiedConnections implements [Broker] by looking at the sockets of this machine, so it does not need the ids
-// of the proxied connections.
+// UnproxiedConnections implements [Broker] by listing the sockets of this machine. It does not need the ids of the
+// proxied connections.
 func (b *Base) UnproxiedConnections(context.Context, []uint64) ([]string, error) {
 	if !b.IsManaged() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
@@ -50,7 +50,8 @@ func (b *Base) ReserveStream(url string) (name string, release func(), err error
 	return b.Reserve(UndoKind(b.kind), url)
 }
 
-// UndoKind is the name under which the guard knows how to drop a stream of this kind of broker.
+// UndoKind returns the name of the cleanup task that drops a stream on this kind of broker. The guard process runs
+// that task if the harness is killed.
 func UndoKind(kind brokers.Kind) string { return "drop-stream-" + string(kind) }
 
 // HostPort returns the host and port of a URL, with the broker's default port if the URL has none.
@@ -61,7 +62,7 @@ func (b *Base) HostPort(u *url.URL) string {
 	return u.Host
 }
 
-// AddressOf returns the address for a URL that contains the credentials.
+// AddressOf converts a URL with credentials to an [Address].
 func AddressOf(u *url.URL) Address {
 	password, _ := u.User.Password()
 	return Address{URL: u.String(), User: u.User.Username(), Password: password}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Names lists the Kafka topics or SQS queues of a [Stream]. A name with * is a pattern that covers every matching
-// topic.
+// Names is the list of the Kafka topics or SQS queues of a [Stream]. A name that contains * is a pattern, and
+// stands for every matching topic.
 type Names []string
 
 // Name returns the first name.
@@ -33,7 +33,7 @@ func (n Names) Topic() string {
 // Matches reports whether a name or pattern in the list covers the topic.
 func (n Names) Matches(topic string) bool {
 	return slices.ContainsFunc(n, func(name string) bool {
-		// Topic names cannot contain the other characters that are special to path.Match.
+		// A topic name cannot contain ?, [ or \, so * is the only character that path.Match treats specially here.
 		matches, err := path.Match(name, topic)
 		return err == nil && matches
 	})

@@ -8,26 +8,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// RetryDelay is how long the built-in consumer waits before it subscribes again, or before
-// it retries a message that it could not apply.
+// RetryDelay is how long the built-in consumer waits before it subscribes again. The consumer also waits this long
+// before it retries a message that it could not process.
 const RetryDelay = 20 * time.Millisecond
 
-// Subscription says what the built-in consumer reads. The harness runs that consumer for
-// a target that has none.
+// Subscription describes what the built-in consumer reads. The harness runs the built-in consumer if the target
+// has no consumer of its own.
 type Subscription struct {
-	// URL leads to the broker, through the consumer's proxy.
+	// URL is the broker's URL, with the address of the consumer's proxy.
 	URL string
 	// Name is the consumer's name on the broker.
 	Name string
-	// Stream is the stream to read, where the broker has streams.
+	// Stream is the name of the stream to read. It is used only on brokers that have streams (NATS).
 	Stream string
-	// Queues are the queues to read, where the broker has exchanges.
+	// Queues lists the queues to read. It is used only on brokers that have exchanges (RabbitMQ).
 	Queues []string
-	// Apply handles one message. After an error the message must be delivered again.
+	// Apply processes one message. If Apply returns an error, the message must be delivered again.
 	Apply func(context.Context, Message) error
 }
 
-// Resubscribe calls consume again whenever it returns, until the context ends.
+// Resubscribe calls consume in a loop until the context ends.
 func Resubscribe(ctx context.Context, consume func() error) error {
 	for {
 		if err := consume(); err != nil {

@@ -1,5 +1,5 @@
-// Package driver binds each kind of broker to the package that implements it. It is the
-// only place that imports all those packages. The plain facts are in package brokers.
+// Package driver connects each kind of broker with the package that implements it. No other package imports all
+// those implementations. Plain data about each broker, such as its default port, is in package brokers.
 package driver
 
 import (
@@ -16,8 +16,8 @@ import (
 
 // Driver holds the entry points of one broker's package.
 type Driver struct {
-	// Start starts a server or connects to an external one. The broker that it returns
-	// also knows the codec for its protocol.
+	// Start starts a server or connects to an external one. The returned broker also provides the decoder for its
+	// protocol.
 	Start func(context.Context, server.Options) (broker.Broker, error)
 	// Drop removes a stream that a killed harness has left on an external server.
 	Drop func(context.Context, server.Resource) error
@@ -25,7 +25,7 @@ type Driver struct {
 	Consume func(context.Context, broker.Subscription) error
 }
 
-// Of returns the driver for a kind of [brokers.All].
+// Of returns the driver for a kind of broker. The kind must be one of those in [brokers.All].
 func Of(kind brokers.Kind) Driver {
 	return map[brokers.Kind]Driver{
 		brokers.NATS:     {asInterface(natsbroker.Start), natsbroker.Drop, natsbroker.Consume},
@@ -35,7 +35,8 @@ func Of(kind brokers.Kind) Driver {
 	}[kind]
 }
 
-// asInterface makes a failed start return a nil interface, not one that holds a nil pointer.
+// asInterface wraps a start function so that it returns a [broker.Broker]. After an error the result is a nil
+// interface, and not an interface that holds a nil pointer.
 func asInterface[B broker.Broker](start func(context.Context, server.Options) (B, error)) func(context.Context, server.Options) (broker.Broker, error) {
 	return func(ctx context.Context, o server.Options) (broker.Broker, error) {
 		b, err := start(ctx, o)

@@ -13,9 +13,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// classArchive returns the path of the class data archive for this Java and these jars. The archive is kept in the
-// cache folder. If it does not exist yet, train creates it: train runs the server with the given flag, uses the
-// server, and stops it with [StopGracefully].
+// ensureClassArchive returns the path of the class data archive for this Java and these jars. The archive is kept
+// in the cache folder. If the archive does not exist yet, ensureClassArchive calls train to create it. The
+// function train must run the server with the given flag, send it some requests, and stop it with
+// [StopGracefully].
 func classArchive(program, libs, cache string, train func(flag string) error) (archive string, err error) {
 	name, err := fingerprint(program, libs)
 	if err != nil {
@@ -49,7 +50,8 @@ func StopGracefully(ctx context.Context, p *proc.Process) error {
 	}
 }
 
-// fingerprint identifies a Java program and a folder of jars. A class archive is valid only for that combination.
+// installationFingerprint returns a hash that identifies a java executable together with a folder of jars. A class
+// archive is valid only for the executable and jars that created it.
 func fingerprint(program, libs string) (string, error) {
 	h := sha256.New()
 	program, err := filepath.EvalSymlinks(program)

@@ -1,3 +1,4 @@
 // Package java installs the servers that run on Java. It finds a Java runtime and downloads the jars once for each
-// user. It also keeps a class data archive, without which a start takes two to three times as long.
+// user. It also caches a class data archive for each server. Without that archive, the server takes two to three
+// times as long to start.
 package java

@@ -13,11 +13,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Jar names a Maven artifact.
+// Jar identifies a Maven artifact.
 type Jar struct{ Group, Artifact, Version string }
 
-// fetchJars returns the folder in the cache that holds the jars and their dependencies. The first time, the user's
-// mvn downloads them from the repositories that it is configured with.
+// fetchJars returns the folder in the cache that holds the jars and their dependencies. If that folder does not
+// exist, fetchJars runs mvn to download the jars from the repositories in the user's Maven settings.
 func fetchJars(ctx context.Context, cache string, o server.Options, list ...Jar) (libs string, err error) {
 	libs = filepath.Join(cache, "libs")
 	if _, err := os.Stat(libs); err == nil {

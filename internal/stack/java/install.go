@@ -13,35 +13,38 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// installTimeout limits the download and the training, which happen once for each user.
+// installTimeout is the total time allowed for downloading a server and creating its class archive. Both steps
+// happen once for each user.
 const installTimeout = 10 * time.Minute
 
 // Server describes a broker that runs on Java.
 type Server struct {
-	// Name is the product's name, for messages.
+	// Name is the product's name, as shown in errors and logs.
 	Name string
-	// Jars are downloaded with their dependencies. The first jar is the server's own.
+	// Jars lists the jars to download, together with their dependencies. The first jar contains the server itself.
 	Jars []Jar
-	// HomeVariable, if set, names an environment variable. That variable can point to an
-	// unpacked server, whose libs folder then replaces the download.
+	// HomeVariable is the name of an optional environment variable, such as KAFKA_HOME. If the variable points to
+	// an unpacked server, the jars in its libs folder are used and nothing is downloaded.
 	HomeVariable string
-	// Alternative ends the advice for a machine without Java or Maven.
+	// AlternativeFix is the end of the error message for a machine without Java or Maven. It tells the user
+	// another way to get the server.
 	Alternative string
-	// Train starts the server with one more flag for Java, uses it, and stops it with [StopGracefully].
+	// RunTraining starts the server with an extra Java flag that records the loaded classes. It then sends the
+	// server some requests and stops it with [StopGracefully].
 	Train func(ctx context.Context, in Installation, o server.Options, flag string) error
 }
 
-// Installation is what a [Server] is started from.
+// Installation holds the paths that are needed to start a [Server].
 type Installation struct {
 	// Version is the server's version.
 	Version string
 
 	program, libs string
-	classes       string // the class archive; empty if it could not be made
+	classes       string // empty if the archive could not be created
 }
 
-// Install finds Java and the server's jars. The first time, it downloads the jars into the
-// user's cache folder. The error is a [*server.MissingError] if this machine lacks something.
+// Install finds Java and the server's jars. The first call downloads the jars into the user's cache folder. The
+// error is a [*server.MissingError] if Java, Maven or the jars are not available.
 func (s Server) Install(ctx context.Context, o server.Options) (in Installation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
@@ -77,20 +80,20 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	return in, nil
 }
 
-// Command returns the command line that runs a main class, with more flags for Java. The
-// standard flags suit a server that lives for minutes: most of its processor time goes into
-// loading, verifying and compiling classes.
+// Command returns the command line that runs a main class. The given flags are added to the standard Java flags.
+// The standard flags favor a fast start, because the server runs for only a few minutes. Such a server spends most
+// of its CPU time on loading, verifying and compiling classes.
 func (in Installation) Command(flags []string, mainClass string, args ...string) []string {
 	argv := []string{in.program, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
 	if in.classes != "" {
-		// Java ignores a class archive that does not match.
+		// Java ignores a class archive that was made for another Java or for other jars.
 		argv = append(argv, "-Xshare:auto", "-XX:SharedArchiveFile="+in.classes, "-Xlog:cds=off", "-Xlog:cds+dynamic=off")
 	}
 	return slices.Concat(argv, flags, []string{"-cp", filepath.Join(in.libs, "*"), mainClass}, args)
 }
 
-// lockCache returns the named folder in the user's cache. No other run gets the folder
-// until the caller unlocks it.
+// lockCache locks the named folder in the user's cache and returns its path. Other runs wait until the caller
+// unlocks the folder.
 func lockCache(ctx context.Context, name string) (folder string, unlock func(), err error) {
 	if folder, err = os.UserCacheDir(); err != nil {
 		return "", nil, fmt.Errorf("find the user's cache folder: %w", err)

@@ -12,9 +12,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// longSessionTimeout applies to the first start only, when there is no killed broker to wait for. On a busy
-// machine the broker can be silent for two seconds. The controller would then fence it, and clients would be
-// refused without any fault.
+// longSessionTimeout is a broker setting for the first start only. On a busy machine the broker can miss its
+// heartbeats for two seconds. With a short timeout the controller would then fence the broker, and clients would
+// be refused although no fault was injected. A restart needs the short timeout, because the controller waits that
+// long for the killed broker.
 const longSessionTimeout = "broker.session.timeout.ms=120000"
 
 // child is the process of a managed broker.
@@ -24,7 +25,7 @@ type child struct {
 	addr string
 }
 
-// startChild starts a broker with fresh storage in the stack's folder. The flags are passed to Java.
+// startChild starts a broker process with empty storage under o.Dir. The flags are passed to Java.
 func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	dir := filepath.Join(o.Dir, "kafka")
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")

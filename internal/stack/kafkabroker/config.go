@@ -11,14 +11,15 @@ import (
 
 const (
 	loopback = "127.0.0.1"
-	// defaultPartitions is the number of partitions of a new topic. It is enough to reorder events if a publisher
-	// leaves out the key.
+	// defaultPartitions is the number of partitions of a new topic. With this many partitions, events can be
+	// reordered if a publisher sends them without a key.
 	defaultPartitions = 3
 	nodeID            = 1
 	metaFile          = "meta.properties"
 )
 
-// ports are the ports of a managed broker: for clients, for traffic between brokers, and for the controller.
+// ports holds the three ports of a managed broker: for clients, for traffic between brokers, and for the
+// controller.
 type ports struct{ clients, brokers, controller int }
 
 const portCount = 3
@@ -52,9 +53,9 @@ func metaProperties() string {
 
 func propertiesPath(dir string) string { return filepath.Join(dir, "server.properties") }
 
-// serverProperties returns the broker's configuration. The broker is as durable as a default broker with one
-// replica. The other settings make it small and quick to start. It listens for clients on listenHost and
-// advertises the loopback address.
+// serverProperties returns the broker's configuration. The durability settings are Kafka's defaults, with one
+// replica. The other settings make the broker small and quick to start. The broker listens for clients on
+// listenHost and advertises the loopback address.
 func serverProperties(data string, p ports, listenHost string) string {
 	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopback, port) }
 	brokers := listener("CLIENTS", p.clients) + "," + listener("BROKERS", p.brokers)
@@ -81,8 +82,8 @@ func serverProperties(data string, p ports, listenHost string) string {
 		// A short session timeout lets a test replace a dead consumer quickly.
 		"group.min.session.timeout.ms=100",
 		"group.initial.rebalance.delay.ms=0",
-		// After a restart the controller treats the killed broker as alive until this timeout ends, and makes the
-		// new broker wait. The default is 9 s. See also longSessionTimeout.
+		// After a restart, the new broker must wait until the session of the killed broker has timed out. The
+		// default timeout is 9 s. See also longSessionTimeout.
 		"broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=200",
 
 		"num.network.threads=1", "num.io.threads=2", "background.threads=2", "num.recovery.threads.per.data.dir=1",

@@ -23,8 +23,8 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consume(ctx, sub) })
 }
 
-// consume applies each record of all topics and then commits its offset, until something fails. Reading all topics
-// is safe because only one trial runs on the broker.
+// consume reads all topics until an error occurs. It passes each record to sub.Apply and then commits the record's
+// offset. Reading all topics is safe because only one trial runs on the broker.
 func consume(ctx context.Context, sub broker.Subscription) error {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.TrimPrefix(sub.URL, "kafka://")),

@@ -15,7 +15,8 @@ import (
 const (
 	// containerStartScript is the path of Kafka's start script in the official image.
 	containerStartScript = "/opt/kafka/bin/kafka-server-start.sh"
-	// containerDir holds the configuration, and containerData the broker's data.
+	// containerDir is the folder for the configuration inside the container. containerDataDir is the folder for
+	// the broker's data.
 	containerDir  = "/outboxtest"
 	containerData = containerDir + "/data"
 	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeout on the first

@@ -30,8 +30,8 @@ func Drop(ctx context.Context, topic server.Resource) error {
 }
 
 // Drop deletes the stream's topics and waits until they are gone. On a managed broker it also deletes all topics
-// created since the stream was, and all groups, because the next trial's consumers have the same names. All group
-// members must be dead by now. A second call does nothing.
+// that are newer than the stream. There it deletes all consumer groups too, because the next trial uses the same
+// group names. All group members must be dead before the call. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -54,8 +54,8 @@ func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
 
 type partitionReads []*partitionRead
 
-// find returns the partition that a response refers to. Since Kafka 3.1 a response names the topic by its id, and
-// before that by its name.
+// find returns the partition that a fetch response refers to. In Kafka 3.1 and later, a response identifies the
+// topic by its id. Older versions use the topic's name.
 func (a partitionReads) find(name string, id kadm.TopicID, number int32) *partitionRead {
 	for _, p := range a {
 		if p.number == number && (p.partition.topic == id || name != "" && p.name == name) {

@@ -16,7 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// The group types of KIP-848, and the protocol type of a classic group of consumers.
+// These are the two group types that KIP-848 defines, and the protocol type of a classic consumer group.
 const (
 	typeClassic      = "classic"
 	typeConsumer     = "consumer"
@@ -26,14 +26,15 @@ const (
 // group is a consumer group as the broker describes it.
 type group struct {
 	name      string
-	kip848    bool     // the group has the type "consumer" of KIP-848
-	members   []string // member ids
+	kip848    bool // the group has the type "consumer" of KIP-848
+	members   []string
 	topics    []string // subscribed or assigned topics
 	committed kadm.OffsetResponses
 }
 
-// Consumers lists the groups that read the stream's topics or retry topics. A record is pending until its group
-// has committed an offset past it. The broker does not report a group's session timeout, so AckWait stays zero.
+// Consumers lists the groups that read the stream's topics or retry topics. A record counts as pending until the
+// group has committed a higher offset. The broker does not report a group's session timeout, so AckWait stays
+// zero.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,7 +53,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	if err != nil || len(groups)+len(s.fetched) == 0 {
 		return nil, err
 	}
-	// Bring the ledger up to date with the records that exist.
+	// Read the new records first, so that the pending counts include them.
 	if _, err := s.read(ctx, uint64(len(s.order))+1); err != nil {
 		return nil, err
 	}
@@ -75,9 +76,11 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return s.addRetryTopics(ctx, admin, list, groups, topics)
 }
 
-// countPending counts the records that a group has not committed. It also lists those in partitions without any
-// committed offset, and reports whether the group reads any of the topics. A group that is still forming does not
-// show its topics yet. On a managed broker such a group counts as reading all topics.
+// countPending returns the number of records that a group has not committed. It also lists the pending records in
+// partitions that have no committed offset. The last result reports whether the group reads any of the topics.
+//
+// The broker does not report the topics of a group whose members are still joining. On a managed broker,
+// countPending assumes that such a group reads all topics.
 func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, withoutOffset []broker.RecordPosition, reads bool) {
 	forming := len(g.topics) == 0 && len(g.members) > 0 && s.broker.IsManaged()
 	committed := map[partition]int64{}
@@ -162,9 +165,9 @@ func (g *group) describeKIP848(ctx context.Context, admin *kadm.Client) error {
 	return description.Err
 }
 
-// ForceRedelivery does nothing. A killed member keeps its partitions until its session times out. To remove it
-// sooner, the caller must know that it is dead. The broker reports only a member's id, client id and host, and not
-// its connection or its last heartbeat.
+// ForceRedelivery does nothing on Kafka. A killed group member keeps its partitions until its session times out.
+// Only a dead member may be removed sooner, and the broker does not show which members are dead. The broker
+// reports only a member's id, client id and host, and not its connection or its last heartbeat.
 func (s *Stream) ForceRedelivery(context.Context, time.Duration) error { return nil }
 
 // RemoveMembers removes dead members from their groups, so that their partitions go to the remaining members. It
@@ -189,8 +192,8 @@ func (s *Stream) RemoveMembers(ctx context.Context, dead []broker.Member) error 
 	return nil
 }
 
-// removeMembers makes all members in g.members leave the group. Any connection can do that with the member ids, as
-// Kafka's admin tools do (KIP-345).
+// removeMembers makes all members in g.memberIDs leave the group. Kafka lets any client remove a member by its id,
+// and Kafka's admin tools do the same (KIP-345).
 func (g group) removeMembers(ctx context.Context, client *kgo.Client) error {
 	for _, id := range g.members {
 		if g.kip848 {

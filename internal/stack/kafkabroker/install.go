@@ -13,13 +13,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// homeVariable can point to an unpacked Kafka.
+// homeVariable is the environment variable that can point to an unpacked Kafka distribution.
 const homeVariable = "KAFKA_HOME"
 
 // javaServer describes the Kafka that the harness downloads, with the small logger that Kafka needs.
 //
-// On two busy cores with Java 17, a start takes 10.4 s of processor time with Java's
-// defaults, 5.8 s with the simple compiler and collector, and 2.5 s with the class archive too.
+// With Java's defaults, starting Kafka takes 10.4 s of CPU time (measured on two busy cores with Java 17). The
+// simple JIT compiler and the serial garbage collector reduce that time to 5.8 s. The class archive reduces it
+// further to 2.5 s.
 func javaServer() java.Server {
 	return java.Server{
 		Name: "Kafka", HomeVariable: homeVariable, Train: train,
@@ -46,7 +47,8 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	return errors.Join(exercise(ctx, c.addr), java.StopGracefully(ctx, c.Process()), os.RemoveAll(dir))
 }
 
-// exercise publishes and consumes one record, so that Java loads the classes for both.
+// runSampleWorkload publishes and consumes one record, so that Java loads the classes for publishing and
+// consuming.
 func exercise(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()

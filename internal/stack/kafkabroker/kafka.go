@@ -37,13 +37,15 @@ type Kafka struct {
 	broker.Base
 
 	client    atomic.Pointer[kgo.Client] // replaced after a restart
-	node      atomic.Int32               // the broker's id
+	node      atomic.Int32
 	closeOnce sync.Once
 }
 
-// Start starts a broker or connects to an external one. The context limits only the start. The caller closes the
-// broker. A user's first start downloads Kafka's jars with mvn, which takes a minute or more. The error is a
-// [*server.MissingError] if this machine lacks something.
+// Start starts a broker or connects to an external one. Cancelling the context after Start has returned does not
+// stop the broker. The caller must close the broker.
+//
+// The first start for each user downloads Kafka's jars with mvn, which takes a minute or more. The error is a
+// [*server.MissingError] if Java, Maven or the jars are not available.
 func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	k := &Kafka{Base: broker.NewBase(brokers.Kafka, o)}
 	var err error
@@ -67,7 +69,7 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	return k, nil
 }
 
-// useExternal reads the URL of an external broker.
+// useExternal parses the URL of an external broker and stores its address.
 func (k *Kafka) useExternal(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
@@ -114,8 +116,8 @@ func (k *Kafka) connect(ctx context.Context) error {
 	return nil
 }
 
-// awaitNodeID waits until the broker has joined its own cluster, and returns its id. It refuses a cluster of
-// several brokers, because the proxies would hide all but one of them.
+// awaitNodeID waits until the broker has joined its own cluster, and returns the broker's node id. It returns an
+// error for a cluster of several brokers, because clients could reach only one of them through the proxies.
 func (k *Kafka) awaitNodeID(ctx context.Context, client *kgo.Client) (node int32, err error) {
 	for {
 		nodes, err := kadm.NewClient(client).ListBrokers(ctx)
@@ -164,7 +166,7 @@ func (k *Kafka) Restart(ctx context.Context) error {
 	return k.connect(ctx)
 }
 
-// Close disconnects and stops a managed broker.
+// Close closes the harness's client. It also stops a managed broker.
 func (k *Kafka) Close() error {
 	if client := k.client.Load(); client != nil {
 		k.closeOnce.Do(client.Close)

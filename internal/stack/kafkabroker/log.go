@@ -13,10 +13,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// maxMissingRecords limits how many unread records may be missing from the beginning of a partition.
+// maxMissingRecords is the maximum number of records that may be deleted from the beginning of a partition before
+// the harness reads them.
 const maxMissingRecords = 1 << 20
 
-// partition identifies a partition by its topic's id, because an earlier topic may have had the same name.
+// partitionID identifies a partition. It uses the topic's id and not its name, because an earlier topic may have
+// had the same name.
 type partition struct {
 	topic  kadm.TopicID
 	number int32
@@ -28,12 +30,13 @@ type recordID struct {
 	offset int64
 }
 
-// ledger assigns sequence numbers to records. Kafka numbers records only within a partition. So a record gets the
-// next number when it is first read, and keeps it: order[i] has the sequence i+1.
+// ledger assigns sequence numbers to records, because Kafka orders records only within a partition. A record gets
+// the next number when the harness first reads it, and keeps that number. So recordsInOrder[i] has the sequence
+// number i+1.
 type ledger struct {
 	order     []recordID
 	sequences map[recordID]uint64
-	next      map[partition]int64 // the first offset that has no sequence yet
+	next      map[partition]int64 // the first offset that has no sequence number yet
 }
 
 func newLedger() ledger { return ledger{sequences: map[recordID]uint64{}, next: map[partition]int64{}} }
@@ -46,17 +49,18 @@ func (l *ledger) assignSequence(at recordID) {
 // partitionRead is the state of reading one partition.
 type partitionRead struct {
 	partition
-	name            string // the topic's name
-	begin, from, to int64  // the first offset of the log, and the range to read
+	name            string
+	begin, from, to int64 // the partition's first offset, and the range to read
 	records         []*kgo.Record
 }
 
 // Log reads every partition of the stream up to its current end. Like a read_committed consumer, it skips open and
-// aborted transactions. New records are numbered by their timestamps, and in offset order within a partition.
+// aborted transactions. New records get their sequence numbers in the order of their timestamps. Within one
+// partition they keep their offset order.
 //
-// Missing lists records that an earlier call saw and that are gone now. It also lists records that were deleted
-// from the beginning of a partition before any call saw them. Offsets that never held a record, such as
-// transaction markers, are not listed.
+// The result's Missing field lists records that an earlier call saw and that are gone now. It also lists records
+// that were deleted from the beginning of a partition before any call saw them. Offsets that never held a record,
+// such as transaction markers, are not listed.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +71,7 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	return log, nil
 }
 
-// read reads the log from a sequence on. The caller holds the lock.
+// read reads the log, starting at the given sequence number. The caller must hold s.mu.
 func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -116,7 +120,7 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 	admin := s.broker.admin()
 	topics, err := s.currentTopics(ctx, admin)
 	if len(topics) == 0 {
-		if len(s.Literals()) == len(s.Names) { // without patterns, the harness has created all of them
+		if len(s.Literals()) == len(s.Names) { // the harness creates every topic that is not a pattern
 			err = errors.Join(err, errors.New("the stream's topics do not exist"))
 		}
 		return nil, false, err
@@ -129,12 +133,12 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 	if err != nil {
 		return nil, false, err
 	}
-	// The committed offsets are requested last, because they may grow in between.
+	// Ask for the end offsets before the committed offsets, because both can grow between the two requests.
 	all, err := admin.ListEndOffsets(ctx, names...)
 	if err != nil {
 		return nil, false, err
 	}
-	ends, err := admin.ListCommittedOffsets(ctx, names...) // these end at the first open transaction
+	ends, err := admin.ListCommittedOffsets(ctx, names...) // the committed offsets stop at the first open transaction
 	if err != nil {
 		return nil, false, err
 	}
@@ -153,8 +157,8 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 	return parts, open, nil
 }
 
-// numberNewRecords assigns sequences to the records that have none. It always continues with the partition whose
-// next record is the oldest, which approximates the order of publishing.
+// numberNewRecords assigns sequence numbers to the records that have none. At each step it takes the oldest of the
+// partitions' next records. The result approximates the order of publishing.
 func (s *Stream) numberNewRecords(parts []*partitionRead) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {
@@ -177,14 +181,14 @@ func (s *Stream) numberNewRecords(parts []*partitionRead) {
 	}
 }
 
-// logFrom returns the fetched records from a sequence on, in sequence order.
+// logFrom returns the fetched records in sequence order, starting at the given sequence number.
 func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 	log := broker.Log{Last: uint64(len(s.order))}
 	bySequence := map[uint64]broker.Message{}
 	for _, p := range parts {
 		for _, r := range p.records {
-			// Every record has a number here, unless an offset that was empty in an earlier read now holds a
-			// record. Kafka does not do that.
+			// Every fetched record has a sequence number by now, because Kafka never fills an offset that was
+			// empty in an earlier read.
 			if sequence := s.sequences[recordID{p.partition, r.Offset}]; sequence >= from {
 				bySequence[sequence] = messageOf(sequence, r)
 			}

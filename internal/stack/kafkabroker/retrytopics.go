@@ -11,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// retryDelay is how long a consumer is allowed to leave a record in its retry topic. The broker knows nothing
-// about the consumer's real timer.
+// maxRetryTopicWait is how long a consumer is allowed to leave a record in its retry topic. The value is fixed,
+// because the broker does not know the consumer's real retry delay.
 const retryDelay = 5 * time.Minute
 
 var _ broker.RetryTopicObserver = (*Stream)(nil)
@@ -27,10 +27,11 @@ func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 	s.retryTopics.Names = slices.Sorted(maps.Keys(fetched))
 }
 
-// addRetryTopics adds the records in retry topics to the pending counts of their consumers. Kafka cannot redeliver
-// a single record. So a consumer that wants to retry later copies the record to a retry topic and commits past it.
-// Records in a topic that no client reads count as dead letters and are ignored. Records in the logged topics are
-// already counted.
+// addRetryTopicRecords adds the records in retry topics to the pending counts of their consumers.
+//
+// Kafka cannot redeliver a single record. So a consumer that wants to retry later copies the record to a retry
+// topic and commits the original's offset. Records in a topic that no client reads count as dead letters and are
+// ignored. Records in the topics of the broker's log are not added, because the caller has already counted them.
 func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []group, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
 	if len(s.fetched) == 0 {
 		return list, nil
@@ -63,9 +64,11 @@ func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []
 	return list, nil
 }
 
-// readersOf returns the groups that read a topic. A client that assigns partitions to itself is in no group until
-// it commits an offset. A client that has not found the topic yet does not name it. For such a reader the result
-// has a placeholder group, for which all records are pending.
+// readersOf returns the consumer groups that read a topic.
+//
+// The broker does not show two kinds of reader. A client that assigns partitions to itself is in no group until it
+// commits an offset. A client that has not found the topic yet is not listed as subscribed to it. For such a
+// reader, readersOf returns a placeholder group that has committed nothing.
 func (s *Stream) readersOf(topic string, groups []group) (list []group) {
 	for _, g := range groups {
 		if slices.Contains(g.topics, topic) && (len(g.members) > 0 || s.fetched[topic]) {

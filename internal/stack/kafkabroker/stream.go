@@ -16,21 +16,23 @@ import (
 
 // Stream is the set of topics of one trial.
 //
-// If the layout names no topics, the stream has one generated topic. On a managed broker it then also includes
-// every topic that is created while the stream exists, because only the target creates topics there. If the layout
-// names topics, the log covers only those, so the target's own topics (offsets, dead letters) stay out of it. A
-// name with * covers every matching topic as soon as that exists.
+// If the layout names no topics, the stream has one topic with a generated name. On a managed broker such a stream
+// also includes every topic that is created later, because only the target creates topics there.
+//
+// If the layout names topics, the log covers only those topics. The target's other topics, for example for offsets
+// or dead letters, are then not in the log. A name that contains * covers every matching topic, including topics
+// that are created later.
 type Stream struct {
 	broker.Names
 	broker        *Kafka
-	namedByLayout bool // the layout names the topics
+	namedByLayout bool
 	preexisting   map[kadm.TopicID]bool
 	release       func()
 
 	mu sync.Mutex
 	ledger
-	// retryTopics covers the topics that consumers publish to. fetched says for each of them whether a client
-	// reads it.
+	// retryTopics is a second stream for the topics that consumers publish to. isFetchedByTopic records for each
+	// such topic whether a client reads it.
 	retryTopics *Stream
 	fetched     map[string]bool
 }

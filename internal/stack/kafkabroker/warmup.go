@@ -12,9 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// warmUp makes a managed broker create its internal topics for transactions and groups. Until they exist, the
-// broker refuses clients for a second or more. That is too long for a relay that holds locks, and it delays a
-// consumer's first message.
+// warmUp makes a managed broker create its internal topics for transactions and groups. Until these topics exist,
+// the broker refuses clients for a second or more. That delay is too long for a relay that holds database locks.
+// It would also delay a consumer's first message.
 func (k *Kafka) warmUp(ctx context.Context) error {
 	if !k.IsManaged() {
 		return nil
@@ -40,15 +40,16 @@ func (k *Kafka) initTransactions(ctx context.Context) error {
 	return kerr.ErrorForCode(answer.ErrorCode)
 }
 
-// initGroups asks for the offsets of a group that does not exist.
+// initGroups makes the broker create its internal topic for consumer groups, by asking for the offsets of a group
+// that does not exist.
 func (k *Kafka) initGroups(ctx context.Context) error {
 	_, err := k.admin().FetchOffsets(ctx, server.ClientName)
 	return err
 }
 
-// retryWhileRetriable calls try until it returns something other than a retriable Kafka error. The client library
-// gives up after a few attempts, which is too early on a busy machine. If the context ends or the channel ended is
-// closed, the last error is returned. That channel may be nil.
+// retryWhileRetriable calls try until the result is not a retriable Kafka error. The client library's own retries
+// stop too early on a busy machine. If the context ends or serverExited is closed, retryWhileRetriable returns the
+// last error. serverExited may be nil.
 func retryWhileRetriable(ctx context.Context, ended <-chan struct{}, try func(context.Context) error) error {
 	for pause := minRetryDelay; ; pause = min(2*pause, maxRetryDelay) {
 		err := try(ctx)

@@ -9,9 +9,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// longestBackoff returns the longest step of a consumer's backoff list that an unacknowledged message may have
-// reached. It returns 0 if no message was redelivered, because the server reports the first step as ack_wait.
-// Simply using the last step would be wrong: it is often an hour, and no message gets that far.
+// longestBackoff returns the longest delay in a consumer's backoff list that an unacknowledged message may have
+// reached. It returns 0 if no message was redelivered, because the server already reports the first delay as
+// ack_wait. The last delay in the list would be a bad estimate. It is often an hour, and no message is redelivered
+// that many times.
 func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
 	steps := info.Config.BackOff
 	if len(steps) == 0 || info.NumRedelivered == 0 || info.NumAckPending == 0 {
@@ -31,7 +32,8 @@ func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInf
 	return slices.Max(steps[:min(maxStep+1, len(steps))]), nil
 }
 
-// countMessagesFor counts the stream's messages that pass a consumer's filters. The filters never overlap.
+// countMessagesFor returns the number of messages in the stream that match a consumer's subject filters. No
+// message matches two filters of one consumer.
 func (s *Stream) countMessagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
 	_, js, _ := s.broker.clients()
 	stream, err := js.Stream(ctx, s.name)

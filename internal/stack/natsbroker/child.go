@@ -44,7 +44,8 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.handshake) }
 
 func (c *child) handshake(ctx context.Context, p *proc.Process) error {
-	// The write fails if the program has already exited. Its output then explains more than the write error.
+	// The write fails if the server process has already exited. In that case the process's output explains the
+	// failure better than the write error does.
 	writeErr := json.NewEncoder(p.Stdin()).Encode(c.config)
 	line, err := p.ReadLine(ctx)
 	if err != nil {

@@ -20,11 +20,12 @@ type Client struct {
 	Name string
 	// Addr is the client's host:port.
 	Addr string
-	// FromHarness is set for the harness's own connections.
+	// IsFromHarness is true for the harness's own connections.
 	FromHarness bool
 }
 
-// connectionsTimeout limits listing the connections if the context has no earlier deadline.
+// listConnectionsTimeout is the timeout for listing the server's connections. An earlier deadline of the context
+// takes precedence.
 const connectionsTimeout = 10 * time.Second
 
 // connectionsPageSize is the number of connections in one reply.

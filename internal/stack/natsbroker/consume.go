@@ -25,7 +25,7 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consume(ctx, js, sub) })
 }
 
-// consume applies each message of the stream until something fails.
+// consume passes each message of the stream to sub.Apply, until an error occurs.
 func consume(ctx context.Context, js jetstream.JetStream, sub broker.Subscription) error {
 	durable, err := js.CreateOrUpdateConsumer(ctx, sub.Stream, jetstream.ConsumerConfig{
 		Durable: sub.Name, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 300 * time.Millisecond,

@@ -14,7 +14,7 @@ import (
 
 const (
 	logFile = "nats.log"
-	// containerConfig and containerStore are paths inside the container.
+	// containerConfigPath and containerStoreDir are paths inside the container.
 	containerConfig = "/outboxtest.conf"
 	containerStore  = "/data"
 )

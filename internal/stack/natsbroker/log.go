@@ -15,7 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// The headers of a reply to a direct get. See ADR-31 of the NATS project.
+// These are the headers and status codes of a reply to a JetStream direct get request. See ADR-31 of the NATS
+// project.
 const (
 	headerStream   = "Nats-Stream"
 	headerSubject  = "Nats-Subject"
@@ -31,7 +32,7 @@ const (
 const (
 	// readBatchSize is the number of messages that one request asks for.
 	readBatchSize = 1000
-	// readTimeout limits reading the log if the context has no earlier deadline.
+	// readLogTimeout is the timeout for reading the log. An earlier deadline of the context takes precedence.
 	readTimeout = 30 * time.Second
 )
 
@@ -82,7 +83,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	return log, nil
 }
 
-// missingSequences returns the sequences from first to last that no message has.
+// missingSequences returns the sequence numbers from first to last for which the list has no message.
 func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
 	var missing []uint64
 	for _, m := range messages {
@@ -97,8 +98,8 @@ func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
 	return missing
 }
 
-// readBatch reads some of the messages with sequences between from and last. An empty batch means that there are
-// no more.
+// readBatch reads the next messages whose sequence numbers are between from and last. An empty result means that
+// this range has no more messages.
 func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
 	if !direct || !supportsBatchGet(s.broker.ServerVersion) {
 		return readNext(ctx, conn, s.name, from, last)
@@ -129,14 +130,16 @@ func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint
 		if err != nil {
 			return nil, err
 		}
-		// The server counts messages, not sequences, so after a gap a batch can reach past last.
+		// The batch size is a number of messages. If some sequence numbers are missing, the batch can include
+		// messages after last.
 		if m.Sequence <= last {
 			batch = append(batch, m)
 		}
 	}
 }
 
-// supportsBatchGet reports whether a server has batched direct gets, which came with 2.11.
+// supportsBatchGet reports whether a server can return several messages for one direct get request. NATS 2.11
+// added this feature.
 func supportsBatchGet(version string) bool { return versionAtLeast(version, 11) }
 
 // versionAtLeast reports whether a server's version is 2.minMinor or later.
@@ -149,7 +152,7 @@ func versionAtLeast(version string, minMinor int) bool {
 // codeNoMessage is JetStream's error code for a sequence that the stream does not hold.
 const codeNoMessage = 10037
 
-// readNext reads the next message with a plain get, which older servers support too.
+// readNextMessage reads one message with the STREAM.MSG.GET request, which older servers support too.
 func readNext(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
 	for seq := from; seq <= last; seq++ {
 		answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+name, fmt.Appendf(nil, `{"seq":%d}`, seq))
@@ -167,7 +170,7 @@ func readNext(ctx context.Context, conn *nats.Conn, name string, from, last uint
 	return nil, nil
 }
 
-// parseGetReply extracts the stored message from the reply to a plain get.
+// parseGetReply extracts the stored message from the reply to a STREAM.MSG.GET request.
 func parseGetReply(data []byte) (m broker.Message, found bool, err error) {
 	var got struct {
 		Message *struct {

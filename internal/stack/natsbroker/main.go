@@ -16,14 +16,14 @@ import (
 	stackserver "github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// The storage limits of a managed broker, in bytes. No run comes near them.
+// These are the storage limits of a managed broker, in bytes. A run uses far less.
 const (
 	maxMemory = 1 << 30
 	maxStore  = 64 << 30
 )
 
-// config is what the harness sends to the broker's process, as one line on standard input. A command line would
-// expose the credentials.
+// serverConfig is the configuration that the harness sends to the broker's process, as one line on standard input.
+// It is not passed as arguments, because other users could then see the credentials.
 type config struct {
 	Store          string `json:"store"`
 	Port           int    `json:"port"` // 0 lets the server choose
@@ -48,11 +48,11 @@ type readyMessage struct {
 	Error   string `json:"error,omitempty"`
 }
 
-// Role is the role in which the harness's own binary runs the NATS server.
+// Role is the name of the mode in which the harness's own binary runs as the NATS server.
 const Role = "harness/nats"
 
-// Main is the main function of that role. It runs a NATS server with JetStream on file storage, until the context
-// or standard input ends.
+// Main is the main function of the NATS server process. It runs the server with JetStream on file storage, until
+// the context ends or standard input is closed.
 func Main(ctx context.Context) error {
 	return serveNATS(ctx, os.Stdin, os.Stdout)
 }
@@ -90,8 +90,9 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	return nil
 }
 
-// accountsConfig returns a server configuration with two accounts, to be written as JSON. Clients do not use the
-// global account: with only that and the system account, the server admits clients without a password.
+// accountsConfig returns a server configuration with two accounts, to be written as JSON. Clients get their own
+// account instead of the global account. A server with only the global account and the system account would accept
+// clients without a password.
 func accountsConfig(c config) map[string]any {
 	type login struct {
 		User     string `json:"user"`
@@ -121,7 +122,7 @@ func startNATS(c config) (*server.Server, error) {
 	if c.Port == 0 {
 		options.Port = server.RANDOM_PORT
 	}
-	options.NoSigs = true // only the stack stops this process
+	options.NoSigs = true // only the harness stops this process
 	options.JetStream, options.StoreDir = true, c.Store
 	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemory, maxStore
 	s, err := server.NewServer(options)

@@ -33,8 +33,8 @@ type NATS struct {
 	system *nats.Conn // nil for an external server
 }
 
-// Start starts a server or connects to an external one. The context limits only the start. The caller closes the
-// broker.
+// Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
+// stop the server. The caller must close the broker.
 func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	n := &NATS{Base: broker.NewBase(brokers.NATS, o)}
 	var err error
@@ -55,7 +55,7 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	return n, nil
 }
 
-// useExternal reads the URL of an external server.
+// useExternal parses the URL of an external server and stores its address.
 func (n *NATS) useExternal(address string) error {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -66,7 +66,7 @@ func (n *NATS) useExternal(address string) error {
 	return nil
 }
 
-// adopt records a managed server that has just started.
+// setManagedServer stores the address and credentials of a server that the harness has just started.
 func (n *NATS) adopt(o server.Managed, addr string, c config) {
 	n.Managed, n.ServerAddr, n.systemLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
 	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
@@ -129,8 +129,8 @@ func (n *NATS) clients() (conn *nats.Conn, js jetstream.JetStream, system *nats.
 	return n.conn, n.js, n.system
 }
 
-// Codec implements [broker.Broker]. On a managed server the codec logs in for clients that
-// send no credentials.
+// Codec implements [broker.Broker]. On a managed server, the decoder adds the credentials for clients that send
+// none.
 func (n *NATS) Codec() func() frame.Conversation {
 	if !n.IsManaged() {
 		return func() frame.Conversation { return natswire.New() }
@@ -150,7 +150,7 @@ func (n *NATS) Restart(ctx context.Context) error {
 	return n.connect(ctx)
 }
 
-// Close disconnects and stops a managed server.
+// Close closes the harness's connections. It also stops a managed server.
 func (n *NATS) Close() error {
 	n.disconnect()
 	return n.Stop()

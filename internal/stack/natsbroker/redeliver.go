@@ -12,13 +12,14 @@ import (
 const flushTimeout = 10 * time.Second
 
 // ForceRedelivery makes the server redeliver unacknowledged messages within the given time, to consumers that
-// asked for a longer wait. It does not change the consumers' configuration. A restarted client declares its
-// consumer again, and the server would refuse it if the configuration differed.
+// asked for a longer wait.
 //
-// Instead it sends a -NAK with a delay for each message, as a client would. The server finds the message by the
-// stream sequence in the subject, and ignores messages that are not outstanding. It accepts any consumer sequence
-// that it has already assigned (nats-server, server/consumer.go, processNak). The subject and the delay follow
-// ADR-15 and the nats.go client.
+// ForceRedelivery does not change the consumers' configuration. A restarted client declares its consumer again,
+// and the server would refuse that declaration if the configuration differed. Instead, ForceRedelivery sends a
+// -NAK with a delay for each message, as a client would. The server finds the message by the stream sequence
+// number in the NAK's subject, and ignores messages that are not waiting for an acknowledgement. The subject may
+// contain any consumer sequence number that the server has already assigned (nats-server, server/consumer.go,
+// processNak). The formats of the subject and the delay follow ADR-15 and the nats.go client.
 func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) error {
 	conn, _, _ := s.broker.clients()
 	infos, err := s.consumerInfos(ctx)
@@ -34,8 +35,8 @@ func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) erro
 		if info.NumAckPending == 0 || wait <= within {
 			continue
 		}
-		// The server adds the difference between a message's backoff step and ack_wait to the delay, so that
-		// difference is subtracted here. The server accepts a negative delay.
+		// The server lengthens the requested delay by the message's backoff step minus ack_wait. Subtract that
+		// amount here to compensate. The server accepts a negative delay.
 		nak := fmt.Appendf(nil, `-NAK {"delay": %d}`, (within - (wait - info.Config.AckWait)).Nanoseconds())
 		for seq := info.AckFloor.Stream + 1; seq <= info.Delivered.Stream; seq++ {
 			subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.%d.0", s.name, info.Name, seq, info.Delivered.Consumer, time.Now().UnixNano())

@@ -22,8 +22,8 @@ type Stream struct {
 	createdByTarget bool
 }
 
-// errTargetStreamOnExternal exists because the harness would have to delete the target's stream from the user's
-// server.
+// errTargetStreamOnExternal is returned if a target wants to create its own stream on an external server. That is
+// not allowed, because the harness would have to delete the stream from the user's server.
 var errTargetStreamOnExternal = errors.New("the target creates its own stream, which works only on a server that the harness starts: leave out --broker")
 
 // NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream

@@ -23,8 +23,8 @@ type binaries struct {
 	major   int
 }
 
-// commonInstallDirs lists the folders of distributions and installers that do not put the server's programs on the
-// PATH.
+// commonInstallDirs lists the folders in which Linux distributions and installers put PostgreSQL's programs. These
+// folders are often not on the PATH.
 func commonInstallDirs() []string {
 	return []string{
 		"/usr/lib/postgresql/*/bin",
@@ -77,7 +77,7 @@ func findBinaries(ctx context.Context, path string, places []string) (binaries, 
 var versionPattern = regexp.MustCompile(`\(PostgreSQL\) ((\d+)\S*)`)
 
 func binariesIn(ctx context.Context, dir string) (binaries, error) {
-	// A symbolic link is resolved because initdb looks for postgres in its own real folder.
+	// Resolve symbolic links, because initdb looks for postgres in the folder where initdb really is.
 	program, err := filepath.EvalSymlinks(filepath.Join(dir, "postgres"))
 	if err != nil {
 		return binaries{}, fmt.Errorf("%s: %w", dir, err)

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// stopTimeout limits a clean shutdown. After that the server is killed.
+	// stopTimeout is how long the server gets to shut down before it is killed.
 	stopTimeout = 5 * time.Second
-	// postgresLog is the name of a managed server's log file in the stack's folder.
+	// logFileName is the name of a managed server's log file.
 	postgresLog = "postgres.log"
 )
 
@@ -29,15 +29,15 @@ type cluster struct {
 	server.Child
 	Options
 	bin      binaries
-	data     string // the data folder, owned by the server's user
+	data     string // owned by the OS user that runs the server
 	password string
 	user     *proc.Credential
-	release  func() // cancels the guard's task to remove the shared memory segment
+	release  func() // tells the guard process that the shared memory segment is gone
 	port     int
 }
 
-// serverSettings returns the settings of a managed server. All other settings keep their defaults, above all
-// synchronous_commit.
+// serverSettings returns the settings of a managed server. All other settings keep their defaults. In particular,
+// synchronous_commit stays on.
 func serverSettings() map[string]string {
 	return map[string]string{
 		"listen_addresses":        "127.0.0.1",
@@ -46,8 +46,8 @@ func serverSettings() map[string]string {
 		"wal_level":                 "logical",
 		"max_prepared_transactions": "20",
 		"max_connections":           "200",
-		// Faults kill processes, not the machine. That loses nothing that the kernel has accepted, and tears no
-		// page.
+		// Faults kill processes and never the machine. So every write that the kernel has accepted survives, and
+		// no page is half written.
 		"fsync":            "off",
 		"full_page_writes": "off",
 		"shared_buffers":   "32MB",
@@ -56,8 +56,8 @@ func serverSettings() map[string]string {
 		// A trial's database lives for seconds, so there is nothing to vacuum. A vacuum worker would also hold
 		// back the xmin horizon at random moments.
 		"autovacuum": "off",
-		// With mmap the segments are files in the data folder and are removed with it. Other kinds survive a kill
-		// -9.
+		// With mmap, the shared memory segments are files in the data folder and are removed with that folder.
+		// Other types of segment would be left behind after a kill -9.
 		"dynamic_shared_memory_type": "mmap",
 		"lc_messages":                "C",
 		"log_timezone":               "UTC",
@@ -88,8 +88,8 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 	if err := c.makeFolder(c.data); err != nil {
 		return err
 	}
-	// The server's shared memory segment survives a kill -9, so the guard must know about it before the server
-	// starts.
+	// The server's shared memory segment survives a kill -9. So register its removal with the guard process before
+	// the server starts.
 	if c.release, err = server.RegisterUndo(c.Guard, undoSegment, c.data); err != nil {
 		return err
 	}
@@ -99,8 +99,8 @@ func (c *cluster) createData(ctx context.Context) (err error) {
 	return c.initdb(ctx, c.data)
 }
 
-// serverEnvironment is minimal, so that the user's settings (PGPORT, PGOPTIONS, a locale) do not reach a managed
-// server.
+// serverEnvironment returns a minimal environment for a managed server. The user's own variables, such as PGPORT,
+// PGOPTIONS or a locale, must not affect the server.
 func serverEnvironment() []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "TZ=UTC"}
 }
@@ -119,15 +119,16 @@ func (c *cluster) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
 		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.Dir, postgresLog), MaxLog: c.MaxLog,
 		User: c.user, Guard: c.Guard, Secrets: []string{c.password},
-		// The backends start their own sessions and wipe their environment, so only their parent identifies them.
+		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
+		// backends only as children of the server process.
 		Tree: true,
 	}, func(ctx context.Context, p *proc.Process) error {
 		return server.PollUntilReady(ctx, p, func() error { return c.checkReady(p.Pid()) })
 	})
 }
 
-// checkReady reads the status in the eighth line of postmaster.pid (src/include/utils/pidfile.h). The first line
-// shows whether this process wrote the file, or a killed one left it behind.
+// checkReady returns an error unless the eighth line of postmaster.pid says "ready" (src/include/utils/pidfile.h).
+// It also compares the process id in the first line, because a killed server may have left the file behind.
 func (c *cluster) checkReady(pid int) error {
 	text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid"))
 	if lines := strings.Split(string(text), "\n"); len(lines) < 8 || lines[0] != strconv.Itoa(pid) || strings.TrimSpace(lines[7]) != "ready" {
@@ -136,8 +137,8 @@ func (c *cluster) checkReady(pid int) error {
 	return nil
 }
 
-// Close stops the server for good. It asks for an immediate shutdown, because the data is not needed any more. It
-// does not begin with SIGKILL, which would leave the shared memory segment behind.
+// Close stops the server permanently. It asks for an immediate shutdown, because the data is not needed any more.
+// It sends SIGKILL only afterwards, because SIGKILL alone would leave the shared memory segment behind.
 func (c *cluster) Close() error {
 	p := c.Process()
 	var errs []error

@@ -13,17 +13,18 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// commitSlotPrefix begins the names of the replication slots through which the harness reads commits.
-// [Database.Slots] does not list them.
+// commitSlotPrefix is the name prefix of the replication slots that the harness uses to read commits.
+// [Database.Slots] does not list these slots.
 const commitSlotPrefix = "outboxtest_commits_"
 
 // Commit is a transaction as the write-ahead log records it.
 type Commit struct {
-	// Position is the location of the commit record in the log. Transactions become visible in that order.
+	// Position is the location of the commit record in the write-ahead log. Transactions become visible in the
+	// order of these positions.
 	Position int64
 	// At is the time of the commit, converted to this machine's clock.
 	At time.Time
-	// Changes lists the changed rows in log order, without those of the system catalog.
+	// Changes lists the changed rows in the order of the write-ahead log. Rows of the system catalog are left out.
 	Changes []Change
 }
 
@@ -36,9 +37,9 @@ type Change struct {
 	Row string
 }
 
-// WatchCommits makes the server keep every transaction that commits from now on, for [Database.Commits]. It waits
-// for all open transactions on the server. It fails if the server has the wrong wal_level, no free slot, or no
-// test_decoding plugin.
+// WatchCommits makes the server keep every transaction that commits from now on, so that [Database.Commits] can
+// read it. WatchCommits first waits until all open transactions on the server have ended. It fails if the server
+// has the wrong wal_level, no free replication slot, or no test_decoding plugin.
 func (d *Database) WatchCommits(ctx context.Context) error {
 	var created bool
 	if err := d.Conn().QueryRow(ctx, "SELECT pg_create_logical_replication_slot($1, 'test_decoding') IS NOT NULL", commitSlotPrefix+d.Name).Scan(&created); err != nil {
@@ -47,8 +48,8 @@ func (d *Database) WatchCommits(ctx context.Context) error {
 	return nil
 }
 
-// Commits returns the transactions since [Database.WatchCommits], in commit order. Each call returns all of them
-// again.
+// Commits returns the transactions that committed after the call of [Database.WatchCommits], in commit order. Each
+// call returns the whole list again.
 func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 	offset, err := d.clockOffset(ctx)
 	if err != nil {
@@ -82,9 +83,9 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 	return list, rows.Err()
 }
 
-// FlushCommits makes the server flush its write-ahead log. [Database.Commits] sees only flushed records, and with
-// synchronous_commit off the server flushes a commit late. Other slots of the database will see one logical
-// message from the harness.
+// FlushCommits makes the server flush its write-ahead log, because [Database.Commits] sees only flushed records.
+// With synchronous_commit off, the server would flush a commit only after a delay. As a side effect, the other
+// replication slots of the database receive one logical message from the harness.
 func (d *Database) FlushCommits(ctx context.Context) error {
 	var flushed bool
 	if err := d.Conn().QueryRow(ctx, `SELECT set_config('synchronous_commit', 'local', true) || pg_logical_emit_message(true, $1, ''::text) IS NOT NULL`,
@@ -119,7 +120,8 @@ func (d *Database) clockOffset(ctx context.Context) (offset time.Duration, err e
 	return estimateOffset(slices.Max(lower), slices.Min(upper)), nil
 }
 
-// estimateOffset returns the middle of the two bounds, or 0 if the bounds allow that the clocks agree.
+// estimateOffset returns the midpoint of the lower and upper bound. It returns 0 if 0 lies between the bounds,
+// because the clocks may then be equal.
 func estimateOffset(lower, upper time.Duration) time.Duration {
 	if lower <= 0 && upper >= 0 {
 		return 0
@@ -142,8 +144,8 @@ const tableFamilySQL = `WITH RECURSIVE family (oid) AS (
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
 
-// TableFamily returns the names under which the log records a table's rows: the table itself, its partitions and
-// its inheriting tables.
+// TableFamily returns the names of a table, of its partitions and of the tables that inherit from it. The
+// write-ahead log records the table's rows under these names.
 func (d *Database) TableFamily(ctx context.Context, table string) (names []string, err error) {
 	if err := d.Conn().QueryRow(ctx, tableFamilySQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
@@ -166,8 +168,8 @@ func parseChange(text string) (c Change, ok bool) {
 		return c, false
 	}
 	row := byteaPattern.ReplaceAllStringFunc(parts[3], func(digits string) string {
-		// Only valid text is decoded: the bytes of a hash or a ciphertext could spell an order's short token by
-		// chance.
+		// Decode the value only if it is valid UTF-8. The random bytes of a hash or a ciphertext could contain the
+		// short token that identifies an order.
 		if plain, err := hex.DecodeString(digits[2:]); err == nil && utf8.Valid(plain) {
 			return string(plain)
 		}

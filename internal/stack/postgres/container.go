@@ -24,8 +24,9 @@ func (p *Server) startContainer(ctx context.Context, o Options, password string)
 		return nil, err
 	}
 	settings := serverSettings()
-	// The server can listen on all addresses, because the engine publishes only one port. The image's start script
-	// needs the Unix socket to create the cluster. Small images have no time zone data.
+	// The server can listen on all addresses, because the container engine publishes only one port. The image's
+	// start script needs the Unix socket to create the cluster. The setting log_timezone is removed because small
+	// images have no time zone data.
 	settings["listen_addresses"] = "*"
 	delete(settings, "unix_socket_directories")
 	delete(settings, "log_timezone")
@@ -35,7 +36,7 @@ func (p *Server) startContainer(ctx context.Context, o Options, password string)
 		Name: "postgres", Image: image, Command: command, Ports: map[int]int{postgresPort: 0},
 		Env: []string{
 			"POSTGRES_USER=" + server.User, "POSTGRES_PASSWORD=" + password, "POSTGRES_DB=postgres",
-			// These match the arguments in cluster.initdb.
+			// These settings match the arguments in cluster.initdb.
 			"POSTGRES_HOST_AUTH_METHOD=md5", "POSTGRES_INITDB_ARGS=--auth=md5 --encoding=UTF8 --locale=C --no-sync",
 		},
 		Log: filepath.Join(o.Dir, postgresLog), MaxLog: o.MaxLog, Secrets: []string{password},

@@ -10,13 +10,14 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// creationLockTimeout is the lock_timeout for waiting on the sessions of a dead run. Behind a connection pooler
-// those sessions may never end.
+// creationLockTimeout is how long the cleanup waits for the database sessions of a killed run to end. Behind a
+// connection pooler those sessions may never end.
 const creationLockTimeout = "10s"
 
-// creatorConfig returns the configuration for sessions that create databases. Each such session holds the run's
-// advisory lock until it ends. The server finishes a statement even if its client was killed, so without the lock
-// a database could appear after the guard has cleaned up.
+// creatorSessionConfig returns the configuration for sessions that create databases. Each such session holds the
+// run's advisory lock until the session ends, and the cleanup waits for that lock. The server finishes a statement
+// even if its client was killed. Without the lock, CREATE DATABASE could finish after the cleanup and leave a
+// database behind.
 func (p *Server) creatorConfig() *pgx.ConnConfig {
 	config, lock := p.config.Copy(), creationLockKey(p.NewName())
 	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
@@ -25,7 +26,8 @@ func (p *Server) creatorConfig() *pgx.ConnConfig {
 	return config
 }
 
-// awaitCreators waits until no session creates databases for the run that the database belongs to.
+// awaitCreatorSessions waits until all sessions that create databases for a run have ended. The name of the
+// database identifies the run.
 func awaitCreators(ctx context.Context, conn *pgx.Conn, database string) error {
 	lock := creationLockKey(database)
 	_, err := conn.Exec(ctx, "SET lock_timeout = '"+creationLockTimeout+"'; SELECT pg_advisory_lock("+lock+"); SELECT pg_advisory_unlock("+lock+"); RESET lock_timeout")

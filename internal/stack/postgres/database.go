@@ -25,8 +25,9 @@ type Database struct {
 	dropped atomic.Bool
 }
 
-// reserveDatabase names a database that is about to be created. On an external server it also registers the
-// database with the guard. The result has a name even if there is an error.
+// reserveDatabase chooses the name for a database that is about to be created. On an external server it also tells
+// the guard process to drop the database if the harness is killed. The result has a name even if there is an
+// error.
 func (p *Server) reserveDatabase() (d *Database, err error) {
 	d = &Database{server: p}
 	d.conn.database = d
@@ -79,11 +80,12 @@ func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// Conn returns the direct connection for reading the ledgers. It connects on first use, and Drop closes it.
+// Conn returns the direct connection on which the harness reads the trial's results. The connection opens on first
+// use, and Drop closes it.
 func (d *Database) Conn() *Conn { return &d.conn }
 
-// queryList runs a query whose $1 is the database's name, and scans each row into the fields of T by position. The
-// parameter what names the rows in an error message.
+// queryList runs a query whose $1 is the database's name, and scans the columns of each row into the fields of T,
+// in order. rowsDescription is the word for the rows in an error message.
 func queryList[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
 	err = d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
@@ -103,7 +105,7 @@ type Backend struct {
 	PID uint32
 	// XactStart is when the session's transaction began. It is nil outside a transaction.
 	XactStart *time.Time
-	// State is the column of pg_stat_activity, for example "idle in transaction".
+	// State is the state column of pg_stat_activity, for example "idle in transaction".
 	State string
 	// ClientPort is the client's TCP port, or 0 for a Unix socket.
 	ClientPort int
@@ -122,9 +124,9 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 		ORDER BY pid`, server.ClientName)
 }
 
-// IsBlockedBy reports whether one of the waiters waits, directly or through other sessions, for a lock that one of
-// the holders has. Sessions are named by their process ids. A prepared transaction has no process, and always
-// counts as a holder.
+// IsBlockedBy reports whether a session in waiters is blocked by a lock of a session in holders, directly or
+// through other sessions. Both lists contain process ids. A prepared transaction has no process id, and always
+// counts as one of the holders.
 func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
 	err = d.server.monitorConn.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)

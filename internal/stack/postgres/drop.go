@@ -17,13 +17,13 @@ import (
 // dropTimeout limits how long dropping one database may take.
 const dropTimeout = time.Minute
 
-// The guard's names for what it can undo for this package.
+// These are the names of this package's cleanup tasks. The guard process runs the tasks if the harness is killed.
 const (
 	undoDropDatabase = "drop-database"  // takes a server.Resource
 	undoSegment      = "remove-segment" // takes the data folder of a cluster
 )
 
-// Undoers returns this package's entries for the table of [proc.GuardMain].
+// Undoers returns this package's cleanup functions by task name, for [proc.GuardMain].
 func Undoers() map[string]proc.Undoer {
 	return map[string]proc.Undoer{
 		undoSegment: func(_ context.Context, data string) error { return removeSegment(data) },
@@ -40,7 +40,7 @@ func Undoers() map[string]proc.Undoer {
 // dropper drops databases in the background, one after another.
 type dropper struct {
 	work sync.WaitGroup
-	// skip is set when the server's data is about to be deleted, so that no further drop starts.
+	// isCancelled is set when all of the server's data is about to be deleted. No further drop starts after that.
 	skip atomic.Bool
 
 	mu   sync.Mutex
@@ -73,7 +73,7 @@ func (d *dropper) close(dropAll bool) error {
 	return errors.Join(d.errs...)
 }
 
-// remove drops the database and then cancels the guard's task to drop it.
+// dropNow drops the database, and then tells the guard process that this database needs no cleanup.
 func (d *Database) remove(ctx context.Context, admin *adminConn) error {
 	err := admin.withConn(ctx, func(conn *pgx.Conn) error { return forceDrop(ctx, conn, d.server.config, d.Name) })
 	if err == nil {
@@ -82,7 +82,7 @@ func (d *Database) remove(ctx context.Context, admin *adminConn) error {
 	return err
 }
 
-// dropDatabase drops a database for the guard, on a new connection.
+// dropDatabase drops a database on a new connection. The guard process calls it after the harness was killed.
 func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) error {
 	conn, err := pgx.ConnectConfig(ctx, markAsHarness(config))
 	if err != nil {
@@ -130,8 +130,8 @@ func clearDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, 
 	return nil
 }
 
-// dropSlots drops the database's replication slots. An active slot cannot be dropped, so it ends the walsenders
-// and waits for them.
+// dropSlots drops the database's replication slots. An active slot cannot be dropped, so dropSlots terminates the
+// walsenders and waits until they are gone.
 func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 	for {
 		var left, active int
@@ -152,8 +152,8 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 	}
 }
 
-// rollBackPrepared opens a connection to the database, because a prepared transaction can be rolled back only from
-// there.
+// rollBackPrepared rolls back the prepared transactions of a database. It opens a new connection, because ROLLBACK
+// PREPARED works only inside that database.
 func rollBackPrepared(ctx context.Context, config *pgx.ConnConfig, name string) error {
 	config = config.Copy()
 	config.Database = name

@@ -19,8 +19,8 @@ import (
 // embeddedVersion is the version that is downloaded if no PostgreSQL is installed.
 const embeddedVersion = embeddedpostgres.V17
 
-// rootCache is where root keeps the binaries unless XDG_CACHE_HOME is set. The server's unprivileged user cannot
-// enter root's own cache folder.
+// rootUserCacheDir is the cache folder for the binaries if the harness runs as root and XDG_CACHE_HOME is not set.
+// The server's unprivileged user cannot enter root's own cache folder.
 const rootCache = "/var/cache"
 
 // embeddedBinaries downloads and unpacks PostgreSQL into the user's cache folder, unless it is there already.
@@ -52,9 +52,10 @@ func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
 	return binariesIn(ctx, bin)
 }
 
-// download makes the library download and unpack PostgreSQL. The library's only entry point also creates a cluster
-// and starts it, as the current user and with its own settings. So download passes a data folder that cannot be
-// created, and the library stops there.
+// download uses the embedded-postgres library to download and unpack PostgreSQL. The library has no function that
+// only downloads. Its Start function also creates a cluster and starts it, as the current user and with the
+// library's own settings. To prevent that, download passes a data folder that cannot be created, so that Start
+// fails after unpacking.
 func download(cache, unpacked, scratch string) error {
 	ports, err := proc.FreePorts(1)
 	if err != nil {
@@ -69,11 +70,11 @@ func download(cache, unpacked, scratch string) error {
 		DataPath(filepath.Join(file, "data")).Logger(io.Discard)
 	library := embeddedpostgres.NewDatabase(config)
 	startErr := library.Start()
-	// Otherwise the library's HTTP client keeps its connection open.
+	// The library's HTTP client would keep its connection open.
 	http.DefaultClient.CloseIdleConnections()
 	removeLibraryLogs()
-	// The library holds its log file open. If the garbage collector closed that file earlier, removeLibraryLogs
-	// would not find it.
+	// Keep the library's log file open until here. If the garbage collector closed that file earlier,
+	// removeLibraryLogs would not find it.
 	runtime.KeepAlive(library)
 	if _, err := os.Stat(filepath.Join(unpacked, "bin", "initdb")); err != nil {
 		return errors.Join(startErr, os.RemoveAll(unpacked))

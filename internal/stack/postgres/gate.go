@@ -7,14 +7,18 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Gate holds transactions inside the server after they have written everything and before they commit. A proxy
-// cannot do that to a single statement that both writes and commits.
+// Gate pauses transactions inside the server, after their last write and before their commit. A proxy cannot pause
+// at that stage if a single statement both writes and commits.
 //
-// A trigger on the target's table inserts a row into a table of the harness. That table's trigger is deferred, so
-// it runs after all the target's triggers, whatever SET CONSTRAINTS said. It communicates with the gate's session
-// through advisory locks whose first key is gateKey. The second key is 0 while the gate is shut, 1 for each
-// transaction that waits at the gate, and a backend's process id if that backend may pass. The trigger polls
-// instead of waiting for a lock, so that the target's lock_timeout cannot cancel it.
+// A trigger on the target's table inserts a row into a table that belongs to the harness. The harness's table has
+// a second trigger, which does the waiting. The second trigger is deferred, so it runs after all the target's
+// triggers, even if the target used SET CONSTRAINTS.
+//
+// The waiting trigger and the harness communicate through advisory locks that have two keys. The first key is
+// always gateLockKey. The harness holds the lock with the second key 0 while transactions must wait. Each waiting
+// transaction holds the lock with the second key 1. To let one backend commit, the harness takes the lock whose
+// second key is that backend's process id. The trigger polls instead of waiting for a lock, so that the target's
+// lock_timeout cannot cancel the trigger.
 type Gate struct{ conn *pgx.Conn }
 
 const (
@@ -46,8 +50,8 @@ const (
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
 )
 
-// ShutGate holds back every transaction that makes the given kind of change (insert or update) in the table. The
-// caller opens the gate.
+// ShutGate pauses every transaction that makes the given kind of change (insert or update) in the table, just
+// before its commit. The caller must call [Gate.Open] to let the transactions continue.
 func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, error) {
 	conn, err := d.Connect(ctx)
 	if err != nil {
@@ -76,7 +80,7 @@ func (d *Database) HasDeferredTriggers(ctx context.Context) (defers bool, err er
 	return defers, nil
 }
 
-// WaitingBackends returns the process ids of the backends that have reached the gate.
+// WaitingBackends returns the process ids of the backends that the gate has paused before their commit.
 func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
 	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
 		return nil, fmt.Errorf("list the commits that are held back: %w", err)
@@ -84,7 +88,7 @@ func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
 	return pids, nil
 }
 
-// Pass lets one backend through the gate, now and in its later transactions.
+// Pass lets one backend commit its current transaction and all its later ones.
 func (g *Gate) Pass(ctx context.Context, pid uint64) error {
 	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", $1)", pid); err != nil {
 		return fmt.Errorf("let a commit pass: %w", err)
@@ -92,5 +96,5 @@ func (g *Gate) Pass(ctx context.Context, pid uint64) error {
 	return nil
 }
 
-// Open lets all transactions through. The gate cannot be used afterwards.
+// Open lets all transactions commit. The gate cannot be used afterwards.
 func (g *Gate) Open() { closeConn(g.conn) }

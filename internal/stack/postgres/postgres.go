@@ -26,10 +26,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Options say how to start or find the server.
+// Options configures how the server is started or found.
 type Options struct {
 	server.Options
-	// Where is a postgres:// URL or one of the ways to start a server. Empty means [server.Auto].
+	// URLOrMethod is a postgres:// URL or a start method such as [server.Local]. The default is [server.Auto].
 	Where string
 	// BinDir is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
 	BinDir string
@@ -45,7 +45,7 @@ type Options struct {
 type Server struct {
 	server.Handle
 	config  *pgx.ConnConfig // connects to the administrative database
-	url     string          // config as a URL, for the guard
+	url     string          // the same as config, in the form that the guard process needs
 	version string
 	major   int
 	image   string // empty unless the server runs in a container
@@ -60,8 +60,8 @@ type Server struct {
 	template atomic.Pointer[template]
 }
 
-// Start starts a server or connects to an external one. The context limits only the start.
-// The caller closes the server.
+// Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
+// stop the server. The caller must close the server.
 func Start(ctx context.Context, o Options) (*Server, error) {
 	p := &Server{Handle: server.Handle{Options: o.Options}}
 	var err error
@@ -81,7 +81,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	return p, nil
 }
 
-// useExternal reads the URL of an external server.
+// useExternal parses the URL of an external server and stores its address and credentials.
 func (p *Server) useExternal(address string) error {
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
@@ -97,7 +97,7 @@ func (p *Server) useExternal(address string) error {
 	return nil
 }
 
-// startManaged starts a server in the first way that Options.Where allows and that works on this machine.
+// startManaged starts a server. It tries each start method that Options.URLOrMethod allows until one works.
 func (p *Server) startManaged(ctx context.Context, o Options) error {
 	way := cmp.Or(o.Where, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
@@ -157,7 +157,7 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 	return p.adopt(c, server.Loopback(c.port), c.password)
 }
 
-// adopt records a managed server that has just started.
+// setManagedServer stores the address and credentials of a server that the harness has just started.
 func (p *Server) adopt(o server.Managed, addr, password string) error {
 	address := managedURL(addr, password)
 	config, err := pgx.ParseConfig(address)

@@ -14,9 +14,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Seed is the initial data that all clusters of a run copy. The first cluster that needs the seed creates it.
-// initdb takes more than a second of processor time, and a copy takes a tenth of that. All clusters must use the
-// same binaries. They also get the same password.
+// Seed is an initialized data folder that all clusters of a run copy instead of running initdb. The first cluster
+// that needs the seed creates it. Running initdb takes more than a second of CPU time, and copying is ten times
+// cheaper. All clusters that share a seed must use the same binaries. They also get the same password.
 type Seed struct {
 	dir       string
 	password  string
@@ -24,8 +24,8 @@ type Seed struct {
 	createErr error
 }
 
-// NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller removes dir, at the
-// earliest when all servers have started.
+// NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller must remove dir, but
+// not before all servers have started.
 func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
 // copyTo fills the data folder of a new cluster.
@@ -84,8 +84,8 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 			release()
 		}
 	}()
-	// md5 is the cheapest password method that every driver supports. SCRAM costs more than all the rest of
-	// connecting.
+	// md5 is the fastest password method that every driver supports. SCRAM would more than double the cost of
+	// opening a connection.
 	return c.run(ctx, filepath.Join(c.bin.dir, "initdb"), "--pgdata", data,
 		"--username", server.User, "--pwfile", secret, "--auth", "md5", "--encoding", "UTF8",
 		"--locale", "C", "--no-sync")

@@ -7,14 +7,15 @@ import (
 	"sync"
 )
 
-// Slot is a replication slot of a database. Positions refer to the write-ahead log, and are 0 if the server
-// reports none.
+// Slot is a replication slot of a database. Its positions are byte positions in the write-ahead log (LSNs). A
+// position is 0 if the server reports none.
 type Slot struct {
 	Name string
 	// Active means that a client is streaming from the slot.
 	Active bool
-	// Confirmed is the position up to which the client has confirmed everything. Restart is the position from
-	// which the server keeps the log for this slot. Retained is the size of that kept log, in bytes.
+	// Confirmed is the slot's confirmed_flush_lsn: the client has confirmed everything before this position.
+	// Restart is the slot's restart_lsn: the server keeps the write-ahead log from this position on. Retained is
+	// the size of the log that the server keeps for this slot, in bytes.
 	Confirmed, Restart, Retained int64
 }
 
@@ -32,9 +33,9 @@ type scratchDatabase struct {
 	conn     *adminConn
 }
 
-// AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the position after that
-// write. A slot's reader that has read all flushed records is past that position. The extra database stays empty
-// and is dropped on Close.
+// AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the log position after
+// that write. A replication client has passed that position once it has read all flushed records. The extra
+// database stays empty and is dropped on Close.
 func (p *Server) AdvanceWAL(ctx context.Context) (position int64, err error) {
 	const messageSize = 64 << 10 // bytes
 	e := &p.scratch

@@ -13,7 +13,8 @@ import (
 // createTimeout limits how long creating one database in the background may take.
 const createTimeout = time.Minute
 
-// template is the database that trials' databases are copied from. Its goroutine keeps copies ready.
+// template is the database from which each trial's database is copied. A background goroutine creates the copies
+// in advance.
 type template struct {
 	*Database
 	ready  chan copyResult
@@ -62,11 +63,11 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 		// The cleanup needs a fresh context, because the end of ctx may have caused the error.
 		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), createTimeout)
 		defer cancel()
-		_ = t.remove(undo, p.createConn) // the guard drops the database if this fails
+		_ = t.remove(undo, p.createConn) // if this fails, the guard process drops the database
 		return err
 	}
-	// Slots are not copied, and the copies need the slots' names, which are global. Also, a database with
-	// connections cannot be copied.
+	// Remove the template's replication slots and sessions. Slots are not copied, and their names must be free for
+	// the copies because slot names are global. A database with open sessions cannot be copied.
 	if err := p.createConn.withConn(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, p.config, t.Name) }); err != nil {
 		return err
 	}
@@ -76,7 +77,8 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 // keepCopiesReady creates copies until the context ends.
 func (t *template) keepCopiesReady(ctx context.Context) {
 	for ctx.Err() == nil {
-		// A started copy is always finished. After a cancellation it would be unknown whether the database exists.
+		// Never cancel a running CREATE DATABASE, because the harness would then not know whether the database
+		// exists.
 		db, err := t.copy(context.WithoutCancel(ctx))
 		select {
 		case t.ready <- copyResult{db, err}:

@@ -7,16 +7,17 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// OpenTransaction is an open transaction that has an id, because it wrote or locked a row. Once it appears in the
-// write-ahead log, every logical slot on the server retains the log from that point until the transaction ends.
+// OpenTransaction is an open transaction that has an id, because it wrote or locked a row. Such a transaction
+// makes every logical replication slot on the server retain the write-ahead log. The log is retained from the
+// transaction's first record until the transaction ends.
 type OpenTransaction struct {
 	ID string
 	// Foreign means that the transaction belongs to another database or to the server itself.
 	Foreign bool
 	// Prepared means that the transaction waits for the second phase of its commit.
 	Prepared bool
-	// Tables lists the tables that the transaction has locked for more than reading. It is filled only for
-	// sessions of this database.
+	// Tables is a comma-separated list of the tables on which the transaction holds a lock stronger than a read
+	// lock. It is filled only for sessions of this database.
 	Tables string
 }
 
@@ -37,9 +38,9 @@ func (d *Database) OpenTransactions(ctx context.Context) ([]OpenTransaction, err
 	return list, nil
 }
 
-// Checkpoint makes the server log which transactions are open, and returns a position after that record. A slot's
-// restart_lsn advances only when its client confirms such a record. Left alone, the server writes one at most
-// every 15 seconds.
+// Checkpoint makes the server write a record that lists the open transactions to the write-ahead log. It returns a
+// log position after that record. A slot's restart_lsn advances only when its client confirms such a record.
+// Without a checkpoint, the server writes such a record at most once in 15 seconds.
 func (d *Database) Checkpoint(ctx context.Context) (position int64, err error) {
 	rows, err := d.Conn().Query(ctx, "CHECKPOINT")
 	if err == nil {

@@ -36,8 +36,8 @@ func newAPI(base *url.URL, user *url.Userinfo) *managementAPI {
 
 func (a *managementAPI) close() { a.client.CloseIdleConnections() }
 
-// do sends a request. The path follows /api/ and is already escaped. Unless they are nil, in is sent as JSON and
-// out is filled from JSON.
+// do sends a request to the management API. The path is relative to /api/ and must already be escaped. The
+// argument in is sent as the JSON body, and the JSON response is decoded into out. Both may be nil.
 func (a *managementAPI) do(ctx context.Context, method, path string, in, out any) error {
 	var body io.Reader = http.NoBody
 	if in != nil {
@@ -86,7 +86,7 @@ func (a *managementAPI) version(ctx context.Context) (string, error) {
 	return overview.Version, err
 }
 
-// makeVhost creates a virtual host that is traced from the start, and gives the harness's user access to it.
+// createVhost creates a virtual host with message tracing switched on, and gives the harness's user access to it.
 func (a *managementAPI) makeVhost(ctx context.Context, name string) error {
 	if err := a.enableTracing(ctx, name); err != nil {
 		return err
@@ -95,7 +95,8 @@ func (a *managementAPI) makeVhost(ctx context.Context, name string) error {
 	return a.do(ctx, http.MethodPut, "permissions/"+url.PathEscape(name)+"/"+url.PathEscape(a.user.Username()), all, nil)
 }
 
-// enableTracing switches the firehose on. It creates the virtual host if that does not exist.
+// enableTracing switches on RabbitMQ's message tracing (the firehose) for a virtual host. It creates the virtual
+// host if it does not exist.
 func (a *managementAPI) enableTracing(ctx context.Context, name string) error {
 	return a.do(ctx, http.MethodPut, "vhosts/"+url.PathEscape(name), map[string]bool{"tracing": true}, nil)
 }
@@ -116,21 +117,22 @@ type queue struct {
 	Exclusive bool   `json:"exclusive"`
 	Ready     *int   `json:"messages_ready"` // nil for a stream, and for a queue that is down
 	Unacked   *int   `json:"messages_unacknowledged"`
-	// Arguments are the arguments that the queue was declared with. Policy names the policy that applies to the
-	// queue.
+	// Arguments holds the arguments that the queue was declared with. Policy is the name of the policy that
+	// applies to the queue.
 	Arguments map[string]any `json:"arguments"`
 	Policy    string         `json:"policy"`
 }
 
-// queues lists the queues of a virtual host. The statistics are disabled because they are seconds old. The server
-// then asks each classic queue directly (rabbit_mgmt_wm_queues.erl, queues_with_totals).
+// listQueues lists the queues of a virtual host. The request disables the server's cached statistics, because they
+// are several seconds old. The server then asks each classic queue directly (rabbit_mgmt_wm_queues.erl,
+// queues_with_totals).
 func (a *managementAPI) queues(ctx context.Context, vhost string) ([]queue, error) {
 	var list []queue
 	err := a.do(ctx, http.MethodGet, "queues/"+url.PathEscape(vhost)+"?disable_stats=true&enable_queue_totals=true", nil, &list)
 	return list, err
 }
 
-// policy adds settings to those queues of a virtual host whose names match a pattern.
+// policy is a RabbitMQ policy. It adds settings to each queue whose name matches the pattern.
 type policy struct {
 	Name       string         `json:"name,omitempty"`
 	Pattern    string         `json:"pattern"`

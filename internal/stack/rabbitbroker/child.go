@@ -16,8 +16,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// child holds the two processes of a managed broker: the server and Erlang's port mapper, epmd. Left alone, the
-// server would start the mapper as a daemon that outlives it.
+// childProcesses holds the two processes of a managed broker: the server and Erlang's port mapper, epmd. The
+// harness starts epmd itself. Otherwise the server would start epmd as a daemon, which would keep running after
+// the server has stopped.
 type child struct {
 	server.Child
 	programs programs
@@ -29,10 +30,10 @@ type child struct {
 	log      string
 	options  server.Options
 	mapper   server.Child
-	trimmed  bool // the server runs with only the needed plugins; see linkNeededPlugins
+	trimmed  bool // see linkNeededPlugins
 }
 
-// ports are the loopback ports of a managed broker.
+// ports holds the loopback ports of a managed broker.
 type ports struct{ amqp, management, distribution, mapper int }
 
 func portsOf(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
@@ -91,7 +92,8 @@ func (c *child) writeConfig(_ context.Context, vhosts []string) error {
 	return os.WriteFile(c.path(configFile), []byte(configuration(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
 }
 
-// Restart implements [server.Managed]. The port mapper survives a kill, as it survives a real crash.
+// Restart implements [server.Managed]. It restarts only the server, because the port mapper keeps running after a
+// kill, as it would after a real crash.
 func (c *child) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
 		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog,

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// The files and folders of a managed server.
+// These are the names of a managed server's files and folders.
 const (
 	configFile  = "rabbitmq.config"
 	pluginsFile = "enabled_plugins"
@@ -38,10 +38,10 @@ func (c *child) createFiles() error {
 	return nil
 }
 
-// configuration returns the server's configuration as Erlang terms, because the newer format adds almost a second
-// to the start. The server listens on the given address for clients and for management. The given virtual hosts
-// are traced from the start. There is no virtual host "/", so a client that publishes there gets an error instead
-// of going unnoticed.
+// configFileText returns the server's configuration file. The file uses Erlang terms, because the newer format
+// makes the start almost a second slower. The server listens on the given address for clients and for the
+// management API. Message tracing is on from the start for the given virtual hosts. The default virtual host "/"
+// is not created, so a client that uses it by mistake gets an error.
 func configuration(p ports, listen, password string, traced []string) string {
 	names := make([]string, len(traced))
 	for i, name := range traced {
@@ -64,7 +64,7 @@ func configuration(p ports, listen, password string, traced []string) string {
 `, listen, p.amqp, erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTick.Milliseconds(), p.management, listen)
 }
 
-// erlangBinary formats a text without quotes as an Erlang binary.
+// erlangBinary formats a text as an Erlang binary literal. The text must not contain quotes.
 func erlangBinary(text string) string { return `<<"` + text + `">>` }
 
 // environment returns the harness's environment with the settings for a managed server. It removes variables that
@@ -73,8 +73,8 @@ func (c *child) environment() []string {
 	// The start script splits these arguments at spaces, so none may contain one.
 	arguments := []string{
 		"-noinput",
-		// A node that is named on the command line does not probe for a port mapper. That probe takes a second
-		// program and almost a second.
+		// If the node's name is on the command line, the server skips its check for a running port mapper. That
+		// check starts another program and takes almost a second.
 		"-sname", c.node(), "-start_epmd", "false",
 		"-kernel", "inet_dist_use_interface", "{127,0,0,1}",
 		"inet_dist_listen_min", strconv.Itoa(c.ports.distribution), "inet_dist_listen_max", strconv.Itoa(c.ports.distribution),
@@ -93,8 +93,8 @@ func (c *child) environment() []string {
 		"RABBITMQ_PID_FILE="+c.path("pid"),
 		"RABBITMQ_NODENAME="+c.node(),
 		"RABBITMQ_DIST_PORT="+strconv.Itoa(c.ports.distribution),
-		// Without this variable a shell stays between the harness and the server. With it the server would read
-		// standard input, which -noinput prevents.
+		// Without this variable, the server would run as a child of a shell and not of the harness. The variable
+		// also makes the server read standard input, so -noinput is set above.
 		"RABBITMQ_ALLOW_INPUT=1",
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+strings.Join(arguments, " "),
 	)

@@ -28,7 +28,7 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consumeQueues(ctx, sub) })
 }
 
-// consumeQueues applies each message of the queues until something fails. The queues must exist.
+// consumeQueues passes each message of the queues to sub.Apply, until an error occurs. The queues must exist.
 func consumeQueues(ctx context.Context, sub broker.Subscription) error {
 	conn, err := amqp.DialConfig(sub.URL, amqp.Config{Heartbeat: consumerHeartbeat, Dial: amqp.DefaultDial(consumerDialTimeout)})
 	if err != nil {
@@ -84,7 +84,8 @@ func consumeQueues(ctx context.Context, sub broker.Subscription) error {
 	}
 }
 
-// asError turns a nil *amqp.Error, which a normally closed channel reports, into a nil error.
+// asError converts an *amqp.Error to an error, and keeps nil as nil. A channel that is closed normally reports a
+// nil *amqp.Error.
 func asError(err *amqp.Error) error {
 	if err == nil {
 		return nil

@@ -15,27 +15,28 @@ import (
 const (
 	typeClassic = "classic"
 	typeStream  = "stream"
-	// quorumTick is how often a quorum queue on a managed server updates its counters. defaultQuorumTick is
-	// RabbitMQ's default for that.
+	// quorumTickInterval is how often a quorum queue on a managed server updates its message counters.
+	// defaultQuorumTickInterval is RabbitMQ's default for that interval.
 	quorumTick        = 100 * time.Millisecond
 	defaultQuorumTick = 5 * time.Second
-	// maxTicksBehind is the worst-case age of those counters, in ticks.
+	// maxCounterAgeInTicks is the maximum age of a quorum queue's message counters, as a multiple of
+	// quorumTickInterval.
 	maxTicksBehind = 20
 )
 
 // Consumers lists the queues of the virtual host. Each queue counts as one consumer, because its readers share the
-// messages. A queue is left out if it is not in the layout and has never been read, as is usual for dead letters
-// and audits. Messages that will move from such a queue to a queue with readers still count as pending for those
-// readers.
+// messages. A queue is left out if it is not in the layout and has never had a reader. Dead-letter queues and
+// audit queues are typical examples. If RabbitMQ will move messages from such a queue to a queue with readers,
+// those messages count as pending in the second queue.
 //
-// A classic queue is asked directly, so its numbers were exact at some moment during the call. A quorum queue
-// updates its counters only periodically. If it has delivered something since its last possible update, at least
-// one message counts as unacknowledged. So a quorum queue can briefly look busy when it is empty, but never the
-// reverse.
+// The counts of a classic queue are exact, as of some moment during the call. A quorum queue updates its counters
+// only periodically. If a quorum queue delivered a message too recently for its counters to show it, at least one
+// message counts as unacknowledged. So an empty quorum queue can briefly look busy, but a busy one never looks
+// empty.
 //
-// A RabbitMQ stream keeps all messages and does not report its readers' positions. It immediately sends everything
-// after the position where a reader starts. So it has nothing pending, and its recent deliveries count as
-// unacknowledged too.
+// A RabbitMQ stream keeps all messages and does not report its readers' offsets. It immediately sends a new reader
+// all messages after the reader's start offset. So a RabbitMQ stream never has pending messages. As with a quorum
+// queue, a recent delivery counts as unacknowledged.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	list, err := s.consumers(ctx)
 	if err != nil {
@@ -45,7 +46,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
-	// The ledger must know about all deliveries up to now.
+	// Wait until the harness has recorded all deliveries up to now.
 	if err := s.observer.catchUp(ctx); err != nil {
 		return nil, err
 	}
@@ -99,8 +100,9 @@ func (r *RabbitMQ) maxCounterAge() time.Duration {
 	return 2 * defaultQuorumTick
 }
 
-// inspectQueue asks a queue directly for its number of ready messages and of readers. An exclusive queue answers
-// only its owner. That owner exists as long as the queue does, and counts as its reader.
+// inspectQueue asks a queue directly for its number of ready messages and its number of readers. An exclusive
+// queue answers only the connection that owns it. Such a queue exists only while its owner is connected, so
+// inspectQueue reports one reader for it.
 func (s *Stream) inspectQueue(q queue) (ready, readers int, exists bool, err error) {
 	if q.Exclusive {
 		return 0, 1, true, nil

@@ -35,7 +35,7 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 		if r.api == nil {
 			r.setManagedAddresses(c.Addr(defaultPort), c.Addr(managementPort), b.password)
 		}
-		// The listener for clients opens last, so any answer to the protocol header means ready.
+		// The server opens its AMQP port last. So the server is ready as soon as it answers the protocol header.
 		if err := server.ExpectGreeting(ctx, r.Addr(), "AMQP\x00\x00\x09\x01", ""); err != nil {
 			return err
 		}
@@ -49,8 +49,9 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	return nil
 }
 
-// config returns the configuration file that traces the given virtual hosts. The file is readable by all users,
-// because the server does not run as root. Anyone inside the container may know the password.
+// configFile returns the configuration file that switches on message tracing for the given virtual hosts. The file
+// is readable by all users, because the server does not run as root. It is harmless that other processes inside
+// the container can read the password.
 func (b containerServer) config(traced []string) engine.File {
 	inside := ports{amqp: defaultPort, management: managementPort}
 	return engine.File{Text: []byte(configuration(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}

@@ -13,19 +13,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// deadLetterGraph finds the queues to which RabbitMQ moves messages by itself. A message that expires is
-// dead-lettered, and can reach another queue that has readers. Services build delayed retries in this way. A dead
-// letter that never expires, or has no route, stays where it is.
+// deadLetterGraph finds the queues to which RabbitMQ moves expired messages. RabbitMQ sends an expired message to
+// the queue's dead-letter exchange, which can route it to another queue that has readers. Services build delayed
+// retries in this way. A dead letter that never expires, or has no route, stays where it is.
 type deadLetterGraph struct {
 	queues   map[string]queue
 	policies map[string]map[string]any
-	types    map[string]string // exchange types by exchange name
+	types    map[string]string
 	bindings []binding
 	routingHistory
 }
 
-// routingHistory records, for each queue, the routing keys of the messages that it received and their longest
-// expiration time.
+// routingHistory records two facts about the messages that each queue has received: their routing keys and their
+// longest expiration time.
 type routingHistory struct {
 	keys          map[string][]string
 	maxExpiration map[string]time.Duration
@@ -35,7 +35,7 @@ func newRoutingHistory() routingHistory {
 	return routingHistory{keys: map[string][]string{}, maxExpiration: map[string]time.Duration{}}
 }
 
-// record adds a message that the firehose has reported.
+// record adds a published message, with the queues that it was routed to.
 func (r routingHistory) record(m broker.Message, queues []any) {
 	for _, q := range queues {
 		name, _ := q.(string)
@@ -94,7 +94,8 @@ func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, message
 	return nil
 }
 
-// setting returns a queue's declared argument of that name, or else the value in its policy.
+// queueSetting returns the value of a queue's setting, such as message-ttl. An argument in the queue's declaration
+// takes precedence over the queue's policy.
 func (r *deadLetterGraph) setting(q queue, name string) (value any, ok bool) {
 	if value, ok = q.Arguments["x-"+name]; !ok {
 		value, ok = r.policies[q.Policy][name]
@@ -117,8 +118,8 @@ func (r *deadLetterGraph) delay(q queue) time.Duration {
 	return r.maxExpiration[q.Name]
 }
 
-// follow records every queue that a message can reach by expiring in q and in the queues after q, with the time
-// until it arrives.
+// collectReachableQueues finds every queue that a message can reach after it expires in q, also by expiring again
+// in other queues. For each such queue it stores the time until the message arrives there.
 func (r *deadLetterGraph) follow(q queue, before time.Duration, to map[string]time.Duration) {
 	name, ok := r.stringSetting(q, "dead-letter-exchange")
 	delay := r.delay(q)
@@ -137,9 +138,9 @@ func (r *deadLetterGraph) follow(q queue, before time.Duration, to map[string]ti
 	}
 }
 
-// route lists the queues to which an exchange sends messages with any of the keys. An empty list of keys means
-// that they are unknown, as for messages that were dead-lettered before. The exchanges in visited are not followed
-// again.
+// destinationQueues lists the queues to which an exchange sends messages that have one of the routing keys. An
+// empty list means that the routing keys are unknown, for example for messages that were already dead-lettered
+// once. The exchanges in visited are not followed again.
 func (r *deadLetterGraph) route(name string, keys, visited []string) (queues []string) {
 	for _, b := range r.bindings {
 		if b.Source != name || len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return bindingMatches(r.types[name], b.Key, key) }) {
@@ -155,8 +156,8 @@ func (r *deadLetterGraph) route(name string, keys, visited []string) (queues []s
 	return queues
 }
 
-// bindingMatches reports whether an exchange of the given type sends a message with this key along a binding with
-// this pattern. For types that do not route by key, it assumes so.
+// bindingMatches reports whether a routing key matches a binding's pattern on an exchange of the given type. It
+// returns true for exchange types that do not route by key.
 func bindingMatches(kind, pattern, key string) bool {
 	switch kind {
 	case amqp.ExchangeDirect:

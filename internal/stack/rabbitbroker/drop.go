@@ -21,7 +21,8 @@ func Drop(ctx context.Context, vhost server.Resource) error {
 	return nil
 }
 
-// undoURL returns the server's URL with the address of its management API, for the guard.
+// cleanupURL returns the URL that the guard process needs to drop a virtual host. It is the server's URL plus the
+// address of the management API.
 func (r *RabbitMQ) undoURL() string {
 	u := *r.address
 	u.Path = "/"

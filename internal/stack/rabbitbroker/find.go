@@ -16,8 +16,8 @@ const (
 	mapperProgram = "epmd"
 )
 
-// debianServer is the real start script in Debian's package. The script on the PATH is a wrapper that switches to
-// another user, who cannot read the stack's folder.
+// debianStartScript is the real start script in Debian's package. The script on the PATH is a wrapper that
+// switches to another user, who cannot read the harness's data folder.
 const debianServer = "/usr/lib/rabbitmq/bin/" + serverProgram
 
 // commonInstallDirs lists folders that may not be on the PATH: those of Homebrew, of the generic archive, and of
@@ -31,7 +31,7 @@ func commonInstallDirs() []string {
 	}
 }
 
-// programs are the executables that a local server needs.
+// programs holds the paths of the executables that a local server needs.
 type programs struct {
 	server string // the start script
 	mapper string // epmd, through which Erlang nodes find each other

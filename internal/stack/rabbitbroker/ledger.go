@@ -11,30 +11,30 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// The prefixes of the firehose's routing keys.
+// These are the prefixes of the routing keys of RabbitMQ's trace messages.
 const (
 	publishPrefix = "publish."
 	deliverPrefix = "deliver."
 )
 
-// ledger records the messages that the queues of a virtual host accepted, in that order. Its sources are the
-// firehose and the clients' connections.
+// ledger records the messages that the queues of a virtual host accepted, in the order of acceptance. It combines
+// RabbitMQ's trace messages (the firehose) with what the proxies see on the clients' connections.
 type ledger struct {
 	mu           sync.Mutex
 	entries      []entry
 	fingerprints fingerprints
 	routing      routingHistory
-	// lastDelivery has the time of the latest delivery for each queue that was ever read.
+	// lastDeliveryByQueue holds the time of the latest delivery for each queue that has ever had a reader.
 	lastDelivery     map[string]time.Time
 	markerCount      int
-	lastTracedMarker string // the id of the last marker that the firehose reported
+	lastTracedMarker string // the last marker message whose trace has arrived
 	markerWaiters    map[string]chan bool
 }
 
-// entry is one position of a ledger.
+// ledgerEntry is one entry of a ledger: a published message or a gap.
 type entry struct {
 	message     broker.Message
-	gap         bool // messages may have been lost at this position
+	gap         bool // the ledger may have missed messages here
 	unroutable  bool
 	publication *publication // nil for a gap
 }
@@ -72,7 +72,7 @@ func firstValue(values []string) string {
 	return values[0]
 }
 
-// recordGap notes that the firehose may have missed some messages.
+// recordGap adds an entry that says that some trace messages may have been lost.
 func (l *ledger) recordGap() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,8 +86,8 @@ func (l *ledger) reset() {
 	l.entries, l.lastDelivery, l.fingerprints, l.routing = nil, map[string]time.Time{}, newFingerprints(), newRoutingHistory()
 }
 
-// expectMarker returns the id for a new marker message. When the marker arrives, the channel reports whether the
-// firehose had reported it first.
+// expectMarker returns the id for a new marker message (see observer.catchUp). When the marker arrives, the
+// channel receives true if the marker's trace arrived before it.
 func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,15 +98,16 @@ func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 	return id, c
 }
 
-// forgetMarker stops waiting for a marker.
+// forgetMarker stops waiting for the marker message with this id.
 func (l *ledger) forgetMarker(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.markerWaiters, id)
 }
 
-// logFrom returns the ledger from a position on. It stops at the first message whose outcome is undecided, because
-// a message that was returned once cannot be taken back.
+// logFrom returns the ledger's messages, starting at the given sequence number. It stops at the first message that
+// the broker has neither accepted nor refused yet. The reason is that callers treat every returned message as
+// final.
 func (l *ledger) logFrom(position uint64) broker.Log {
 	l.mu.Lock()
 	defer l.mu.Unlock()

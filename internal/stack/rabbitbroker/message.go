@@ -10,9 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// parseTrace rebuilds a message from the firehose's copy. For a publish it also returns the queues that the
-// message was routed to. The copy has the original body, and carries the route and the properties as headers
-// (rabbit_trace.erl, tap_in and msg_to_table).
+// parseTrace rebuilds the original message from a RabbitMQ trace message. For a publish it also returns the queues
+// that the message was routed to. The trace message has the original body, and carries the route and the
+// properties as headers (rabbit_trace.erl, tap_in and msg_to_table).
 func parseTrace(d amqp.Delivery) (m broker.Message, queues []any) {
 	exchange, _ := d.Headers["exchange_name"].(string)
 	keys, _ := d.Headers["routing_keys"].([]any)
@@ -28,13 +28,13 @@ func parseTrace(d amqp.Delivery) (m broker.Message, queues []any) {
 	return m, queues
 }
 
-// headerOf converts the properties in a firehose copy to a message's header.
+// headerOf converts the properties in a trace message to the header of the original message.
 func headerOf(properties amqp.Table) map[string][]string {
 	own, _ := properties["headers"].(amqp.Table)
 	rest := maps.Clone(properties)
 	delete(rest, "headers")
 	if seconds, ok := rest["timestamp"].(int32); ok {
-		rest["timestamp"] = time.Unix(int64(uint32(seconds)), 0) // the firehose cuts all numbers to 32 bits
+		rest["timestamp"] = time.Unix(int64(uint32(seconds)), 0) // a trace message keeps only 32 bits of each number
 	}
 	return amqpheader.Of(rest, own)
 }

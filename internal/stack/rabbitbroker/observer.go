@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	// traceExchange receives the firehose's copies: publish.EXCHANGE for incoming messages and deliver.QUEUE for
-	// outgoing ones. See https://www.rabbitmq.com/docs/firehose.
+	// traceExchange is the exchange to which RabbitMQ sends a trace message for every publish and every delivery.
+	// The routing keys are publish.EXCHANGE and deliver.QUEUE. See https://www.rabbitmq.com/docs/firehose.
 	traceExchange = "amq.rabbitmq.trace"
-	// observerQueue collects those copies. It is durable, so that after a crash it exists before any client
-	// connects.
+	// observerQueue is the queue that collects the trace messages. It is durable, so that after a crash it exists
+	// before any client connects.
 	observerQueue = server.NamePrefix + "observer"
-	// markerTimeout limits the wait for a marker if the context has no earlier deadline.
+	// markerTimeout is the longest wait for a marker message (see observer.catchUp). An earlier deadline of the
+	// context takes precedence.
 	markerTimeout = 30 * time.Second
-	// heartbeat is the heartbeat interval of the observer's connection. If the broker stalls for twice as long,
-	// the connection ends and the ledger records a gap.
+	// observerHeartbeatInterval is the heartbeat interval of the connection that reads the trace messages. If the
+	// broker is silent for two intervals, the connection ends and the ledger records a gap.
 	heartbeat = 30 * time.Second
 )
 
-// observer reads the firehose of a virtual host into a ledger.
+// observer reads the trace messages of a virtual host and records them in a ledger.
 type observer struct {
 	vhost  *vhost
 	ledger ledger
@@ -37,7 +38,7 @@ type observer struct {
 	mu           sync.Mutex // held while connecting
 	conn         *amqp.Connection
 	ch           *amqp.Channel
-	disconnected chan struct{} // closed when the connection's last copy is in the ledger
+	disconnected chan struct{} // closed when the connection's last trace message is in the ledger
 	closed       bool
 }
 
@@ -87,7 +88,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	const autoAck = true // a copy can be lost only when the connection ends, and that records a gap
+	const autoAck = true // a trace message can be lost only when the connection ends, and the ledger then records a gap
 	copies, err := ch.Consume(observerQueue, "", autoAck, false, false, false, nil)
 	if err != nil {
 		return err
@@ -99,7 +100,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 		for d := range copies {
 			o.ledger.handle(d)
 		}
-		// Some copies may not have arrived.
+		// Some trace messages may have been lost with the connection.
 		o.ledger.recordGap()
 	}()
 	o.conn, o.ch, o.disconnected = conn, ch, disconnected
@@ -129,9 +130,9 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 	})
 }
 
-// catchUp waits until the ledger has everything that was published before the call. It publishes a marker to the
-// observer's queue. Like any message the marker passes the firehose, so its copy must arrive before the marker
-// itself.
+// catchUp waits until the ledger has every message that was published before the call. It publishes a marker
+// message to the observer's queue and waits for it. RabbitMQ traces the marker like any other message. So if
+// tracing is on, the marker's trace arrives before the marker itself.
 func (o *observer) catchUp(ctx context.Context) error {
 	if err := o.ensureConnected(ctx); err != nil {
 		return err
@@ -172,7 +173,7 @@ func (o *observer) drainAfterKill() {
 	o.awaitDisconnect()
 }
 
-// close stops the observer for good.
+// close stops the observer permanently.
 func (o *observer) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// outcome says what became of a published message.
+// publishOutcome records whether the broker accepted a published message.
 type outcome uint8
 
 const (
@@ -21,21 +21,22 @@ const (
 // publication is one published message.
 type publication struct {
 	topic string
-	// inTransaction means that no queue gets the message before the commit. Later messages do not wait for it.
+	// isInTransaction means that no queue gets the message before the publisher commits. Until then the message is
+	// not in the ledger, so it does not block later messages.
 	inTransaction bool
 	outcome       outcome
-	trace         *entry // the firehose's report; nil until it arrives
+	trace         *entry // from RabbitMQ's trace message; nil until that arrives
 }
 
-// fingerprints matches what the firehose reports with what the proxies see. The two share no message id, so
-// messages are matched by a hash of their content.
+// traceMatcher matches RabbitMQ's trace messages with the publishes that the proxies see. A trace message and a
+// publish have no common id, so they are matched by a hash of their content, called a fingerprint.
 type fingerprints struct {
 	seed maphash.Seed
-	// untraced holds publications that the firehose has not reported yet. Among identical messages the latest one
-	// is matched, because an earlier one may never have reached the server.
+	// untracedByHash holds the publications whose trace message has not arrived yet. If several are identical, a
+	// trace message is matched with the latest one. An earlier one may never have reached the server.
 	untraced map[uint64][]*publication
-	// unconfirmed holds publications that no queue is known to have accepted. accepted holds the fingerprints of
-	// the others.
+	// unconfirmedByHash holds the traced publications that no queue is known to have accepted. acceptedHashes is
+	// the set of hashes of the accepted publications.
 	unconfirmed map[uint64][]*publication
 	accepted    map[uint64]bool
 }
@@ -44,8 +45,8 @@ func newFingerprints() fingerprints {
 	return fingerprints{seed: maphash.MakeSeed(), untraced: map[uint64][]*publication{}, unconfirmed: map[uint64][]*publication{}, accepted: map[uint64]bool{}}
 }
 
-// fingerprintBodyBytes is how much of a body goes into a fingerprint. The proxies see only the beginning of a long
-// body.
+// fingerprintBodyBytes is the number of bytes at the start of a message's body that are hashed. The proxies see
+// only the beginning of a long body.
 const fingerprintBodyBytes = 64 << 10
 
 // hash returns a message's fingerprint. It ignores everything that RabbitMQ adds, removes or truncates.
@@ -69,8 +70,8 @@ func (k *fingerprints) hash(m broker.Message) uint64 {
 	return h.Sum64()
 }
 
-// changedByBroker reports whether RabbitMQ adds or changes a header on the message's way. Dead-lettering adds most
-// of these headers and removes the expiration. The firehose truncates the timestamp.
+// isChangedByBroker reports whether RabbitMQ may add or change this header between a publish and a delivery.
+// Dead-lettering adds most of these headers and removes the expiration. A trace message truncates the timestamp.
 func changedByBroker(name string) bool {
 	switch strings.ToLower(name) {
 	case "expiration", "timestamp", "bcc", "x-delivery-count", "x-acquired-count", "x-stream-offset":
@@ -100,7 +101,7 @@ func (l *ledger) observePublish(m broker.Message, inTransaction bool) (resolve f
 	}
 }
 
-// matchTrace finds the publication that the firehose reports. A message that bypassed the proxies counts as
+// matchTrace finds the publication that a trace message belongs to. A message that bypassed the proxies counts as
 // accepted, because nothing more is known about it.
 func (k *fingerprints) matchTrace(fingerprint uint64, topic string) *publication {
 	list := k.untraced[fingerprint]
@@ -113,7 +114,7 @@ func (k *fingerprints) matchTrace(fingerprint uint64, topic string) *publication
 	return &publication{topic: topic, outcome: accepted}
 }
 
-// recordPublish handles the firehose's report of a publish.
+// recordPublish handles the trace message of a publish.
 func (l *ledger) recordPublish(e entry) {
 	fingerprint := l.fingerprints.hash(e.message)
 	s := l.fingerprints.matchTrace(fingerprint, e.message.Topic)
@@ -128,8 +129,8 @@ func (l *ledger) recordPublish(e entry) {
 	}
 }
 
-// recordDelivery handles the firehose's report of a delivery. A delivery proves that a queue had the message,
-// whatever the publisher was told. If one of several queues refuses a message, the publisher gets a refusal.
+// recordDelivery handles the trace message of a delivery. A delivery proves that a queue had the message, even if
+// the publisher got a refusal. RabbitMQ sends a refusal when only one of several queues refuses the message.
 func (l *ledger) recordDelivery(m broker.Message) {
 	fingerprint := l.fingerprints.hash(m)
 	if list := l.fingerprints.unconfirmed[fingerprint]; len(list) > 0 && !l.fingerprints.accepted[fingerprint] {
@@ -137,12 +138,12 @@ func (l *ledger) recordDelivery(m broker.Message) {
 	}
 }
 
-// markAccepted records that a queue accepted a message. A message in a transaction gets its position now. So does
-// a message that was refused before, because readers have skipped its old position.
+// markAccepted records that a queue accepted a message. A message in a transaction gets its sequence number now. A
+// message that was refused before gets a new sequence number, because readers of the log have skipped its old one.
 func (l *ledger) markAccepted(fingerprint uint64, s *publication) {
 	before := s.outcome
 	if s.outcome = accepted; before == accepted || s.trace == nil {
-		return // if the trace is still to come, recordPublish continues from here
+		return // if the trace message has not arrived yet, recordPublish does the rest later
 	}
 	l.fingerprints.accepted[fingerprint] = true
 	l.fingerprints.unconfirmed[fingerprint] = slices.DeleteFunc(l.fingerprints.unconfirmed[fingerprint], func(other *publication) bool { return other == s })
@@ -154,7 +155,7 @@ func (l *ledger) markAccepted(fingerprint uint64, s *publication) {
 	}
 }
 
-// appendEntry gives a message the next position.
+// appendEntry adds a message to the ledger, with the next sequence number.
 func (l *ledger) appendEntry(s *publication) {
 	e := *s.trace
 	e.publication, e.message.Sequence = s, uint64(len(l.entries))+1

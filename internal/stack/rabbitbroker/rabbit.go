@@ -1,9 +1,10 @@
-// Package rabbitbroker gives a job a RabbitMQ server, a virtual host for each trial, and a ledger of what was
+// Package rabbitbroker gives a job a RabbitMQ server, a virtual host for each trial, and a log of what was
 // published to that virtual host.
 //
-// RabbitMQ keeps no such log: a queue forgets a message once it is acknowledged. So the harness records the ledger
-// during the trial. RabbitMQ's firehose copies every publish to a queue of the harness, which reads the copies
-// into memory at once. [Stream.Log] explains what the ledger proves.
+// RabbitMQ keeps no such log: a queue deletes a message once it is acknowledged. So the harness records its own
+// log, the ledger, during the trial. RabbitMQ's tracing feature (the firehose) sends a copy of every publish to a
+// queue that belongs to the harness. The harness reads these trace messages into memory at once. [Stream.Log]
+// explains which messages the ledger contains.
 package rabbitbroker
 
 import (
@@ -32,7 +33,7 @@ const (
 	// defaultPort and managementPort are RabbitMQ's default ports.
 	defaultPort    = 5672
 	managementPort = 15672
-	// managementKey is the URL parameter that gives the address of the management API.
+	// managementURLParameter is the name of the query parameter that gives the address of the management API.
 	managementKey = "management"
 )
 
@@ -41,10 +42,11 @@ type RabbitMQ struct {
 	broker.Base
 	address *url.URL // with credentials, without a virtual host
 	api     *managementAPI
-	// traceOnRestart makes a managed server trace these virtual hosts from the beginning of its next start.
+	// traceOnRestart rewrites a managed server's configuration, so that tracing is on for these virtual hosts as
+	// soon as the server restarts.
 	traceOnRestart func(ctx context.Context, vhosts []string) error
 
-	// Background work ends with ctx, and Close waits for it.
+	// backgroundWork tracks the goroutines that Close waits for. They stop when backgroundCtx is cancelled.
 	work    sync.WaitGroup
 	ctx     context.Context
 	endWork context.CancelFunc
@@ -55,11 +57,13 @@ type RabbitMQ struct {
 	closed bool
 }
 
-// Start starts a server or connects to an external one. The context limits only the start. The caller closes the
-// broker. The error is a [server.MissingError] if this machine has no RabbitMQ.
+// Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
+// stop the server. The caller must close the broker. The error is a [server.MissingError] if this machine has no
+// RabbitMQ.
 //
-// The URL of an external server is amqp://user:password@host:port. The user needs the tag administrator. The
-// server needs the management plugin, at http://host:15672 or at the address in the parameter management:
+// The URL of an external server is amqp://user:password@host:port. The RabbitMQ user must have the tag
+// "administrator", and the server must have the management plugin. The harness expects the management API at
+// http://host:15672. The query parameter "management" sets another address:
 // amqp://user:password@host:5672/?management=http://other:15672
 func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
@@ -96,7 +100,7 @@ func (r *RabbitMQ) setManagedAddresses(addr, management, password string) {
 	r.setAddresses(addr, &url.URL{Scheme: "http", Host: management}, url.UserPassword(server.User, password))
 }
 
-// useExternal reads the URL of an external server.
+// useExternal parses the URL of an external server and stores its addresses and credentials.
 func (r *RabbitMQ) useExternal(text string) error {
 	invalid := func(what string) error {
 		shown, _, _ := strings.Cut(text, "?") // the query may contain a password
@@ -131,8 +135,8 @@ func (r *RabbitMQ) Codec() func() frame.Conversation {
 // URL returns the URL for a direct connection to the server's default virtual host.
 func (r *RabbitMQ) URL() string { return r.address.String() }
 
-// Kill sends SIGKILL to a managed server. It waits until the server is dead and the ledgers have everything that
-// it had sent. For an external server the error wraps server.ErrNotManaged.
+// Kill sends SIGKILL to a managed server. It waits until the server is dead and the harness has recorded all trace
+// messages that the server sent. For an external server the error wraps server.ErrNotManaged.
 func (r *RabbitMQ) Kill() error {
 	if err := r.Handle.Kill(); err != nil {
 		return err
@@ -143,9 +147,9 @@ func (r *RabbitMQ) Kill() error {
 	return nil
 }
 
-// Restart kills a managed server if it is running, and starts it on the same ports and data. The server traces
-// publishes from the start. Restart returns when the server accepts connections and the ledgers are recording
-// again.
+// Restart kills a managed server if it is running, and starts it on the same ports and data. Message tracing is on
+// from the moment the server starts. Restart returns when the server accepts connections and the harness is
+// reading the trace messages again.
 func (r *RabbitMQ) Restart(ctx context.Context) error {
 	if err := r.Kill(); err != nil {
 		return fmt.Errorf("restart: %w", err)
@@ -175,10 +179,12 @@ func (r *RabbitMQ) currentVhosts() []*vhost {
 	return slices.Collect(maps.Values(r.vhosts))
 }
 
-// closeTimeout limits closing a connection, and the cleanup on an external server.
+// closeTimeout is the timeout for closing a connection. It is also the timeout for the cleanup on an external
+// server.
 const closeTimeout = 10 * time.Second
 
-// Close stops a managed server. On an external server it removes the spare virtual host.
+// Close stops a managed server. On an external server it removes the virtual host that was prepared for the next
+// trial.
 func (r *RabbitMQ) Close() error {
 	r.mu.Lock()
 	r.closed = true

@@ -23,14 +23,15 @@ const defaultExchange = "events"
 type Stream struct {
 	*vhost
 	topics       []string
-	exchangeType string // the type of the exchanges
+	exchangeType string
 	queues       []string
 	quorum       map[string]int
 }
 
-// NewStream returns a virtual host that contains only the layout. Each topic becomes a durable exchange, and a
-// layout without topics gets [defaultExchange]. Exchanges whose names begin with amq. exist already. Each queue is
-// durable and is bound to all the exchanges with the key #. The caller drops the stream.
+// NewStream returns a virtual host that contains only the layout's exchanges and queues. Each topic becomes a
+// durable exchange, and a layout without topics gets [defaultExchange]. Exchanges whose names begin with "amq."
+// are not created, because they exist already. Each queue is durable and is bound to all the exchanges with the
+// key #. The caller must drop the stream.
 func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	v, err := r.takeVhost(ctx)
 	if err != nil {
@@ -86,11 +87,13 @@ func (s *Stream) queueArguments(queue string) amqp.Table {
 	return amqp.Table{amqp.QueueTypeArg: amqp.QueueTypeQuorum, "x-delivery-limit": limit}
 }
 
-// defaultDeliveryLimit is the default of RabbitMQ 4. Earlier versions had no limit.
+// defaultDeliveryLimit is the default delivery limit of a quorum queue in RabbitMQ 4. Earlier versions had no
+// limit.
 const defaultDeliveryLimit = 20
 
-// applyDeliveryLimit gives the default limit to the layout's quorum queues that have no other. It uses a policy,
-// because clients would have to repeat an argument when they declare the queue.
+// applyDeliveryLimit sets the default delivery limit on the layout's quorum queues that have no limit of their
+// own. It uses a policy and not a queue argument, because clients would have to repeat the argument when they
+// declare the queue.
 func (s *Stream) applyDeliveryLimit(ctx context.Context) error {
 	var names []string
 	for name, limit := range s.quorum {
@@ -125,22 +128,24 @@ func (s *Stream) ForceRedelivery(context.Context, time.Duration) error { return 
 // Drop deletes the virtual host. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
 
-// Log returns what was published to the virtual host, starting at a position. Both 0 and 1 mean the beginning.
-// Positions count from 1, in the order in which the firehose reported the messages, across all exchanges.
+// Log returns the messages that were published to the virtual host, starting at the given sequence number. Both 0
+// and 1 mean the beginning of the log. The messages of all exchanges are numbered from 1, in the order in which
+// their trace messages arrived.
 //
-// The log is complete. The server hands the copy to the observer's queue before it hands the message to any other
-// queue, and so before it can confirm the message (rabbit_channel.erl, handle_method of basic.publish). Log sends
-// a marker to the same queue and waits for it, so everything confirmed before the call has arrived. This needs
-// both channels on one node. On an external cluster the marker may overtake a copy from another node.
+// The log has every message that was confirmed before the call. The server puts a trace message into the
+// observer's queue before it routes or confirms the original (rabbit_channel.erl, handle_method of basic.publish).
+// Log sends a marker message to the same queue and waits for it, so all earlier trace messages have arrived. This
+// works only if the publisher and the observer are connected to the same RabbitMQ node. On an external cluster the
+// marker may overtake a trace message from another node.
 //
-// The firehose reports what was published, but not the outcome. So the log contains a message if
-// [Stream.ObservePublish] learned that it was committed and not refused, or if a queue delivered it. A message
-// from a client that bypasses the proxies is in the log as soon as it is published. RabbitMQ acknowledges a
-// message that has no queue to go to. Such messages are in Unroutable.
+// A trace message does not say whether a queue accepted the original. So a message enters the log in one of two
+// ways. Either [Stream.ObservePublish] learns that the message was committed and not refused, or a queue delivers
+// the message. A message from a client that bypasses the proxies is in the log as soon as it is published.
+// RabbitMQ acknowledges a message even if no queue is bound for it. The result lists such messages in Unroutable.
 //
-// The firehose stores nothing. Whenever the observer's connection ends, for example when the server is killed,
-// Missing gets one position for everything that may have been published until the observer reconnects. The
-// firehose also cuts a timestamp header to 32 bits.
+// RabbitMQ does not store trace messages. So some may be lost whenever the observer's connection ends, for example
+// when the server is killed. The result lists one sequence number in Missing for each such interruption. A trace
+// message also keeps only 32 bits of a timestamp header.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	if err := s.observer.catchUp(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of the virtual host %s: %w", s.name, err)

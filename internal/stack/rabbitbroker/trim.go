@@ -8,12 +8,13 @@ import (
 	"strings"
 )
 
-// trimmedFolder holds links to the server's installation, with only the needed plugins.
+// trimmedInstallFolder is a folder with symbolic links to the server's installation. It links only the plugins
+// that are needed.
 const trimmedFolder = "server"
 
-// linkNeededPlugins creates trimmedFolder. RabbitMQ loads about 1500 modules at its start, and Erlang searches the
-// folders of all plugins for each of them. A package has about seventy plugins. Without most of them, the start
-// takes a quarter less processor time.
+// linkNeededPlugins creates trimmedInstallFolder. RabbitMQ loads about 1500 modules when it starts, and Erlang
+// searches the folders of all plugins for each module. An installation has about seventy plugins. With only the
+// needed plugins, the start takes 25% less CPU time.
 func (c *child) linkNeededPlugins() error {
 	script, err := filepath.EvalSymlinks(c.programs.server)
 	if err != nil {

@@ -12,8 +12,8 @@ type vhost struct {
 	name     string
 	broker   *RabbitMQ
 	observer *observer
-	release  func()      // cancels the guard's task to drop it
-	used     atomic.Bool // a stream uses it
+	release  func()      // tells the guard process that the virtual host is gone
+	used     atomic.Bool // a stream uses this virtual host
 }
 
 // pendingVhost is a virtual host that is being created.
@@ -39,7 +39,7 @@ func (r *RabbitMQ) prepareSpare() {
 	})
 }
 
-// goBackground starts work that Close waits for. It returns false if Close has already been called.
+// runInBackground starts a goroutine that Close waits for. It returns false if Close has already been called.
 func (r *RabbitMQ) goBackground(do func(context.Context)) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,8 +49,8 @@ func (r *RabbitMQ) goBackground(do func(context.Context)) bool {
 	return !r.closed
 }
 
-// takeVhost returns the spare virtual host. If preparing that one failed, as it does while the server is down,
-// takeVhost creates a new one.
+// takeVhost returns the virtual host that was prepared in advance. If the preparation failed, for example because
+// the server was down, takeVhost creates a new virtual host.
 func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
 	m, closed := r.spare, r.closed
@@ -96,7 +96,8 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 		err = v.observer.ensureConnected(ctx)
 	}
 	if err != nil {
-		// If this drop fails, the remains go with the managed server or the guard removes them.
+		// Ignore an error here. A managed server's data is deleted later anyway, and the guard process cleans up
+		// an external server.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
 		_ = v.drop(ctx)
@@ -107,7 +108,8 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 }
 
 // drop removes the virtual host. A second call does nothing. On a managed server the removal runs in the
-// background, because it takes as long as a trial and any remains go with the server.
+// background, because it takes as long as a whole trial. A failure does not matter there, because the server's
+// data is deleted later.
 func (v *vhost) drop(ctx context.Context) error {
 	if !v.unregister() {
 		return nil
@@ -126,7 +128,7 @@ func (v *vhost) drop(ctx context.Context) error {
 	}
 	v.observer.close()
 	if err := v.broker.api.dropVhost(ctx, v.name); err != nil {
-		v.register() // allows another attempt; otherwise the guard drops it
+		v.register() // allows another attempt; otherwise the guard process drops the virtual host
 		return fmt.Errorf("drop the virtual host %s: %w", v.name, err)
 	}
 	v.release()
@@ -139,7 +141,7 @@ func (v *vhost) register() {
 	v.broker.vhosts[v.name] = v
 }
 
-// unregister reports whether the virtual host was registered.
+// unregister removes the virtual host from the broker's list, and reports whether it was in that list.
 func (v *vhost) unregister() bool {
 	v.broker.mu.Lock()
 	defer v.broker.mu.Unlock()

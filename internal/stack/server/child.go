@@ -11,13 +11,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Child is the process of a managed server on this machine. A type that embeds it and adds Restart implements
-// [Managed].
+// Child is the process of a managed server on this machine. To implement [Managed], embed Child and add a Restart
+// method.
 type Child struct {
 	process atomic.Pointer[proc.Process]
 }
 
-// ReadyFunc waits until a newly started process is ready to serve, or returns why it is not.
+// ReadyFunc waits until a newly started process is ready to serve. It returns an error if the process does not
+// become ready.
 type ReadyFunc func(ctx context.Context, p *proc.Process) error
 
 // Start starts the process and waits until it is ready. After an error the process is not running.

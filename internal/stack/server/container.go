@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	// probeTimeout limits one readiness probe. probeInterval is the pause between two probes.
+	// probeTimeout is the timeout of one readiness probe. probeInterval is the pause between two probes.
 	probeTimeout  = 5 * time.Second
 	probeInterval = 20 * time.Millisecond
-	// slowStartNotice is how long a start may take before the log says what the harness is waiting for.
+	// slowStartLogDelay is how long the harness waits for a server to start before it logs that it is still
+	// waiting.
 	slowStartNotice = 10 * time.Second
 )
 
@@ -30,8 +31,8 @@ type Containerized struct {
 	ready     func(ctx context.Context, c *engine.Container) error
 }
 
-// StartContainer starts a server in a container and calls ready until it succeeds. An accepted connection does not
-// prove readiness, because the engine accepts connections on the server's behalf.
+// StartContainer starts a server in a container and calls ready until ready succeeds. An open port does not show
+// that the server is ready, because the container engine accepts connections even before the server listens.
 func StartContainer(ctx context.Context, e *engine.Engine, s engine.Spec, ready func(ctx context.Context, c *engine.Container) error) (*Containerized, error) {
 	container, err := e.Start(ctx, s)
 	if err != nil {

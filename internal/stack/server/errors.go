@@ -7,7 +7,8 @@ import (
 )
 
 var (
-	// ErrMissing is wrapped by errors that say what this machine lacks to run a server.
+	// ErrMissing means that this machine lacks something that a server needs, such as Java. More specific errors
+	// wrap it.
 	ErrMissing = errors.New("the environment lacks something")
 	// ErrUnknown means that the harness cannot get some information, usually from an external server.
 	ErrUnknown = errors.New("this cannot be determined for a server given by URL")
@@ -17,15 +18,15 @@ var (
 
 // MissingError means that a server cannot be started on this machine. It wraps ErrMissing.
 type MissingError struct {
-	// Server names the missing server, for example Postgres.
+	// Server is the name of the server that cannot be started, for example Postgres.
 	Server string
-	// Attempts lists the ways that were tried, in order.
+	// Attempts lists the start methods that were tried, in order.
 	Attempts []Attempt
 	// Fix tells the user what to install or which flag to pass.
 	Fix string
 }
 
-// Attempt is one way of getting a server, and the reason why it failed.
+// Attempt is one failed attempt to start a server: the method that was tried and its error.
 type Attempt struct {
 	Way string
 	Err error

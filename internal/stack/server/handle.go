@@ -15,34 +15,35 @@ type Managed interface {
 	Restart(ctx context.Context) error
 	// Check returns an error if the server is not running.
 	Check() error
-	// Done is closed when the server has exited.
+	// Done returns a channel that is closed when the server has exited.
 	Done() <-chan struct{}
-	// Close stops the server for good.
+	// Close stops the server permanently.
 	Close() error
 }
 
-// Handle controls a server, whether it is managed or external, and names what the run creates on it.
+// Handle controls a managed or external server. It also generates the names of the databases and streams that a
+// run creates on the server.
 type Handle struct {
 	// Managed is nil for an external server.
 	Managed Managed
-	// Options are what the server was started or found with.
+	// Options holds the options that were used to start or find the server.
 	Options Options
 
 	serial atomic.Int64
 }
 
-// NewName returns a name that nothing else has on the server.
+// NewName returns a new, unique name for a database or stream on the server.
 func (l *Handle) NewName() string {
 	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.serial.Add(1), 10)
 }
 
-// Reserve names a database or stream that the caller is about to create. On an external
-// server, which the guard reaches by url, it also asks the guard to drop that resource if
-// the harness dies. The caller calls release after it has dropped the resource itself.
+// Reserve returns the name for a database or stream that the caller is about to create. On an external server it
+// also asks the guard process to drop that resource if the harness dies. The guard process then connects to url.
+// The caller must call release after it has dropped the resource itself.
 func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err error) {
 	name = l.NewName()
 	if l.IsManaged() {
-		return name, func() {}, nil // the resource goes with the server's data
+		return name, func() {}, nil // the resource is deleted together with the server's data
 	}
 	arg, err := json.Marshal(Resource{URL: url, Name: name})
 	if err == nil {
@@ -51,7 +52,7 @@ func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err
 	return name, release, err
 }
 
-// IsManaged reports whether the harness started the server. Kill and Restart work only then.
+// IsManaged reports whether the harness started the server. Kill and Restart work only on such a server.
 func (l *Handle) IsManaged() bool { return l.Managed != nil }
 
 // Kill sends SIGKILL to a managed server and waits until it is dead. For an external server it returns
@@ -79,7 +80,7 @@ func (l *Handle) Check() error {
 	return l.Managed.Check()
 }
 
-// Done is closed when a managed server has exited. It is nil for an external server.
+// Done returns a channel that is closed when a managed server has exited. It returns nil for an external server.
 func (l *Handle) Done() <-chan struct{} {
 	if !l.IsManaged() {
 		return nil
@@ -87,7 +88,7 @@ func (l *Handle) Done() <-chan struct{} {
 	return l.Managed.Done()
 }
 
-// Stop stops a managed server for good. It does nothing for an external server.
+// Stop stops a managed server permanently. It does nothing for an external server.
 func (l *Handle) Stop() error {
 	if !l.IsManaged() {
 		return nil

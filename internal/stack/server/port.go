@@ -15,8 +15,8 @@ import (
 // Loopback returns the loopback address with the given port.
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// OnFreePorts calls start with n free ports. If another program takes one of them before the server listens, it
-// tries again with other ports.
+// OnFreePorts calls start with n free ports. If another program takes one of the ports before the server listens,
+// OnFreePorts retries with other ports.
 func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) error {
 	const tries = 5
 	for try := 1; ; try++ {
@@ -28,7 +28,8 @@ func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) erro
 		if err == nil || ctx.Err() != nil || try == tries {
 			return err
 		}
-		// The other program may have released the port already. Then only the error shows the conflict.
+		// The program that took the port may have released it already. So also look for a port conflict in the
+		// error.
 		if !AnyPortTaken(ports...) && !errors.Is(err, engine.ErrPortTaken) && !strings.Contains(err.Error(), "already in use") {
 			return err
 		}

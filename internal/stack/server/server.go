@@ -1,6 +1,6 @@
-// Package server holds what PostgreSQL and the brokers have in common: starting a server as a process or in a
-// container, killing and restarting it, naming what the harness creates on it, and registering the cleanup with
-// the guard process.
+// Package server holds the code that PostgreSQL and the brokers share. It starts a server as a process or in a
+// container, and can kill and restart it. It generates names for databases and streams. It also registers cleanup
+// tasks with the guard process, which runs them if the harness is killed.
 //
 // A managed server is one that the harness started. An external server is one that the user named by URL.
 package server
@@ -17,19 +17,19 @@ import (
 )
 
 const (
-	// NamePrefix begins the name of everything that the harness creates on a server.
+	// NamePrefix is the prefix of the name of everything that the harness creates on a server.
 	NamePrefix = "outboxtest_"
 	// ClientName is the name that the harness's own connections give to a server.
 	ClientName = "outboxtest"
 	// User is the only user of a managed server.
 	User = "outboxtest"
-	// StartTimeout limits a start, including the recovery after a kill. RabbitMQ and Kafka need several seconds of
-	// processor time, which can take minutes on a busy machine. A server that cannot start usually exits, so the
-	// harness rarely waits this long.
+	// StartTimeout is the timeout for starting a server, including its recovery after a kill. RabbitMQ and Kafka
+	// need several seconds of CPU time to start, which can take minutes on a busy machine. A server that cannot
+	// start usually exits, so the harness rarely waits this long.
 	StartTimeout = 3 * time.Minute
 )
 
-// The ways to start a server.
+// These are the methods by which the harness can start a server.
 const (
 	Auto      = "auto"
 	Local     = "local"
@@ -37,18 +37,19 @@ const (
 	Embedded  = "embedded"
 )
 
-// Options say how a server of a stack is started or found.
+// Options configures how a server is started or found.
 type Options struct {
-	// URL names an external server. If it is empty, the harness starts a server.
+	// URL is the URL of an external server. If it is empty, the harness starts a server.
 	URL string
-	// Engine, if set, runs a managed server in a container of Image. Otherwise the server runs as a local process.
+	// Engine is the container engine that runs a managed server from Image. If Engine is nil, the server runs as a
+	// local process.
 	Engine *engine.Engine
 	Image  string
 	// Dir is an existing folder for the server's data and log.
 	Dir string
-	// MaxLog limits the log of a managed server, as in [proc.Spec]. Zero means the default.
+	// MaxLog is the size limit of a managed server's log file, as in [proc.Spec]. Zero selects the default limit.
 	MaxLog int64
-	// Guard cleans up if the harness is killed. If it is nil, nothing is cleaned up.
+	// Guard is the process that cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
 	// Role returns the command and the extra environment variables that start the harness's own binary in the
 	// named role.
@@ -60,7 +61,8 @@ type Options struct {
 }
 
 // LastLines returns the end of a program's output, for an error message. It leaves out the frames of Java stack
-// traces. They would push out the cause, which OnFreePorts needs to recognize a taken port.
+// traces, so that the exception's message stays in the result. OnFreePorts needs that message to recognize a port
+// conflict.
 func LastLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "\tat ") || strings.HasPrefix(l, "\t... ") })
@@ -77,5 +79,5 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// IsURL reports whether a user has named an external server, and not a way to start one.
+// IsURL reports whether the text is the URL of an external server, and not a start method such as "local".
 func IsURL(where string) bool { return strings.Contains(where, "://") }

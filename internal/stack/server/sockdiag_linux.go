@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Constants of the kernel's sock_diag interface. See sock_diag(7), linux/sock_diag.h and linux/inet_diag.h.
+// These constants belong to the kernel's sock_diag interface. See sock_diag(7), linux/sock_diag.h and
+// linux/inet_diag.h.
 const (
 	netlinkSockDiag  = 4
 	sockDiagByFamily = 20

@@ -15,8 +15,8 @@ type Resource struct {
 	Name string `json:"name"`
 }
 
-// Undoer adapts a function that drops a resource to the guard. The result refuses to drop anything whose name does
-// not begin with [NamePrefix].
+// Undoer wraps a function that drops a resource, so that the guard process can call it as a cleanup task. The
+// wrapper refuses to drop anything whose name does not begin with [NamePrefix].
 func Undoer(drop func(context.Context, Resource) error) proc.Undoer {
 	return func(ctx context.Context, arg string) error {
 		var t Resource
@@ -30,8 +30,8 @@ func Undoer(drop func(context.Context, Resource) error) proc.Undoer {
 	}
 }
 
-// RegisterUndo registers a cleanup task with the guard, if there is a guard. The caller calls release when nothing
-// is left to clean up.
+// RegisterUndo registers a task that the guard process runs if the harness is killed. It does nothing if g is nil.
+// The caller must call release when nothing is left to clean up.
 func RegisterUndo(g *proc.Guard, kind, arg string) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil

@@ -5,10 +5,10 @@ import (
 	"net"
 )
 
-// UnproxiedConnections describes the connections to a local server whose clients are other processes, each as "a
-// connection to the broker by" and the process's name. The proxies and the harness's own clients run in this
-// process, so every connection in the list has bypassed the proxies. On systems other than Linux the error wraps
-// ErrUnknown.
+// UnproxiedConnections lists the connections that other processes have to a local server. Each entry has the form
+// "a connection to the broker by NAME", with the name of the process. The proxies and the harness's own clients
+// run in this process, so every connection in the list has bypassed the proxies. On systems other than Linux the
+// error wraps ErrUnknown.
 func UnproxiedConnections(addr string) ([]string, error) {
 	to, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {

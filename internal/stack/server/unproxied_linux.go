@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// A socket counts as foreign only if it is seen in scanCount scans, scanInterval apart. A child that was just
-	// forked from the harness holds the harness's sockets for a moment.
+	// A socket counts as another process's socket only if it appears in scanCount consecutive scans. One scan is
+	// not enough, because a newly forked child holds the harness's own sockets for a moment.
 	scanCount    = 4
 	scanInterval = 5 * time.Millisecond
 )
@@ -28,8 +28,9 @@ func foreignClients(to netip.AddrPort) ([]string, error) {
 		if scan > 0 {
 			time.Sleep(scanInterval)
 		}
-		// List the connections before this process's sockets. A socket that opens between the two steps is then
-		// not a suspect, and a socket that closes is gone in the next scan.
+		// List the connections first and this process's sockets second. Then a socket that this process opens
+		// between the two steps is not reported by mistake. A socket that it closes between the steps is gone in
+		// the next scan.
 		sockets, err := clientSockets(to)
 		if err != nil {
 			return nil, err
@@ -60,8 +61,8 @@ func foreignClients(to netip.AddrPort) ([]string, error) {
 	return clients, nil
 }
 
-// clientSockets returns the inodes of the local sockets that are connected to an address. It prefers netlink,
-// because the tables in /proc also list every connection of the last minute.
+// clientSockets returns the inodes of the local sockets that are connected to an address. It prefers netlink to
+// the tables in /proc, because those tables also list every connection that closed in the last minute.
 func clientSockets(to netip.AddrPort) ([]string, error) {
 	if all, err := clientSocketsByNetlink(to); err == nil {
 		return all, nil
@@ -69,7 +70,7 @@ func clientSockets(to netip.AddrPort) ([]string, error) {
 	return clientSocketsFromProc(to)
 }
 
-// clientSocketsFromProc is clientSockets by way of the tables in /proc/net.
+// clientSocketsFromProc does the same as clientSockets, but reads the tables in /proc/net.
 func clientSocketsFromProc(to netip.AddrPort) ([]string, error) {
 	var all []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {

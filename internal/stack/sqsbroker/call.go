@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// The actions that the gateway needs to understand. A batch action has the same name plus "Batch".
+// These are the SQS actions that the gateway needs to understand. A batch action has the same name plus "Batch".
 const (
 	actionSend             = "SendMessage"
 	actionReceive          = "ReceiveMessage"
@@ -32,7 +32,7 @@ type call struct {
 	QueueURL string `json:"QueueUrl"`
 	requestEntry
 	Entries []requestEntry
-	// The query protocol has these names for Entries.
+	// SQS's older query protocol uses these three names instead of Entries.
 	Sends   []requestEntry `json:"SendMessageBatchRequestEntry"`
 	Deletes []requestEntry `json:"DeleteMessageBatchRequestEntry"`
 	Changes []requestEntry `json:"ChangeMessageVisibilityBatchRequestEntry"`
@@ -51,7 +51,7 @@ type requestEntry struct {
 	ReceiptHandle     string
 	VisibilityTimeout json.Number
 	MessageAttributes map[string]attributeValue
-	// MessageAttribute is MessageAttributes in the query protocol.
+	// MessageAttribute replaces MessageAttributes in SQS's older query protocol.
 	MessageAttribute []struct {
 		Name  string
 		Value attributeValue
@@ -102,7 +102,8 @@ func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []
 
 func (c *call) isSend() bool { return c.action == actionSend }
 
-// isSerialized reports whether the gateway forwards only one such call at a time.
+// mustRunAlone reports whether this is a send or a CreateQueue call. The gateway forwards only one of these calls
+// at a time.
 func (c *call) isSerialized() bool { return c.isSend() || c.action == actionCreateQueue }
 
 // addsNothing reports whether the call can add neither a message nor a queue.

@@ -20,7 +20,7 @@ type child struct {
 	addr string
 }
 
-// startChild starts an emulator in the stack's folder. The flags are passed to Java.
+// startChild starts an emulator process that keeps its files in o.Dir. The flags are passed to Java.
 func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
 	c, file := &child{}, filepath.Join(o.Dir, "elasticmq.conf")
 	return c, server.OnFreePorts(ctx, 1, func(ports []int) error {
@@ -58,8 +58,9 @@ func (c *child) awaitReady(ctx context.Context, p *proc.Process) error {
 	return exercise(ctx, probe)
 }
 
-// managedService is a managed emulator as its clients see it. A crash shuts the gateway and
-// leaves the emulator's process running. The package comment explains why.
+// managedService is the SQS service that clients see: the gateway in front of a managed emulator. To simulate a
+// crash, it shuts the gateway and leaves the emulator's process running. The package comment explains why the
+// emulator is not killed.
 type managedService struct {
 	*child
 	gateway *gateway
@@ -69,7 +70,7 @@ type managedService struct {
 // can reach the emulator any more.
 func (m managedService) Kill() error { return m.gateway.shut() }
 
-// Restart accepts connections again, on the same port.
+// Restart makes the gateway accept connections again, on the same port.
 func (m managedService) Restart(ctx context.Context) error {
 	if err := m.child.Check(); err != nil {
 		return fmt.Errorf("restart: the emulator and its messages are lost: %w", err)

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// Clients get accessKey and secretKey as credentials. An emulator accepts any.
+	// Clients get accessKey and secretKey as credentials. An emulator accepts any credentials.
 	accessKey = "outboxtest"
 	secretKey = "outboxtest"
-	// fakeSignature replaces a real signature. Some emulators read the region from it.
+	// fakeSignature is sent in place of a real AWS request signature. Some emulators read the region from it.
 	fakeSignature = "AWS4-HMAC-SHA256 Credential=" + accessKey + "/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
-	// requestTimeout limits a request if the context has no earlier deadline.
+	// requestTimeout is the timeout of one request. An earlier deadline of the context takes precedence.
 	requestTimeout = 30 * time.Second
-	// maxQueuesPerPage is the most queues that SQS lists in one response.
+	// maxQueuesPerPage is the maximum number of queues that SQS lists in one response.
 	maxQueuesPerPage = 1000
 )
 

@@ -26,8 +26,8 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 	return broker.Resubscribe(ctx, func() error { return consume(ctx, sub) })
 }
 
-// consume applies each message of all queues and then deletes it, until something fails. Reading all queues is
-// safe because only one trial runs on the server.
+// consume reads all queues until an error occurs. It passes each message to sub.Apply and then deletes the
+// message. Reading all queues is safe because only one trial runs on the server.
 func consume(ctx context.Context, sub broker.Subscription) error {
 	client := sqs.New(sqs.Options{
 		BaseEndpoint: aws.String(sub.URL), Region: "us-east-1", RetryMaxAttempts: 1,

@@ -13,14 +13,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// queueState holds the attributes that the emulator reports for a queue. ElasticMQ counts on each request, so the
-// "approximate" numbers are exact.
+// queueState holds the attributes that the emulator reports for a queue. ElasticMQ counts the messages again for
+// each request, so its "approximate" numbers are exact.
 type queueState struct {
 	Visible    int `json:"ApproximateNumberOfMessages,string"`
 	InFlight   int `json:"ApproximateNumberOfMessagesNotVisible,string"`
 	Delayed    int `json:"ApproximateNumberOfMessagesDelayed,string"`
-	Visibility int `json:"VisibilityTimeout,string"` // in seconds
-	// Redrive is the policy that names the dead-letter queue.
+	Visibility int `json:"VisibilityTimeout,string"`
+	// RedrivePolicy is the JSON text that names the dead-letter queue.
 	Redrive string `json:"RedrivePolicy"`
 }
 
@@ -44,9 +44,9 @@ type stateCache struct {
 	states  map[string]queueState
 }
 
-// queueStates returns the states of the queues by name. A waiting trial calls it many times a second, so it does
-// not ask again about an empty queue that cannot have changed. That is safe with a managed emulator, where
-// everything that fills a queue passes the gateway.
+// queueStates returns the state of each queue, by queue name. A waiting trial calls queueStates many times a
+// second. So the state of an empty queue is cached until a request could have added a message. The cache is used
+// only with a managed emulator, where all such requests pass through the gateway.
 func (s *Stream) queueStates(ctx context.Context) (map[string]queueState, error) {
 	last := &s.cache
 	last.mu.Lock()
@@ -114,7 +114,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 // ForceRedelivery makes received and undeleted messages visible again within the given time. The time is rounded
-// up to whole seconds, the unit of SQS.
+// up to whole seconds, because SQS accepts only whole seconds.
 func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) error {
 	existing, err := s.currentQueues(ctx)
 	if err != nil {

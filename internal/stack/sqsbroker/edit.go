@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// editRequest returns a request body after the function for its protocol has changed it. A body that cannot be
-// parsed stays unchanged, so that the emulator refuses it.
+// editRequest returns a changed copy of a request body. It calls editAsJSON for the JSON protocol and editAsForm
+// for the query protocol. A body that cannot be parsed stays unchanged, so that the emulator refuses it.
 func editRequest(body []byte, inJSON func(decoded map[string]any), inForm func(form url.Values)) []byte {
 	if isJSON(body) {
 		if changed, err := editJSON(body, inJSON); err == nil {

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// maxBodyBytes limits a request or a response. SQS accepts 1 MiB of messages in one request, and the query
-	// protocol may encode each byte as three.
+	// maxBodyBytes is the size limit of a request or response body. SQS accepts 1 MiB of messages in one request,
+	// and URL encoding can make them three times as long.
 	maxBodyBytes = 16 << 20
-	// forwardTimeout is longer than the longest long poll (20 s).
+	// forwardTimeout is the timeout of a forwarded request. It must be longer than the longest long poll (20 s).
 	forwardTimeout = time.Minute
 )
 
@@ -29,8 +29,8 @@ var (
 	errTooLong    = fmt.Errorf("more than %d bytes", maxBodyBytes)
 )
 
-// gateway is the HTTP server that all clients go through. It accepts no connections between [gateway.shut] and
-// [gateway.open].
+// gateway is the HTTP proxy through which all clients reach the emulator. After [gateway.shut] it accepts no
+// connections until [gateway.open] is called.
 type gateway struct {
 	client *client // for the gateway's own requests to the emulator
 	http   *http.Client
@@ -40,9 +40,11 @@ type gateway struct {
 	// rewriteCreate returns the body to forward in place of a CreateQueue request.
 	rewriteCreate func(context.Context, *call, []byte) []byte
 
-	// turn is a lock with one token. A send, a CreateQueue and shutting the gateway each hold it.
+	// sendLock is a mutex in the form of a channel. It is held during a send, during a CreateQueue call, and while
+	// the gateway shuts.
 	turn chan struct{}
-	// inFlight counts the requests in progress, which can outlive their connections. They end with ctx.
+	// activeRequests tracks the requests in progress. A request can continue after its connection has closed, and
+	// stops when ctx is cancelled.
 	inFlight sync.WaitGroup
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -55,11 +57,11 @@ type gateway struct {
 	failures batchFailures
 	receipts receipts
 	scopes   deduplicationScopes
-	// changes counts the forwarded calls that may have added something to a queue.
+	// changeCount is the number of forwarded calls that may have added a message or a queue.
 	changes atomic.Int64
 
-	// receivers counts the clients that wait for messages, by queue. It has its own lock, because shut holds mu
-	// while it waits for a send.
+	// receiversMu protects receiverCountByQueue, the number of clients that wait for messages from each queue. The
+	// map cannot use mu, because shut holds mu while it waits for a send.
 	receiversMu sync.Mutex
 	receivers   map[string]int
 }
@@ -103,8 +105,8 @@ func (d *gateway) isOpen() bool {
 	return d.period != nil
 }
 
-// shut breaks every connection. It waits for a send that has already reached the emulator, so that the ledger has
-// it. No later send reaches the emulator.
+// shut breaks every connection. If a send has already reached the emulator, shut first waits until that send is
+// recorded in the ledger. No later send reaches the emulator.
 func (d *gateway) shut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -126,7 +128,7 @@ func (d *gateway) shut() error {
 	return nil
 }
 
-// close shuts the gateway for good and waits for all requests in progress.
+// close shuts the gateway permanently and waits for all requests in progress.
 func (d *gateway) close() error {
 	err := d.shut()
 	d.mu.Lock()
@@ -138,7 +140,8 @@ func (d *gateway) close() error {
 	return err
 }
 
-// admit reports whether a request may be forwarded. If so, the caller must call inFlight.Done.
+// admitRequest reports whether a request may be forwarded. If the result is true, the caller must call
+// activeRequests.Done.
 func (d *gateway) admit() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -158,7 +161,7 @@ func (d *gateway) countReceivers(queue string, delta int) int {
 
 // awaitSends waits until every send that reached the gateway before the call is in the ledger.
 func (d *gateway) awaitSends(ctx context.Context) error {
-	// A channel serves its waiters in order, so all earlier sends come first.
+	// Goroutines get the lock in the order in which they began to wait. So all earlier sends finish first.
 	select {
 	case d.turn <- struct{}{}:
 		<-d.turn
@@ -198,7 +201,7 @@ type reply struct {
 }
 
 // handle forwards a request and records the result. Once a request has reached the emulator, handle waits for the
-// response even if the client has gone, because SQS would also carry it out.
+// response even if the client has disconnected. Real SQS would also complete such a request.
 func (l *openPeriod) handle(r *http.Request, body []byte) (*reply, error) {
 	d := l.gateway
 	ctx, cancel := context.WithTimeout(d.ctx, forwardTimeout)
@@ -243,8 +246,8 @@ func (l *openPeriod) handle(r *http.Request, body []byte) (*reply, error) {
 	default:
 		return response, nil
 	}
-	// The client that asked for these messages has gone. SQS would hide them until their visibility timeout ends,
-	// and the trial would have to wait for that.
+	// The client that asked for these messages has disconnected, so make them visible again. Otherwise the trial
+	// would have to wait for their visibility timeout.
 	for _, m := range a.Messages {
 		if err := d.client.makeVisible(ctx, c.QueueURL, m.ReceiptHandle, 0); err != nil {
 			break // the messages then stay hidden, as they would in SQS
@@ -280,8 +283,8 @@ func readAll(r io.Reader) ([]byte, error) {
 	return body, err
 }
 
-// newTransport returns a transport that drops idle connections before the emulator does, which is after one
-// minute.
+// newTransport returns a transport that closes idle connections before the emulator closes them. The emulator's
+// idle timeout is one minute.
 func newTransport() *http.Transport {
 	return &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: forwardTimeout / 2, DisableCompression: true}
 }

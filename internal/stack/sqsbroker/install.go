@@ -30,8 +30,8 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	return java.StopGracefully(ctx, c.Process())
 }
 
-// exercise sends and receives one message, so that Java loads the classes for both. Otherwise the first clients
-// would wait for that and retry.
+// runSampleWorkload sends and receives one message, so that Java loads the classes for sending and receiving.
+// Otherwise the first clients would have to wait for the class loading, and would retry.
 func exercise(ctx context.Context, c *client) error {
 	queue, err := c.create(ctx, "exercise")
 	if err != nil {

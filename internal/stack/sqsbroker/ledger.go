@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// ledger records what was sent to the queues of a stream, and what was received and not deleted. The zero value is
-// ready to use.
+// ledger records the messages that were sent to the queues of a stream. It also tracks the messages that were
+// received but not yet deleted. The zero value is ready to use.
 type ledger struct {
 	mu       sync.Mutex
 	messages []broker.Message
@@ -19,7 +19,7 @@ type ledger struct {
 
 	// inFlight holds the received and undeleted messages by id.
 	inFlight map[string]*inFlightMessage
-	// maxVisibility is the longest visibility timeout that a client has asked for, by queue.
+	// maxVisibilityByQueue holds the longest visibility timeout that a client has asked for on each queue.
 	maxVisibility map[string]time.Duration
 }
 

@@ -14,20 +14,24 @@ import (
 	"sync"
 )
 
-// SQS may refuse some or all entries of a batch in a response that succeeds, and its clients do not resend these
-// entries by themselves. An emulator never does that, so a target that ignores failed entries would pass. The
-// gateway therefore imitates it. After a connection that used a queue has ended, one entry of the next batch for
-// that queue is refused, as SQS may do at any time. Clients keep their connections open, so this happens only
-// after a fault and never in a fault-free run.
+// SQS may refuse some or all entries of a batch and still answer with success. The SQS client libraries do not
+// resend these entries. An emulator never refuses entries in this way, so a target that ignores failed entries
+// would pass.
 //
-// The gateway refuses the first entry, because some targets count the successful entries and assume that they are
-// the first ones. In a FIFO queue it refuses the last entry, because any other choice would change the order.
+// The gateway therefore injects such failures. When a connection that used a queue ends, the gateway refuses one
+// entry of the next batch for that queue. Real SQS may do the same at any time. Clients keep their connections
+// open, so an entry is refused only after a fault and never in a fault-free run.
+//
+// The gateway refuses the first entry of the batch. This exposes targets that count the successful entries and
+// assume that those are the first ones. In a FIFO queue the gateway refuses the last entry, because any other
+// choice would change the order of the messages.
 const (
 	refusedCode = "InternalError"
 	refusedText = "We encountered an internal error. Please try again. (outboxtest injects this error once after a broken connection.)"
 )
 
-// batchFailures tracks the queues whose next batch loses one entry. The zero value is ready to use.
+// batchFailures tracks the queues for which the gateway will refuse one entry of the next batch. The zero value is
+// ready to use.
 type batchFailures struct {
 	mu         sync.Mutex
 	connQueues map[net.Conn]map[string]bool // the queues that each connection has used

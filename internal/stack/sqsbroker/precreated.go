@@ -16,13 +16,13 @@ type precreatedQueue struct {
 	clientAttributes map[string]string
 }
 
-// rewriteCreate lets a client create a queue that the harness has already created. The first such client gets the
-// attributes that it asks for. Later clients succeed if they ask for the same. It returns the request body to
-// forward.
+// rewriteCreateQueue lets a client create a queue that the harness has already created. It returns the request
+// body to forward. The queue gets the attributes that the first such client asks for. Later clients succeed if
+// they ask for the same attributes.
 //
-// SQS refuses to create an existing queue with other attributes. ElasticMQ compares with the attributes from the
-// queue's creation, and ignores later changes. So rewriteCreate sets the client's attributes separately, and puts
-// the harness's attributes into the request.
+// SQS refuses to create an existing queue with different attributes. ElasticMQ compares the request with the
+// attributes that the queue was created with, and ignores later changes. So rewriteCreateQueue sets the client's
+// attributes in separate requests, and puts the harness's attributes into the forwarded request.
 func (s *SQS) rewriteCreate(ctx context.Context, c *call, body []byte) []byte {
 	s.mu.Lock()
 	queue := s.precreated[c.QueueName]
@@ -34,7 +34,7 @@ func (s *SQS) rewriteCreate(ctx context.Context, c *call, body []byte) []byte {
 	if queue.clientAttributes == nil {
 		queue.clientAttributes = asked
 		for name, value := range asked {
-			// Set them one by one, because some cannot be changed or are unknown to the emulator.
+			// Set the attributes one by one, because some cannot be changed or are unknown to the emulator.
 			_ = s.client.do(ctx, actionSetAttributes, map[string]any{"QueueUrl": queue.address, "Attributes": map[string]string{name: value}}, nil)
 		}
 	}

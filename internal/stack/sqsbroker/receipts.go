@@ -15,19 +15,18 @@ const invalidReceipt = "ReceiptHandleIsInvalid"
 // failedEntryPattern matches a failed batch entry in the query protocol, and captures its id.
 var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</Id>.*?</BatchResultErrorEntry>`)
 
-// receipts remembers the receipt handles that clients have received, so that the gateway can answer a deletion as
-// SQS does.
-//
-// The emulator refuses every handle that deletes nothing. SQS lets a client delete a message twice, which an SDK
-// does when a response is lost. A standard queue also accepts the handle of an earlier receive, and may then keep
-// the message. A FIFO queue refuses such a handle as expired. The zero value is ready to use.
+// receiptTracker remembers the receipt handles that clients have received, so that the gateway can answer a
+// DeleteMessage call as SQS does. The emulator refuses every handle that deletes nothing. But SQS lets a client
+// delete a message twice, and an SDK does so when a response is lost. A standard SQS queue also accepts an old
+// handle from an earlier delivery of the message, although it may then keep the message. A FIFO queue refuses an
+// old handle as expired. The zero value is ready to use.
 type receipts struct {
 	mu    sync.Mutex
-	valid map[queueKey]bool   // keyed by receipt handle
-	last  map[queueKey]string // the newest handle for each message id
+	valid map[queueKey]bool
+	last  map[queueKey]string
 }
 
-// queueKey is a name that is unique only within one queue.
+// queueKey is a map key that combines a queue's name with an id that is unique only within that queue.
 type queueKey struct{ queue, name string }
 
 func (r *receipts) record(queue string, received []resultEntry) {
@@ -52,8 +51,8 @@ func (r *receipts) forget(match func(queue string) bool) {
 	maps.DeleteFunc(r.last, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
-// acceptRepeatedDeletes turns the errors in a response to a deletion into successes, where SQS would report
-// success.
+// acceptRepeatedDeletes rewrites the emulator's response to a delete request. It replaces an error with a success
+// wherever real SQS would report success.
 func (r *receipts) acceptRepeatedDeletes(c *call, response *reply) (err error) {
 	if !bytes.Contains(response.body, []byte(invalidReceipt)) {
 		return nil

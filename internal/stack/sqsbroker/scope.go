@@ -50,8 +50,8 @@ func (s *deduplicationScopes) forget(match func(queue string) bool) {
 	maps.DeleteFunc(s.ids, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
-// withoutScope removes the deduplication scope and the related throughput limit from a SetQueueAttributes request
-// for a FIFO queue. The emulator refuses both.
+// withoutScope removes the attributes DeduplicationScope and FifoThroughputLimit from a SetQueueAttributes request
+// for a FIFO queue. The emulator refuses both attributes.
 func withoutScope(c *call, body []byte) []byte {
 	if !isFIFO(c.queue()) {
 		return body
@@ -62,7 +62,8 @@ func withoutScope(c *call, body []byte) []byte {
 	return withAttributes(body, rest)
 }
 
-// scopeIDs replaces the deduplication ids in a send, if the queue deduplicates by group.
+// addGroupToIDs replaces each deduplication id in a send request with a hash of the message group and the id. It
+// does so only if the queue deduplicates within each group.
 func (s *deduplicationScopes) scopeIDs(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,26 +1,27 @@
-// Package sqsbroker gives a job an emulator of Amazon SQS with standard and FIFO queues, the queues of each trial,
-// and a ledger of what was sent to them. SQS itself keeps no such log.
+// Package sqsbroker gives a job an emulator of Amazon SQS with standard and FIFO queues. It creates the queues of
+// each trial and keeps a log of the messages sent to them, called the ledger. SQS itself keeps no such log.
 //
-// The managed emulator is ElasticMQ, which runs on this machine's Java and which many teams already use in tests.
+// The managed emulator is ElasticMQ, which runs on this machine's Java. Many teams already use ElasticMQ in tests.
 // It is maintained, and speaks both the JSON protocol and the older query protocol. It fails batch entries
-// individually, and supports visibility timeouts, message attributes, message groups and deduplication ids. The
-// alternative, goaws, could run inside the harness's binary. But goaws accepts every batch entry, polls for
+// individually, and supports visibility timeouts, message attributes, message groups and deduplication ids.
+// Another emulator, goaws, could run inside the harness's binary. But goaws accepts every batch entry, polls for
 // messages ten times a second during a long poll, and lacks the JSON protocol before version 0.5.
 //
-// All clients go through a gateway: an HTTP server in this process, whose address is the broker's address. The
-// gateway has two purposes.
+// All clients reach the emulator through a gateway, which is an HTTP server in this process. Clients get the
+// gateway's address as the broker's address. The gateway has two purposes.
 //
-// First, it records the ledger. Reading a queue would remove its messages, so the gateway records each accepted
-// message before the client learns the result. The ledger is complete: no client is told the emulator's own port,
-// and a client that finds it is reported as an unproxied connection. The ledger is in the emulator's order,
-// because the gateway forwards one send at a time. It is independent of the wire's codec, because the gateway has
-// its own parsers for both protocols.
+// First, the gateway records the ledger. The harness cannot read the queues instead, because that would take
+// messages away from the consumers. The gateway records each accepted message before the client gets the response.
+// No message can be missed, because clients are not told the emulator's own port. A client that connects to that
+// port anyway is reported as an unproxied connection. The ledger has the same order as the emulator, because the
+// gateway forwards one send at a time. The gateway has its own parsers for both protocols, so the ledger does not
+// depend on the proxies' decoder.
 //
-// Second, it imitates a crash. SQS is a hosted service: during an outage nothing answers, and afterwards it still
-// has every message, visibility timeout and deduplication id. A killed emulator would forget some or all of these,
-// and targets would fail for something that SQS does not do. So a crash breaks every connection to the gateway and
-// refuses new ones, while the emulator keeps running. A send in progress was either accepted or never forwarded,
-// and the ledger shows which.
+// Second, the gateway simulates a crash. SQS is a hosted service, so after an outage it still has every message,
+// visibility timeout and deduplication id. A killed emulator would lose some or all of this state, and targets
+// would fail for something that SQS does not do. So the emulator keeps running, while the gateway breaks every
+// connection and refuses new ones. A send that was in progress is either accepted and in the ledger, or was never
+// forwarded.
 package sqsbroker
 
 import (
@@ -50,9 +51,11 @@ type SQS struct {
 	precreated map[string]*precreatedQueue
 }
 
-// Start starts the emulator or connects to an external one, and opens the gateway. The context limits only the
-// start. The caller closes the broker. A user's first start downloads the emulator's jars with mvn. The error is a
-// [*server.MissingError] if this machine lacks something.
+// Start starts the emulator or connects to an external one, and opens the gateway. Cancelling the context after
+// Start has returned does not stop the emulator. The caller must close the broker.
+//
+// The first start for each user downloads the emulator's jars with mvn. The error is a [*server.MissingError] if
+// Java, Maven or the jars are not available.
 //
 // The URL of an external emulator is sqs://host:port or http://host:port. That emulator must accept any
 // credentials. Clients reach it through the gateway too.

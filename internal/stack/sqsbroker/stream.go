@@ -14,15 +14,16 @@ import (
 
 // Stream is the set of queues of one trial.
 //
-// If the layout names no topics, the stream has one standard queue with a generated name. On a managed emulator it
-// then also includes every queue that is created while the stream exists, because only the target creates queues
-// there. On an external emulator it includes the queues whose names begin with the generated name and an
-// underscore. If the layout names topics, the stream covers only those. A name that ends in .fifo means a FIFO
-// queue. A name with * covers every matching queue as soon as that exists.
+// If the layout names no topics, the stream has one standard queue with a generated name. On a managed emulator
+// such a stream also includes every queue that is created later, because only the target creates queues there. On
+// an external emulator it includes the queues whose names begin with the generated name and an underscore.
+//
+// If the layout names topics, the stream covers only the queues with those names. A name that ends in .fifo means
+// a FIFO queue. A name that contains * covers every matching queue, including queues that are created later.
 type Stream struct {
 	broker.Names
 	broker        *SQS
-	namedByLayout bool   // the layout names the queues
+	namedByLayout bool
 	scope         string // the deduplication scope of the FIFO queues that the harness creates
 	preexisting   map[string]bool
 	release       func()
@@ -91,9 +92,9 @@ func (s *Stream) currentQueues(ctx context.Context) (map[string]string, error) {
 	return existing, err
 }
 
-// Address implements [broker.Stream]. An empty addr means the gateway's own address. User and Password are the
-// access key and its secret, and emulators accept any. The URL does not contain them, because clients do not read
-// them from there.
+// Address implements [broker.Stream]. An empty addr means the gateway's own address. User and Password are the AWS
+// access key and secret key. The URL does not contain these credentials, because SQS clients do not read
+// credentials from a URL.
 func (s *Stream) Address(addr string) broker.Address {
 	return broker.Address{URL: endpoint(cmp.Or(addr, s.broker.gateway.addr)), User: accessKey, Password: secretKey}
 }
