@@ -93,7 +93,9 @@ type Setting struct {
 }
 
 // All returns the descriptors of all brokers, in the order in which error messages list them.
-func All() []Descriptor { return []Descriptor{nats(), rabbitMQ(), kafka(), sqs()} }
+func All() []Descriptor {
+	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor()}
+}
 
 // Find returns the first descriptor that matches.
 func Find(matches func(Descriptor) bool) (Descriptor, bool) {
@@ -114,12 +116,12 @@ func Of[K ~string](kind K) Descriptor {
 }
 
 // Kinds returns the valid values of broker.kind.
-func Kinds() []string { return collect(func(d Descriptor) string { return string(d.Kind) }) }
+func Kinds() []string { return fieldOfEachBroker(func(d Descriptor) string { return string(d.Kind) }) }
 
 // Schemes returns the schemes of the URLs that --broker accepts.
-func Schemes() []string { return collect(func(d Descriptor) string { return d.Scheme }) }
+func Schemes() []string { return fieldOfEachBroker(func(d Descriptor) string { return d.Scheme }) }
 
-func collect(field func(Descriptor) string) (values []string) {
+func fieldOfEachBroker(field func(Descriptor) string) (values []string) {
 	for _, d := range All() {
 		values = append(values, field(d))
 	}

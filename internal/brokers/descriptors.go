@@ -2,7 +2,7 @@ package brokers
 
 import "time"
 
-func nats() Descriptor {
+func natsDescriptor() Descriptor {
 	return Descriptor{
 		Kind: NATS, Title: "NATS", Scheme: "nats", ClientScheme: "nats", Port: "4222", Image: "nats:2",
 		TopicNoun: "a subject", CheckTopic: checkNATSSubject,
@@ -15,7 +15,7 @@ func nats() Descriptor {
 	}
 }
 
-func rabbitMQ() Descriptor {
+func rabbitMQDescriptor() Descriptor {
 	return Descriptor{
 		Kind: RabbitMQ, Title: "RabbitMQ", Scheme: "amqp", ClientScheme: "amqp", Port: "5672", Image: "rabbitmq:3.13",
 		TopicNoun: "the name of an exchange", CheckTopic: CheckAMQPName,
@@ -29,7 +29,7 @@ func rabbitMQ() Descriptor {
 	}
 }
 
-func kafka() Descriptor {
+func kafkaDescriptor() Descriptor {
 	return Descriptor{
 		Kind: Kafka, Title: "Kafka", Scheme: "kafka", ClientScheme: "kafka", Port: "9092", Image: "apache/kafka:4.1.1",
 		TopicNoun: "a topic", CheckTopic: checkKafkaTopic,
@@ -41,7 +41,7 @@ func kafka() Descriptor {
 	}
 }
 
-func sqs() Descriptor {
+func sqsDescriptor() Descriptor {
 	return Descriptor{
 		Kind: SQS, Title: "SQS", Scheme: "sqs", ClientScheme: "http", Port: "9324",
 		TopicNoun: "a queue", CheckTopic: checkSQSQueue,

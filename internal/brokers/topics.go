@@ -8,9 +8,9 @@ import (
 
 // These are the maximum lengths of names on each broker, in bytes.
 const (
-	maxAMQPName   = 255
-	maxKafkaTopic = 249
-	maxSQSQueue   = 80
+	maxAMQPNameLength     = 255
+	maxKafkaTopicLength   = 249
+	maxSQSQueueNameLength = 80
 )
 
 // These patterns do not check the length of a name. A pattern with a count such as {1,249} is slow to compile, and
@@ -35,8 +35,8 @@ func checkNATSSubject(subject string) error {
 // CheckAMQPName checks the name of an exchange or a queue that the harness declares on RabbitMQ.
 func CheckAMQPName(name string) error {
 	switch {
-	case len(name) > maxAMQPName:
-		return fmt.Errorf("the name is longer than %d bytes, which is the most that AMQP allows", maxAMQPName)
+	case len(name) > maxAMQPNameLength:
+		return fmt.Errorf("the name is longer than %d bytes, which is the most that AMQP allows", maxAMQPNameLength)
 	case strings.HasPrefix(name, "amq."):
 		return fmt.Errorf("%q is reserved by RabbitMQ: names that begin with amq. cannot be declared; leave it out, because it already exists", name)
 	}
@@ -44,14 +44,14 @@ func CheckAMQPName(name string) error {
 }
 
 func checkKafkaTopic(topic string) error {
-	if len(topic) > maxKafkaTopic || !kafkaTopicPattern.MatchString(topic) {
+	if len(topic) > maxKafkaTopicLength || !kafkaTopicPattern.MatchString(topic) {
 		return fmt.Errorf(`%q is not a Kafka topic; write up to 249 letters, digits, dots, dashes and underscores, "*" for any number of them`, topic)
 	}
 	return nil
 }
 
 func checkSQSQueue(queue string) error {
-	if len(queue) > maxSQSQueue || !sqsQueuePattern.MatchString(queue) {
+	if len(queue) > maxSQSQueueNameLength || !sqsQueuePattern.MatchString(queue) {
 		return fmt.Errorf(`%q is not an SQS queue; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, queue)
 	}
 	return nil

@@ -52,7 +52,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	}
 	b, err := s.startBrokerContainer(ctx, d)
 	if err != nil {
-		missing.Attempts = append(missing.Attempts, server.Attempt{Way: "a container", Err: err})
+		missing.Attempts = append(missing.Attempts, server.Attempt{StartMethod: "a container", Err: err})
 		return nil, missing
 	}
 	return b, nil
@@ -63,7 +63,7 @@ func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) 
 	if d.Image == "" {
 		return nil, fmt.Errorf("the harness supports no image of %s", d.Kind)
 	}
-	e, err := s.engine(ctx)
+	e, err := s.containerEngine(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +72,8 @@ func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) 
 
 // launchBroker creates a new folder for the broker and calls the Start function of the broker's driver.
 func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server.Options) (broker.Broker, error) {
-	s.brokerCount++
-	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.brokerCount))
+	s.startedBrokerCount++
+	o.Dir = filepath.Join(s.dir, fmt.Sprintf("broker-%d", s.startedBrokerCount))
 	if err := os.Mkdir(o.Dir, 0o711); err != nil {
 		return nil, fmt.Errorf("make the broker's folder: %w", err)
 	}

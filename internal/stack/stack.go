@@ -77,20 +77,20 @@ type Stack struct {
 	Postgres *postgres.Server
 	Broker   broker.Broker
 
-	options     Options
-	brokerImage string // empty unless the broker runs in a container
-	dir         string
-	brokerCount int    // brokers started so far; used in the names of their folders
-	release     func() // tells the guard process that dir is gone
-	closeOnce   sync.Once
-	closeErr    error
+	options            Options
+	brokerImage        string // empty unless the broker runs in a container
+	dir                string
+	startedBrokerCount int    // brokers started so far; used in the names of their folders
+	cancelCleanup      func() // tells the guard process that dir is gone
+	closeOnce          sync.Once
+	closeErr           error
 }
 
 var validRunID = regexp.MustCompile(`^[a-z0-9]{1,24}$`)
 
-// failureGracePeriod is how long one server may keep starting after the other has failed, so that it can report
+// startFailureGracePeriod is how long one server may keep starting after the other has failed, so that it can report
 // its own error.
-const failureGracePeriod = time.Second
+const startFailureGracePeriod = time.Second
 
 // Start starts both servers in parallel, or connects to them. If one server fails to start, Start cancels the
 // other after a short delay. Cancelling the context after Start has returned does not stop the servers. Call Close
@@ -115,13 +115,13 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	var errPostgres, errBroker error
 	servers.Go(func() {
 		if s.Postgres, errPostgres = s.startPostgres(starting); errPostgres != nil {
-			time.AfterFunc(failureGracePeriod, cancelStart)
+			time.AfterFunc(startFailureGracePeriod, cancelStart)
 		}
 	})
 	if !o.DeferBroker {
 		servers.Go(func() {
 			if s.Broker, errBroker = startBroker(starting, s); errBroker != nil {
-				time.AfterFunc(failureGracePeriod, cancelStart)
+				time.AfterFunc(startFailureGracePeriod, cancelStart)
 			}
 		})
 	}
@@ -141,8 +141,8 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 func (s *Stack) startPostgres(ctx context.Context) (*postgres.Server, error) {
 	o := s.options
 	return postgres.Start(ctx, postgres.Options{
-		Options: server.Options{Dir: s.dir, Image: o.PostgresImage, MaxLog: o.MaxLog, Guard: o.Guard, RunID: o.RunID},
-		Where:   o.Postgres, BinDir: o.PostgresBin, Settings: o.PostgresSettings, Seed: o.Seed, FindEngine: s.engine,
+		Options:     server.Options{Dir: s.dir, Image: o.PostgresImage, MaxLog: o.MaxLog, Guard: o.Guard, RunID: o.RunID},
+		URLOrMethod: o.Postgres, BinDir: o.PostgresBin, Settings: o.PostgresSettings, Seed: o.Seed, FindEngine: s.containerEngine,
 	})
 }
 
@@ -157,7 +157,7 @@ func (s *Stack) makeDir() error {
 	if err != nil {
 		return fmt.Errorf("the path of the stack's folder: %w", err)
 	}
-	if s.release, err = server.RegisterUndo(s.options.Guard, undoRemoveAll, dir); err != nil {
+	if s.cancelCleanup, err = server.RegisterUndo(s.options.Guard, undoRemoveAll, dir); err != nil {
 		return err
 	}
 	s.dir = dir
@@ -209,7 +209,7 @@ func (s *Stack) Close() error {
 		if err := os.RemoveAll(s.dir); err != nil {
 			errs = append(errs, fmt.Errorf("remove the stack's folder: %w", err))
 		} else {
-			s.release()
+			s.cancelCleanup()
 		}
 		s.closeErr = errors.Join(errs...)
 	})
@@ -224,8 +224,8 @@ func (s *Stack) Check() error {
 	return errors.Join(s.Postgres.Check(), s.Broker.Check())
 }
 
-// engine returns the container engine. The first call searches for it.
-func (s *Stack) engine(ctx context.Context) (*engine.Engine, error) {
+// containerEngine returns the container engine. The first call searches for it.
+func (s *Stack) containerEngine(ctx context.Context) (*engine.Engine, error) {
 	if s.options.Engine == nil {
 		return nil, errors.New("the stack was given no container engine")
 	}

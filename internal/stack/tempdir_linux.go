@@ -11,7 +11,7 @@ const memoryDir = "/dev/shm"
 
 // minMemoryDirFreeBytes is the free space that memoryDir must have. A PostgreSQL cluster with a few databases
 // takes 150 MB, and in a container /dev/shm has only 64 MB by default.
-const minMemoryDirSpace = 1 << 30
+const minMemoryDirFreeBytes = 1 << 30
 
 // TempDir returns the best parent folder for the servers' data. The first choice is TMPDIR. The second choice is
 // the in-memory file system, where creating a database is many times faster than on most disks. The last choice is
@@ -25,7 +25,7 @@ func TempDir() string {
 	if err := unix.Statfs(memoryDir, &fs); err != nil || fs.Type != unix.TMPFS_MAGIC {
 		return os.TempDir()
 	}
-	if uint64(fs.Bsize)*fs.Bavail < minMemoryDirSpace || unix.Access(memoryDir, unix.W_OK|unix.X_OK) != nil {
+	if uint64(fs.Bsize)*fs.Bavail < minMemoryDirFreeBytes || unix.Access(memoryDir, unix.W_OK|unix.X_OK) != nil {
 		return os.TempDir()
 	}
 	return memoryDir

@@ -19,7 +19,7 @@ import (
 // and no properties.
 func Of(properties map[string]any, headers amqp.Table) map[string][]string {
 	h := map[string][]string{}
-	addTable(h, "", headers)
+	addTableToHeader(h, "", headers)
 	for name, value := range properties {
 		name = strings.ReplaceAll(name, "_", "-")
 		if text := formatScalar(value); text != "" && h[name] == nil {
@@ -52,19 +52,19 @@ func OfDelivery(d amqp.Delivery) map[string][]string {
 	return Of(properties, d.Headers)
 }
 
-func addTable(h map[string][]string, prefix string, fields amqp.Table) {
+func addTableToHeader(h map[string][]string, prefix string, fields amqp.Table) {
 	for name, value := range fields {
-		addValue(h, prefix+name, value)
+		addValueToHeader(h, prefix+name, value)
 	}
 }
 
-func addValue(h map[string][]string, name string, value any) {
+func addValueToHeader(h map[string][]string, name string, value any) {
 	switch v := value.(type) {
 	case amqp.Table:
-		addTable(h, name+".", v)
+		addTableToHeader(h, name+".", v)
 	case []any:
 		for _, element := range v {
-			addValue(h, name, element)
+			addValueToHeader(h, name, element)
 		}
 	default:
 		h[name] = append(h[name], formatScalar(value))

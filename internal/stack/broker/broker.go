@@ -148,7 +148,7 @@ type Log struct {
 	// Missing lists the sequence numbers of messages that the broker no longer has. The broker lost those messages
 	// after acknowledging them, or a client deleted them.
 	Missing []uint64
-	// Incomplete means that more messages may follow Last but are not visible yet. They become visible when a
+	// Incomplete means that the log may have more messages that are not visible yet. They become visible when a
 	// client's transaction ends, or when the broker confirms or refuses them.
 	Incomplete bool
 	// Unroutable lists the messages that the broker acknowledged although it had no queue for them.

@@ -28,16 +28,16 @@ type Driver struct {
 // Of returns the driver for a kind of broker. The kind must be one of those in [brokers.All].
 func Of(kind brokers.Kind) Driver {
 	return map[brokers.Kind]Driver{
-		brokers.NATS:     {asInterface(natsbroker.Start), natsbroker.Drop, natsbroker.Consume},
-		brokers.RabbitMQ: {asInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume},
-		brokers.Kafka:    {asInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume},
-		brokers.SQS:      {asInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
+		brokers.NATS:     {returningBrokerInterface(natsbroker.Start), natsbroker.Drop, natsbroker.Consume},
+		brokers.RabbitMQ: {returningBrokerInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume},
+		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume},
+		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
 	}[kind]
 }
 
-// asInterface wraps a start function so that it returns a [broker.Broker]. After an error the result is a nil
+// returningBrokerInterface wraps a start function so that it returns a [broker.Broker]. After an error the result is a nil
 // interface, and not an interface that holds a nil pointer.
-func asInterface[B broker.Broker](start func(context.Context, server.Options) (B, error)) func(context.Context, server.Options) (broker.Broker, error) {
+func returningBrokerInterface[B broker.Broker](start func(context.Context, server.Options) (B, error)) func(context.Context, server.Options) (broker.Broker, error) {
 	return func(ctx context.Context, o server.Options) (broker.Broker, error) {
 		b, err := start(ctx, o)
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 // in the cache folder. If the archive does not exist yet, ensureClassArchive calls train to create it. The
 // function train must run the server with the given flag, send it some requests, and stop it with
 // [StopGracefully].
-func classArchive(program, libs, cache string, train func(flag string) error) (archive string, err error) {
-	name, err := fingerprint(program, libs)
+func ensureClassArchive(program, libs, cache string, train func(flag string) error) (archive string, err error) {
+	name, err := installationFingerprint(program, libs)
 	if err != nil {
 		return "", fmt.Errorf("look at what the server is started from: %w", err)
 	}
@@ -52,7 +52,7 @@ func StopGracefully(ctx context.Context, p *proc.Process) error {
 
 // installationFingerprint returns a hash that identifies a java executable together with a folder of jars. A class
 // archive is valid only for the executable and jars that created it.
-func fingerprint(program, libs string) (string, error) {
+func installationFingerprint(program, libs string) (string, error) {
 	h := sha256.New()
 	program, err := filepath.EvalSymlinks(program)
 	if err != nil {

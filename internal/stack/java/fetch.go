@@ -28,7 +28,7 @@ func fetchJars(ctx context.Context, cache string, o server.Options, list ...Jar)
 		return "", err
 	}
 	pom, partial := filepath.Join(cache, "pom.xml"), filepath.Join(cache, "partial")
-	if err := errors.Join(os.RemoveAll(partial), os.WriteFile(pom, []byte(mavenProject(list)), 0o600)); err != nil {
+	if err := errors.Join(os.RemoveAll(partial), os.WriteFile(pom, []byte(pomFileText(list)), 0o600)); err != nil {
 		return "", fmt.Errorf("prepare the cache folder: %w", err)
 	}
 	o.Log.Info("fetching archives by mvn, once for all runs", "first", list[0].Artifact, "version", list[0].Version, "to", libs)
@@ -42,8 +42,8 @@ func fetchJars(ctx context.Context, cache string, o server.Options, list ...Jar)
 	return libs, nil
 }
 
-// mavenProject returns a pom.xml that depends on the jars.
-func mavenProject(list []Jar) string {
+// pomFileText returns a pom.xml that depends on the jars.
+func pomFileText(list []Jar) string {
 	var b strings.Builder
 	b.WriteString(`<project>
   <modelVersion>4.0.0</modelVersion>

@@ -28,10 +28,10 @@ type Server struct {
 	HomeVariable string
 	// AlternativeFix is the end of the error message for a machine without Java or Maven. It tells the user
 	// another way to get the server.
-	Alternative string
+	AlternativeFix string
 	// RunTraining starts the server with an extra Java flag that records the loaded classes. It then sends the
 	// server some requests and stops it with [StopGracefully].
-	Train func(ctx context.Context, in Installation, o server.Options, flag string) error
+	RunTraining func(ctx context.Context, in Installation, o server.Options, flag string) error
 }
 
 // Installation holds the paths that are needed to start a [Server].
@@ -39,8 +39,8 @@ type Installation struct {
 	// Version is the server's version.
 	Version string
 
-	program, libs string
-	classes       string // empty if the archive could not be created
+	javaPath, jarDir string
+	classArchivePath string // empty if the archive could not be created
 }
 
 // Install finds Java and the server's jars. The first call downloads the jars into the user's cache folder. The
@@ -50,31 +50,31 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	defer cancel()
 	missing := func(way string, err error) error {
 		return &server.MissingError{
-			Server: s.Name, Attempts: []server.Attempt{{Way: way, Err: err}},
-			Fix: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minVersion, s.Alternative),
+			Server: s.Name, Attempts: []server.Attempt{{StartMethod: way, Err: err}},
+			Fix: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minJavaVersion, s.AlternativeFix),
 		}
 	}
-	if in.program, err = Find(ctx); err != nil {
-		return in, missing(fmt.Sprintf("Java %d or newer", minVersion), err)
+	if in.javaPath, err = Find(ctx); err != nil {
+		return in, missing(fmt.Sprintf("Java %d or newer", minJavaVersion), err)
 	}
-	cache, unlock, err := lockCache(ctx, strings.ToLower(s.Name)+"-"+s.Jars[0].Version)
+	cache, unlock, err := lockCacheFolder(ctx, strings.ToLower(s.Name)+"-"+s.Jars[0].Version)
 	if err != nil {
 		return in, err
 	}
 	defer unlock()
 	way := s.Name + "'s archives by mvn"
 	if home := os.Getenv(s.HomeVariable); home != "" {
-		way, in.libs = "the libs folder of "+s.HomeVariable, filepath.Join(home, "libs")
+		way, in.jarDir = "the libs folder of "+s.HomeVariable, filepath.Join(home, "libs")
 	} else {
-		in.libs, err = fetchJars(ctx, cache, o, s.Jars...)
+		in.jarDir, err = fetchJars(ctx, cache, o, s.Jars...)
 	}
 	if err == nil {
-		in.Version, err = jarVersion(in.libs, s.Jars[0].Artifact)
+		in.Version, err = jarVersion(in.jarDir, s.Jars[0].Artifact)
 	}
 	if err != nil {
 		return in, missing(way, err)
 	}
-	if in.classes, err = classArchive(in.program, in.libs, cache, func(flag string) error { return s.Train(ctx, in, o, flag) }); err != nil {
+	if in.classArchivePath, err = ensureClassArchive(in.javaPath, in.jarDir, cache, func(flag string) error { return s.RunTraining(ctx, in, o, flag) }); err != nil {
 		o.Log.Warn(s.Name+" will start slowly", "err", err)
 	}
 	return in, nil
@@ -84,17 +84,17 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 // The standard flags favor a fast start, because the server runs for only a few minutes. Such a server spends most
 // of its CPU time on loading, verifying and compiling classes.
 func (in Installation) Command(flags []string, mainClass string, args ...string) []string {
-	argv := []string{in.program, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
-	if in.classes != "" {
+	argv := []string{in.javaPath, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
+	if in.classArchivePath != "" {
 		// Java ignores a class archive that was made for another Java or for other jars.
-		argv = append(argv, "-Xshare:auto", "-XX:SharedArchiveFile="+in.classes, "-Xlog:cds=off", "-Xlog:cds+dynamic=off")
+		argv = append(argv, "-Xshare:auto", "-XX:SharedArchiveFile="+in.classArchivePath, "-Xlog:cds=off", "-Xlog:cds+dynamic=off")
 	}
-	return slices.Concat(argv, flags, []string{"-cp", filepath.Join(in.libs, "*"), mainClass}, args)
+	return slices.Concat(argv, flags, []string{"-cp", filepath.Join(in.jarDir, "*"), mainClass}, args)
 }
 
-// lockCache locks the named folder in the user's cache and returns its path. Other runs wait until the caller
+// lockCacheFolder locks the named folder in the user's cache and returns its path. Other runs wait until the caller
 // unlocks the folder.
-func lockCache(ctx context.Context, name string) (folder string, unlock func(), err error) {
+func lockCacheFolder(ctx context.Context, name string) (folder string, unlock func(), err error) {
 	if folder, err = os.UserCacheDir(); err != nil {
 		return "", nil, fmt.Errorf("find the user's cache folder: %w", err)
 	}

@@ -20,7 +20,7 @@ func TestClasses(t *testing.T) {
 	}
 	write(program)
 	write(filepath.Join(libs, "a.jar"))
-	if archive, err := classArchive(program, libs, cache, func(string) error { return errors.New("it fell over") }); err == nil || archive != "" {
+	if archive, err := ensureClassArchive(program, libs, cache, func(string) error { return errors.New("it fell over") }); err == nil || archive != "" {
 		t.Errorf("a training that failed made %q", archive)
 	}
 	trained := 0
@@ -35,7 +35,7 @@ func TestClasses(t *testing.T) {
 		if more != "" {
 			write(filepath.Join(libs, more))
 		}
-		archive, err := classArchive(program, libs, cache, train)
+		archive, err := ensureClassArchive(program, libs, cache, train)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +50,7 @@ func TestClasses(t *testing.T) {
 }
 
 func TestProject(t *testing.T) {
-	got := mavenProject([]Jar{{"g", "a", "1"}, {"h", "b", "2"}})
+	got := pomFileText([]Jar{{"g", "a", "1"}, {"h", "b", "2"}})
 	if strings.Count(got, "<dependency>") != 2 || !strings.Contains(got, "<groupId>h</groupId><artifactId>b</artifactId><version>2</version>") {
 		t.Errorf("got %s", got)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// minVersion is the oldest Java that the servers run on.
-const minVersion = 17
+// minJavaVersion is the oldest Java that the servers run on.
+const minJavaVersion = 17
 
 var versionPattern = regexp.MustCompile(`version "(\d+)`)
 
@@ -34,7 +34,7 @@ func Find(ctx context.Context) (program string, err error) {
 	if match == nil {
 		return "", fmt.Errorf("%s -version says %.80q", program, output)
 	}
-	if major, _ := strconv.Atoi(match[1]); major < minVersion {
+	if major, _ := strconv.Atoi(match[1]); major < minJavaVersion {
 		return "", fmt.Errorf("%s is Java %d", program, major)
 	}
 	return program, nil

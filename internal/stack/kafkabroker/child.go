@@ -18,34 +18,34 @@ import (
 // long for the killed broker.
 const longSessionTimeout = "broker.session.timeout.ms=120000"
 
-// child is the process of a managed broker.
-type child struct {
+// childProcess is the process of a managed broker.
+type childProcess struct {
 	server.Child
 	spec proc.Spec
 	addr string
 }
 
 // startChild starts a broker process with empty storage under o.Dir. The flags are passed to Java.
-func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
+func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*childProcess, error) {
 	dir := filepath.Join(o.Dir, "kafka")
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
-	c := &child{spec: proc.Spec{
+	c := &childProcess{spec: proc.Spec{
 		Name: "kafka", Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog, Guard: o.Guard,
 		Argv: in.Command(flags, "kafka.Kafka", propertiesPath(dir)),
 	}}
 	first := c.spec
 	first.Argv = slices.Concat(first.Argv, []string{"--override", longSessionTimeout})
 	return c, server.OnFreePorts(ctx, portCount, func(free []int) error {
-		p := portsOf(free)
+		p := assignPorts(free)
 		if err := errors.Join(os.RemoveAll(dir), formatStorage(dir, p)); err != nil {
 			return err
 		}
-		c.addr = server.Loopback(p.clients)
+		c.addr = server.Loopback(p.clientPort)
 		return c.Start(ctx, first, server.WhenListening(c.addr))
 	})
 }
 
 // Restart implements [server.Managed].
-func (c *child) Restart(ctx context.Context) error {
+func (c *childProcess) Restart(ctx context.Context) error {
 	return c.Start(ctx, c.spec, server.WhenListening(c.addr))
 }

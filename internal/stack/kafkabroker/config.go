@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	loopback = "127.0.0.1"
+	loopbackHost = "127.0.0.1"
 	// defaultPartitions is the number of partitions of a new topic. With this many partitions, events can be
 	// reordered if a publisher sends them without a key.
-	defaultPartitions = 3
-	nodeID            = 1
-	metaFile          = "meta.properties"
+	defaultPartitions  = 3
+	nodeID             = 1
+	metaPropertiesFile = "meta.properties"
 )
 
 // ports holds the three ports of a managed broker: for clients, for traffic between brokers, and for the
 // controller.
-type ports struct{ clients, brokers, controller int }
+type ports struct{ clientPort, interBrokerPort, controllerPort int }
 
 const portCount = 3
 
-func portsOf(free []int) ports { return ports{free[0], free[1], free[2]} }
+func assignPorts(free []int) ports { return ports{free[0], free[1], free[2]} }
 
 // formatStorage creates the data folder and the configuration of a new broker. Kafka needs only meta.properties in
 // that folder. Kafka's own tool also writes the metadata version, but the broker has a default for that. Skipping
@@ -34,10 +34,10 @@ func formatStorage(dir string, p ports) error {
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
-	if err := os.WriteFile(filepath.Join(data, metaFile), []byte(metaProperties()), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(data, metaPropertiesFile), []byte(metaProperties()), 0o600); err != nil {
 		return fmt.Errorf("format the broker's storage: %w", err)
 	}
-	if err := os.WriteFile(propertiesPath(dir), []byte(serverProperties(data, p, loopback)), 0o600); err != nil {
+	if err := os.WriteFile(propertiesPath(dir), []byte(serverProperties(data, p, loopbackHost)), 0o600); err != nil {
 		return fmt.Errorf("write the broker's configuration: %w", err)
 	}
 	return nil
@@ -57,14 +57,14 @@ func propertiesPath(dir string) string { return filepath.Join(dir, "server.prope
 // replica. The other settings make the broker small and quick to start. The broker listens for clients on
 // listenHost and advertises the loopback address.
 func serverProperties(data string, p ports, listenHost string) string {
-	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopback, port) }
-	brokers := listener("CLIENTS", p.clients) + "," + listener("BROKERS", p.brokers)
-	listeners := fmt.Sprintf("CLIENTS://%s:%d,", listenHost, p.clients) + listener("BROKERS", p.brokers)
+	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopbackHost, port) }
+	brokers := listener("CLIENTS", p.clientPort) + "," + listener("BROKERS", p.interBrokerPort)
+	listeners := fmt.Sprintf("CLIENTS://%s:%d,", listenHost, p.clientPort) + listener("BROKERS", p.interBrokerPort)
 	return strings.Join([]string{
 		"process.roles=broker,controller",
 		fmt.Sprintf("node.id=%d", nodeID),
-		fmt.Sprintf("controller.quorum.voters=%d@%s:%d", nodeID, loopback, p.controller),
-		"listeners=" + listeners + "," + listener("CONTROLLER", p.controller),
+		fmt.Sprintf("controller.quorum.voters=%d@%s:%d", nodeID, loopbackHost, p.controllerPort),
+		"listeners=" + listeners + "," + listener("CONTROLLER", p.controllerPort),
 		"advertised.listeners=" + brokers,
 		"listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"inter.broker.listener.name=BROKERS",

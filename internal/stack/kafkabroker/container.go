@@ -17,8 +17,8 @@ const (
 	containerStartScript = "/opt/kafka/bin/kafka-server-start.sh"
 	// containerDir is the folder for the configuration inside the container. containerDataDir is the folder for
 	// the broker's data.
-	containerDir  = "/outboxtest"
-	containerData = containerDir + "/data"
+	containerDir     = "/outboxtest"
+	containerDataDir = containerDir + "/data"
 	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeout on the first
 	// start only.
 	containerEntrypoint = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + longSessionTimeout + `; }
@@ -32,21 +32,21 @@ var imageVersionPattern = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 // the port must be the same inside and outside.
 func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 	return server.OnFreePorts(ctx, portCount, func(free []int) error {
-		p := portsOf(free)
+		p := assignPorts(free)
 		c, err := server.StartContainer(ctx, o.Engine, engine.Spec{
-			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clients: p.clients},
+			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clientPort: p.clientPort},
 			Entrypoint: []string{"sh", "-c", containerEntrypoint, propertiesPath(containerDir)}, Command: []string{},
 			Env: []string{"KAFKA_HEAP_OPTS=-Xms64m -Xmx256m"},
 			Files: map[string]engine.File{
-				propertiesPath(containerDir):           {Text: []byte(serverProperties(containerData, p, "0.0.0.0")), Mode: 0o644},
-				filepath.Join(containerData, metaFile): {Text: []byte(metaProperties()), Mode: 0o644},
+				propertiesPath(containerDir):                        {Text: []byte(serverProperties(containerDataDir, p, "0.0.0.0")), Mode: 0o644},
+				filepath.Join(containerDataDir, metaPropertiesFile): {Text: []byte(metaProperties()), Mode: 0o644},
 			},
 			Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog,
-		}, func(ctx context.Context, c *engine.Container) error { return checkServing(ctx, c.Addr(p.clients)) })
+		}, func(ctx context.Context, c *engine.Container) error { return checkServing(ctx, c.Addr(p.clientPort)) })
 		if err != nil {
 			return err
 		}
-		k.Managed, k.ServerAddr = c, c.Container().Addr(p.clients)
+		k.Managed, k.ServerAddr = c, c.Container().Addr(p.clientPort)
 		if found := imageVersionPattern.FindStringSubmatch(o.Image); found != nil {
 			k.ServerVersion = found[1]
 		}

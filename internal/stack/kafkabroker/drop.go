@@ -15,7 +15,7 @@ import (
 
 // Drop deletes a topic that a killed harness has left on an external broker.
 func Drop(ctx context.Context, topic server.Resource) error {
-	addr := strings.TrimPrefix(topic.URL, urlOf(""))
+	addr := strings.TrimPrefix(topic.URL, kafkaURL(""))
 	client, err := dial(addr)
 	if err != nil {
 		return fmt.Errorf("connect to %s to drop the topic %s: %w", addr, topic.Name, err)
@@ -38,21 +38,21 @@ func (s *Stream) Drop(ctx context.Context) error {
 	if err := s.drop(ctx); err != nil {
 		return fmt.Errorf("drop the topics of %s: %w", s.Name(), err)
 	}
-	s.release()
+	s.cancelCleanup()
 	return nil
 }
 
 func (s *Stream) drop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	admin := s.broker.admin()
+	admin := s.broker.adminClient()
 	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err
 	}
 	var toDelete []string
 	for name, t := range existing {
-		if s.Matches(name) || s.broker.IsManaged() && !s.preexisting[t.ID] {
+		if s.Matches(name) || s.broker.IsManaged() && !s.preexistingTopicIDs[t.ID] {
 			toDelete = append(toDelete, name)
 		}
 	}
@@ -81,7 +81,7 @@ func dropGroups(ctx context.Context, client *kgo.Client) error {
 				return fmt.Errorf("delete the group %s: %w", g.name, err)
 			}
 		}
-		if err := pause(ctx); err != nil {
+		if err := sleepBeforeRetry(ctx); err != nil {
 			return err
 		}
 	}

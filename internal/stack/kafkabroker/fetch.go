@@ -13,9 +13,9 @@ import (
 // maxFetchBytes is the approximate size limit of one fetch response.
 const maxFetchBytes = 8 << 20
 
-// fetch reads the requested range of each partition. It asks the broker directly and joins no group.
-func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
-	node := k.client.Load().Broker(int(k.node.Load()))
+// fetchPartitions reads the requested range of each partition. It asks the broker directly and joins no group.
+func (k *Kafka) fetchPartitions(ctx context.Context, parts []*partitionRead) error {
+	node := k.client.Load().Broker(int(k.nodeID.Load()))
 	decompressor := kgo.DefaultDecompressor()
 	for {
 		request, requested := fetchRequestFor(parts)
@@ -33,19 +33,19 @@ func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
 		advanced := false
 		for _, t := range response.Topics {
 			for i := range t.Partitions {
-				p := requested.find(t.Topic, t.TopicID, t.Partitions[i].Partition)
+				p := requested.findPartition(t.Topic, t.TopicID, t.Partitions[i].Partition)
 				if p == nil {
 					continue
 				}
-				before := p.from
-				if err := p.add(&t.Partitions[i], decompressor); err != nil {
+				before := p.fromOffset
+				if err := p.addFetchedRecords(&t.Partitions[i], decompressor); err != nil {
 					return err
 				}
-				advanced = advanced || p.from > before
+				advanced = advanced || p.fromOffset > before
 			}
 		}
 		if !advanced {
-			if err := pause(ctx); err != nil {
+			if err := sleepBeforeRetry(ctx); err != nil {
 				return fmt.Errorf("wait for the rest of the log: %w", err)
 			}
 		}
@@ -54,11 +54,11 @@ func (k *Kafka) fetch(ctx context.Context, parts []*partitionRead) error {
 
 type partitionReads []*partitionRead
 
-// find returns the partition that a fetch response refers to. In Kafka 3.1 and later, a response identifies the
+// findPartition returns the partition that a fetch response refers to. In Kafka 3.1 and later, a response identifies the
 // topic by its id. Older versions use the topic's name.
-func (a partitionReads) find(name string, id kadm.TopicID, number int32) *partitionRead {
+func (a partitionReads) findPartition(name string, id kadm.TopicID, number int32) *partitionRead {
 	for _, p := range a {
-		if p.number == number && (p.partition.topic == id || name != "" && p.name == name) {
+		if p.partitionNumber == number && (p.partitionID.topicID == id || name != "" && p.topicName == name) {
 			return p
 		}
 	}
@@ -73,32 +73,32 @@ func fetchRequestFor(parts []*partitionRead) (*kmsg.FetchRequest, partitionReads
 	request.SessionEpoch = -1  // no fetch session
 	var missing partitionReads
 	for _, p := range parts {
-		if p.from >= p.to {
+		if p.fromOffset >= p.toOffset {
 			continue
 		}
 		missing = append(missing, p)
 		wanted := kmsg.NewFetchRequestTopicPartition()
-		wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = p.number, p.from, maxFetchBytes
+		wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = p.partitionNumber, p.fromOffset, maxFetchBytes
 		topic := kmsg.NewFetchRequestTopic()
-		topic.Topic, topic.TopicID = p.name, p.topic
+		topic.Topic, topic.TopicID = p.topicName, p.topicID
 		topic.Partitions = append(topic.Partitions, wanted)
 		request.Topics = append(request.Topics, topic)
 	}
 	return request, missing
 }
 
-// add stores the fetched records that lie within the requested range.
-func (p *partitionRead) add(got *kmsg.FetchResponseTopicPartition, decompressor kgo.Decompressor) error {
-	options := kgo.ProcessFetchPartitionOpts{Offset: p.from, IsolationLevel: kgo.ReadCommitted(), Topic: p.name, Partition: p.number}
+// addFetchedRecords stores the fetched records that lie within the requested range.
+func (p *partitionRead) addFetchedRecords(got *kmsg.FetchResponseTopicPartition, decompressor kgo.Decompressor) error {
+	options := kgo.ProcessFetchPartitionOpts{Offset: p.fromOffset, IsolationLevel: kgo.ReadCommitted(), Topic: p.topicName, Partition: p.partitionNumber}
 	read, next := kgo.ProcessFetchPartition(options, got, decompressor, nil)
 	if read.Err != nil {
-		return fmt.Errorf("fetch partition %d of %s: %w", p.number, p.name, read.Err)
+		return fmt.Errorf("fetch partition %d of %s: %w", p.partitionNumber, p.topicName, read.Err)
 	}
 	for _, r := range read.Records {
-		if r.Offset < p.to {
+		if r.Offset < p.toOffset {
 			p.records = append(p.records, r)
 		}
 	}
-	p.from = max(p.from, next)
+	p.fromOffset = max(p.fromOffset, next)
 	return nil
 }

@@ -18,18 +18,18 @@ import (
 
 // These are the two group types that KIP-848 defines, and the protocol type of a classic consumer group.
 const (
-	typeClassic      = "classic"
-	typeConsumer     = "consumer"
-	consumerProtocol = "consumer"
+	groupTypeClassic     = "classic"
+	groupTypeConsumer    = "consumer"
+	protocolTypeConsumer = "consumer"
 )
 
-// group is a consumer group as the broker describes it.
-type group struct {
-	name      string
-	kip848    bool // the group has the type "consumer" of KIP-848
-	members   []string
-	topics    []string // subscribed or assigned topics
-	committed kadm.OffsetResponses
+// consumerGroup is a consumer group as the broker describes it.
+type consumerGroup struct {
+	name               string
+	usesKIP848Protocol bool // the group has the type "consumer" of KIP-848
+	memberIDs          []string
+	topics             []string // subscribed or assigned topics
+	committedOffsets   kadm.OffsetResponses
 }
 
 // Consumers lists the groups that read the stream's topics or retry topics. A record counts as pending until the
@@ -48,13 +48,13 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	admin := s.broker.admin()
+	admin := s.broker.adminClient()
 	groups, err := listGroups(ctx, admin)
-	if err != nil || len(groups)+len(s.fetched) == 0 {
+	if err != nil || len(groups)+len(s.isFetchedByTopic) == 0 {
 		return nil, err
 	}
 	// Read the new records first, so that the pending counts include them.
-	if _, err := s.read(ctx, uint64(len(s.order))+1); err != nil {
+	if _, err := s.readLog(ctx, uint64(len(s.recordsInOrder))+1); err != nil {
 		return nil, err
 	}
 	topics, err := s.currentTopics(ctx, admin)
@@ -64,16 +64,16 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	var list []broker.Consumer
 	for i := range groups {
 		g := &groups[i]
-		g.committed, err = admin.FetchOffsets(ctx, g.name)
+		g.committedOffsets, err = admin.FetchOffsets(ctx, g.name)
 		if err != nil {
 			return nil, fmt.Errorf("fetch the offsets of the group %s: %w", g.name, err)
 		}
-		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committed))
+		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committedOffsets))
 		if pending, withoutOffset, reads := s.countPending(*g, topics); reads {
-			list = append(list, broker.Consumer{Name: g.name, Pending: pending, WithoutOffset: withoutOffset, Durable: true, HasReader: len(g.members) > 0})
+			list = append(list, broker.Consumer{Name: g.name, Pending: pending, WithoutOffset: withoutOffset, Durable: true, HasReader: len(g.memberIDs) > 0})
 		}
 	}
-	return s.addRetryTopics(ctx, admin, list, groups, topics)
+	return s.addRetryTopicRecords(ctx, admin, list, groups, topics)
 }
 
 // countPending returns the number of records that a group has not committed. It also lists the pending records in
@@ -81,48 +81,48 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 //
 // The broker does not report the topics of a group whose members are still joining. On a managed broker,
 // countPending assumes that such a group reads all topics.
-func (s *Stream) countPending(g group, topics []kadm.TopicDetail) (count int, withoutOffset []broker.RecordPosition, reads bool) {
-	forming := len(g.topics) == 0 && len(g.members) > 0 && s.broker.IsManaged()
-	committed := map[partition]int64{}
-	offsetless := map[partition]string{} // topic names of the partitions without a committed offset
+func (s *Stream) countPending(g consumerGroup, topics []kadm.TopicDetail) (count int, withoutOffset []broker.RecordPosition, reads bool) {
+	forming := len(g.topics) == 0 && len(g.memberIDs) > 0 && s.broker.IsManaged()
+	committed := map[partitionID]int64{}
+	offsetless := map[partitionID]string{} // topic names of the partitions without a committed offset
 	for _, t := range topics {
 		if !forming && !slices.Contains(g.topics, t.Topic) {
 			continue
 		}
 		reads = true
 		for number := range t.Partitions {
-			o, known := g.committed.Lookup(t.Topic, number)
-			committed[partition{t.ID, number}] = o.At
+			o, known := g.committedOffsets.Lookup(t.Topic, number)
+			committed[partitionID{t.ID, number}] = o.At
 			if !known || o.At < 0 {
-				offsetless[partition{t.ID, number}] = t.Topic
+				offsetless[partitionID{t.ID, number}] = t.Topic
 			}
 		}
 	}
-	for _, at := range s.order {
-		if offset, subscribed := committed[at.partition]; !subscribed || at.offset < offset {
+	for _, at := range s.recordsInOrder {
+		if offset, subscribed := committed[at.partitionID]; !subscribed || at.offset < offset {
 			continue
 		}
 		count++
-		if topic, ok := offsetless[at.partition]; ok {
-			withoutOffset = append(withoutOffset, broker.RecordPosition{Topic: topic, Partition: at.number, Offset: at.offset})
+		if topic, ok := offsetless[at.partitionID]; ok {
+			withoutOffset = append(withoutOffset, broker.RecordPosition{Topic: topic, Partition: at.partitionNumber, Offset: at.offset})
 		}
 	}
 	return count, withoutOffset, reads
 }
 
 // listGroups returns the broker's consumer groups with their members.
-func listGroups(ctx context.Context, admin *kadm.Client) ([]group, error) {
+func listGroups(ctx context.Context, admin *kadm.Client) ([]consumerGroup, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var list []group
+	var list []consumerGroup
 	for _, l := range listed.Sorted() {
-		g := group{name: l.Group, kip848: l.GroupType == typeConsumer}
+		g := consumerGroup{name: l.Group, usesKIP848Protocol: l.GroupType == groupTypeConsumer}
 		switch {
-		case g.kip848:
+		case g.usesKIP848Protocol:
 			err = g.describeKIP848(ctx, admin)
-		case (l.GroupType == "" || l.GroupType == typeClassic) && (l.ProtocolType == "" || l.ProtocolType == consumerProtocol):
+		case (l.GroupType == "" || l.GroupType == groupTypeClassic) && (l.ProtocolType == "" || l.ProtocolType == protocolTypeConsumer):
 			err = g.describeClassic(ctx, admin)
 		default:
 			continue // a Connect, Streams or share group
@@ -138,27 +138,27 @@ func listGroups(ctx context.Context, admin *kadm.Client) ([]group, error) {
 	return list, nil
 }
 
-func (g *group) describeClassic(ctx context.Context, admin *kadm.Client) error {
+func (g *consumerGroup) describeClassic(ctx context.Context, admin *kadm.Client) error {
 	all, err := admin.DescribeGroups(ctx, g.name)
 	if err != nil {
 		return err
 	}
 	description := all[g.name]
 	for _, m := range description.Members {
-		g.members = append(g.members, m.MemberID)
+		g.memberIDs = append(g.memberIDs, m.MemberID)
 	}
 	g.topics = slices.AppendSeq(description.JoinTopics(), maps.Keys(description.AssignedPartitions()))
 	return description.Err
 }
 
-func (g *group) describeKIP848(ctx context.Context, admin *kadm.Client) error {
+func (g *consumerGroup) describeKIP848(ctx context.Context, admin *kadm.Client) error {
 	all, err := admin.DescribeConsumerGroups(ctx, g.name)
 	if err != nil {
 		return err
 	}
 	description := all[g.name]
 	for _, m := range description.Members {
-		g.members = append(g.members, m.MemberID)
+		g.memberIDs = append(g.memberIDs, m.MemberID)
 		g.topics = append(g.topics, m.SubscribedTopics...)
 		g.topics = slices.AppendSeq(g.topics, maps.Keys(m.Assignment))
 	}
@@ -184,7 +184,7 @@ func (s *Stream) RemoveMembers(ctx context.Context, dead []broker.Member) error 
 		return fmt.Errorf("remove dead members: %w", err)
 	}
 	for _, g := range groups {
-		g.members = slices.DeleteFunc(g.members, func(id string) bool { return !slices.Contains(dead, broker.Member{Group: g.name, ID: id}) })
+		g.memberIDs = slices.DeleteFunc(g.memberIDs, func(id string) bool { return !slices.Contains(dead, broker.Member{Group: g.name, ID: id}) })
 		if err := g.removeMembers(ctx, client); err != nil {
 			return fmt.Errorf("remove dead members of the group %s: %w", g.name, err)
 		}
@@ -194,9 +194,9 @@ func (s *Stream) RemoveMembers(ctx context.Context, dead []broker.Member) error 
 
 // removeMembers makes all members in g.memberIDs leave the group. Kafka lets any client remove a member by its id,
 // and Kafka's admin tools do the same (KIP-345).
-func (g group) removeMembers(ctx context.Context, client *kgo.Client) error {
-	for _, id := range g.members {
-		if g.kip848 {
+func (g consumerGroup) removeMembers(ctx context.Context, client *kgo.Client) error {
+	for _, id := range g.memberIDs {
+		if g.usesKIP848Protocol {
 			leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 			leave.Group, leave.MemberID, leave.MemberEpoch = g.name, id, -1
 			if _, err := leave.RequestWith(ctx, client); err != nil {

@@ -64,7 +64,7 @@ func testGroups(t *testing.T, k *Kafka) {
 	if err := s.Drop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	admin := k.admin()
+	admin := k.adminClient()
 	if groups, err := admin.ListGroups(t.Context()); err != nil || len(groups) > 0 {
 		t.Errorf("there are still the groups %v, %v", groups.Groups(), err)
 	}

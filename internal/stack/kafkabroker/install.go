@@ -23,17 +23,17 @@ const homeVariable = "KAFKA_HOME"
 // further to 2.5 s.
 func javaServer() java.Server {
 	return java.Server{
-		Name: "Kafka", HomeVariable: homeVariable, Train: train,
+		Name: "Kafka", HomeVariable: homeVariable, RunTraining: runTraining,
 		Jars: []java.Jar{
 			{Group: "org.apache.kafka", Artifact: "kafka_2.13", Version: "4.4.0"},
 			{Group: "org.slf4j", Artifact: "slf4j-simple", Version: "1.7.36"},
 		},
-		Alternative: "have " + homeVariable + " name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port",
+		AlternativeFix: "have " + homeVariable + " name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port",
 	}
 }
 
-// train runs a broker through a typical workload, so that Java records the classes that it loads.
-func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
+// runTraining runs a broker through a typical workload, so that Java records the classes that it loads.
+func runTraining(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing Kafka's classes, once for all runs")
 	dir, err := os.MkdirTemp(o.Dir, "kafka-train-")
 	if err != nil {
@@ -44,12 +44,12 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 	if err != nil {
 		return err
 	}
-	return errors.Join(exercise(ctx, c.addr), java.StopGracefully(ctx, c.Process()), os.RemoveAll(dir))
+	return errors.Join(runSampleWorkload(ctx, c.addr), java.StopGracefully(ctx, c.Process()), os.RemoveAll(dir))
 }
 
 // runSampleWorkload publishes and consumes one record, so that Java loads the classes for publishing and
 // consuming.
-func exercise(ctx context.Context, addr string) error {
+func runSampleWorkload(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	const topic = "exercise"

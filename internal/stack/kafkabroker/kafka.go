@@ -37,7 +37,7 @@ type Kafka struct {
 	broker.Base
 
 	client    atomic.Pointer[kgo.Client] // replaced after a restart
-	node      atomic.Int32
+	nodeID    atomic.Int32
 	closeOnce sync.Once
 }
 
@@ -51,7 +51,7 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	var err error
 	switch {
 	case o.URL != "":
-		err = k.useExternal(o.URL)
+		err = k.useExternalServer(o.URL)
 	case o.Engine != nil:
 		err = k.startContainer(ctx, o)
 	default:
@@ -69,8 +69,8 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	return k, nil
 }
 
-// useExternal parses the URL of an external broker and stores its address.
-func (k *Kafka) useExternal(address string) error {
+// useExternalServer parses the URL of an external broker and stores its address.
+func (k *Kafka) useExternalServer(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Hostname() == "" {
 		return fmt.Errorf("read the broker's URL %s: write it as kafka://host:port", server.RedactURL(address))
@@ -109,7 +109,7 @@ func (k *Kafka) connect(ctx context.Context) error {
 		client.Close()
 		return fmt.Errorf("connect to the broker at %s: %w", k.Addr(), err)
 	}
-	k.node.Store(node)
+	k.nodeID.Store(node)
 	if old := k.client.Swap(client); old != nil {
 		old.Close()
 	}
@@ -147,16 +147,16 @@ func dial(addr string) (*kgo.Client, error) {
 	)
 }
 
-// admin returns a client for administrative requests.
-func (k *Kafka) admin() *kadm.Client { return kadm.NewClient(k.client.Load()) }
+// adminClient returns a client for administrative requests.
+func (k *Kafka) adminClient() *kadm.Client { return kadm.NewClient(k.client.Load()) }
 
 // Codec implements [broker.Broker].
 func (k *Kafka) Codec() func() frame.Conversation { return new(kafkawire.Link).Conversation }
 
 // URL returns kafka://host:port for a direct connection.
-func (k *Kafka) URL() string { return urlOf(k.Addr()) }
+func (k *Kafka) URL() string { return kafkaURL(k.Addr()) }
 
-func urlOf(addr string) string { return "kafka://" + addr }
+func kafkaURL(addr string) string { return "kafka://" + addr }
 
 // Restart restarts the broker and reconnects the harness's client.
 func (k *Kafka) Restart(ctx context.Context) error {

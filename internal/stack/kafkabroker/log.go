@@ -19,14 +19,14 @@ const maxMissingRecords = 1 << 20
 
 // partitionID identifies a partition. It uses the topic's id and not its name, because an earlier topic may have
 // had the same name.
-type partition struct {
-	topic  kadm.TopicID
-	number int32
+type partitionID struct {
+	topicID         kadm.TopicID
+	partitionNumber int32
 }
 
 // recordID is the partition and offset of a record.
 type recordID struct {
-	partition
+	partitionID
 	offset int64
 }
 
@@ -34,24 +34,26 @@ type recordID struct {
 // the next number when the harness first reads it, and keeps that number. So recordsInOrder[i] has the sequence
 // number i+1.
 type ledger struct {
-	order     []recordID
-	sequences map[recordID]uint64
-	next      map[partition]int64 // the first offset that has no sequence number yet
+	recordsInOrder        []recordID
+	sequenceByRecord      map[recordID]uint64
+	nextOffsetByPartition map[partitionID]int64 // the first offset that has no sequence number yet
 }
 
-func newLedger() ledger { return ledger{sequences: map[recordID]uint64{}, next: map[partition]int64{}} }
+func newLedger() ledger {
+	return ledger{sequenceByRecord: map[recordID]uint64{}, nextOffsetByPartition: map[partitionID]int64{}}
+}
 
 func (l *ledger) assignSequence(at recordID) {
-	l.order = append(l.order, at)
-	l.sequences[at] = uint64(len(l.order))
+	l.recordsInOrder = append(l.recordsInOrder, at)
+	l.sequenceByRecord[at] = uint64(len(l.recordsInOrder))
 }
 
 // partitionRead is the state of reading one partition.
 type partitionRead struct {
-	partition
-	name            string
-	begin, from, to int64 // the partition's first offset, and the range to read
-	records         []*kgo.Record
+	partitionID
+	topicName                            string
+	logStartOffset, fromOffset, toOffset int64 // the partition's first offset, and the range to read
+	records                              []*kgo.Record
 }
 
 // Log reads every partition of the stream up to its current end. Like a read_committed consumer, it skips open and
@@ -64,48 +66,48 @@ type partitionRead struct {
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	log, err := s.read(ctx, max(from, 1))
+	log, err := s.readLog(ctx, max(from, 1))
 	if err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of %s: %w", s.Name(), err)
 	}
 	return log, nil
 }
 
-// read reads the log, starting at the given sequence number. The caller must hold s.mu.
-func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err error) {
+// readLog reads the log, starting at the given sequence number. The caller must hold s.mu.
+func (s *Stream) readLog(ctx context.Context, from uint64) (log broker.Log, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	var parts []*partitionRead
 	var open bool
 	// On a busy machine the partitions of a new topic have no leader for a while.
 	err = retryWhileRetriable(ctx, nil, func(ctx context.Context) (err error) {
-		parts, open, err = s.visibleRanges(ctx)
+		parts, open, err = s.visibleOffsetRanges(ctx)
 		return err
 	})
 	if err != nil {
 		return log, err
 	}
-	rereadFrom := map[partition]int64{}
-	for _, at := range s.order[min(from-1, uint64(len(s.order))):] {
-		if first, known := rereadFrom[at.partition]; !known || at.offset < first {
-			rereadFrom[at.partition] = at.offset
+	rereadFrom := map[partitionID]int64{}
+	for _, at := range s.recordsInOrder[min(from-1, uint64(len(s.recordsInOrder))):] {
+		if first, known := rereadFrom[at.partitionID]; !known || at.offset < first {
+			rereadFrom[at.partitionID] = at.offset
 		}
 	}
 	for _, p := range parts {
-		next := s.next[p.partition]
-		if p.begin-next > maxMissingRecords {
-			return log, fmt.Errorf("partition %d of %s begins at offset %d, and the earlier records are gone", p.number, p.name, p.begin)
+		next := s.nextOffsetByPartition[p.partitionID]
+		if p.logStartOffset-next > maxMissingRecords {
+			return log, fmt.Errorf("partition %d of %s begins at offset %d, and the earlier records are gone", p.partitionNumber, p.topicName, p.logStartOffset)
 		}
-		for ; next < p.begin; next++ {
-			s.assignSequence(recordID{p.partition, next})
+		for ; next < p.logStartOffset; next++ {
+			s.assignSequence(recordID{p.partitionID, next})
 		}
-		s.next[p.partition] = next
-		p.from = next
-		if first, known := rereadFrom[p.partition]; known {
-			p.from = max(first, p.begin)
+		s.nextOffsetByPartition[p.partitionID] = next
+		p.fromOffset = next
+		if first, known := rereadFrom[p.partitionID]; known {
+			p.fromOffset = max(first, p.logStartOffset)
 		}
 	}
-	if err := s.broker.fetch(ctx, parts); err != nil {
+	if err := s.broker.fetchPartitions(ctx, parts); err != nil {
 		return log, err
 	}
 	s.numberNewRecords(parts)
@@ -114,10 +116,10 @@ func (s *Stream) read(ctx context.Context, from uint64) (log broker.Log, err err
 	return log, nil
 }
 
-// visibleRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
+// visibleOffsetRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
 // means that an open transaction may hide more records.
-func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, open bool, err error) {
-	admin := s.broker.admin()
+func (s *Stream) visibleOffsetRanges(ctx context.Context) (parts []*partitionRead, open bool, err error) {
+	admin := s.broker.adminClient()
 	topics, err := s.currentTopics(ctx, admin)
 	if len(topics) == 0 {
 		if len(s.Literals()) == len(s.Names) { // the harness creates every topic that is not a pattern
@@ -151,7 +153,7 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 			}
 			last, _ := all.Lookup(t.Topic, p.Partition)
 			open = open || last.Offset > end.Offset
-			parts = append(parts, &partitionRead{partition: partition{t.ID, p.Partition}, name: t.Topic, begin: begin.Offset, to: end.Offset})
+			parts = append(parts, &partitionRead{partitionID: partitionID{t.ID, p.Partition}, topicName: t.Topic, logStartOffset: begin.Offset, toOffset: end.Offset})
 		}
 	}
 	return parts, open, nil
@@ -162,9 +164,9 @@ func (s *Stream) visibleRanges(ctx context.Context) (parts []*partitionRead, ope
 func (s *Stream) numberNewRecords(parts []*partitionRead) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {
-		at, _ := slices.BinarySearchFunc(p.records, s.next[p.partition], func(r *kgo.Record, next int64) int { return int(r.Offset - next) })
+		at, _ := slices.BinarySearchFunc(p.records, s.nextOffsetByPartition[p.partitionID], func(r *kgo.Record, next int64) int { return int(r.Offset - next) })
 		rest[i] = p.records[at:]
-		s.next[p.partition] = max(s.next[p.partition], p.to)
+		s.nextOffsetByPartition[p.partitionID] = max(s.nextOffsetByPartition[p.partitionID], p.toOffset)
 	}
 	for {
 		oldest, first := -1, int64(math.MaxInt64)
@@ -176,20 +178,20 @@ func (s *Stream) numberNewRecords(parts []*partitionRead) {
 		if oldest < 0 {
 			return
 		}
-		s.assignSequence(recordID{parts[oldest].partition, rest[oldest][0].Offset})
+		s.assignSequence(recordID{parts[oldest].partitionID, rest[oldest][0].Offset})
 		rest[oldest] = rest[oldest][1:]
 	}
 }
 
 // logFrom returns the fetched records in sequence order, starting at the given sequence number.
 func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
-	log := broker.Log{Last: uint64(len(s.order))}
+	log := broker.Log{Last: uint64(len(s.recordsInOrder))}
 	bySequence := map[uint64]broker.Message{}
 	for _, p := range parts {
 		for _, r := range p.records {
 			// Every fetched record has a sequence number by now, because Kafka never fills an offset that was
 			// empty in an earlier read.
-			if sequence := s.sequences[recordID{p.partition, r.Offset}]; sequence >= from {
+			if sequence := s.sequenceByRecord[recordID{p.partitionID, r.Offset}]; sequence >= from {
 				bySequence[sequence] = messageOf(sequence, r)
 			}
 		}

@@ -55,7 +55,7 @@ func testLog(t *testing.T, k *Kafka) {
 
 	// What the broker dropped is gone, also when nobody had read it.
 	publish(t, c, one(1, "g", 10), one(1, "h", 11))
-	admin := k.admin()
+	admin := k.adminClient()
 	drop := kadm.Offsets{}
 	drop.Add(kadm.Offset{Topic: s.Name(), Partition: 1, At: 2})
 	drop.Add(kadm.Offset{Topic: s.Name(), Partition: 2, At: 1})

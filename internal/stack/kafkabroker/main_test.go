@@ -93,7 +93,7 @@ func publish(t *testing.T, c *kgo.Client, records ...*kgo.Record) {
 func testCrash(t *testing.T, k *Kafka, restarts int) {
 	s := freshStream(t, k)
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: s.Topic(), Value: []byte("m1")})
-	pid, addr := k.Managed.(*child).Process().Pid(), k.Addr()
+	pid, addr := k.Managed.(*childProcess).Process().Pid(), k.Addr()
 	if err := k.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +150,7 @@ func testGiven(t *testing.T, k *Kafka) {
 			t.Errorf("undo %s: %v", name, err)
 		}
 	}
-	admin := given.admin()
+	admin := given.adminClient()
 	if existing, err := admin.ListTopics(t.Context()); err != nil || !existing.Has("theirs") || existing.Has(s.Name()) {
 		t.Errorf("there are %v, %v", existing.Names(), err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // maxRetryTopicWait is how long a consumer is allowed to leave a record in its retry topic. The value is fixed,
 // because the broker does not know the consumer's real retry delay.
-const retryDelay = 5 * time.Minute
+const maxRetryTopicWait = 5 * time.Minute
 
 var _ broker.RetryTopicObserver = (*Stream)(nil)
 
@@ -21,8 +21,8 @@ var _ broker.RetryTopicObserver = (*Stream)(nil)
 func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fetched = fetched; s.retryTopics == nil {
-		s.retryTopics = &Stream{broker: s.broker, namedByLayout: true, ledger: newLedger()}
+	if s.isFetchedByTopic = fetched; s.retryTopics == nil {
+		s.retryTopics = &Stream{broker: s.broker, hasTopicsFromLayout: true, ledger: newLedger()}
 	}
 	s.retryTopics.Names = slices.Sorted(maps.Keys(fetched))
 }
@@ -32,24 +32,24 @@ func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 // Kafka cannot redeliver a single record. So a consumer that wants to retry later copies the record to a retry
 // topic and commits the original's offset. Records in a topic that no client reads count as dead letters and are
 // ignored. Records in the topics of the broker's log are not added, because the caller has already counted them.
-func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []group, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
-	if len(s.fetched) == 0 {
+func (s *Stream) addRetryTopicRecords(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []consumerGroup, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
+	if len(s.isFetchedByTopic) == 0 {
 		return list, nil
 	}
 	topics, err := s.retryTopics.currentTopics(ctx, admin)
 	if err != nil || len(topics) == 0 {
 		return list, err
 	}
-	if _, err := s.retryTopics.read(ctx, uint64(len(s.retryTopics.order))+1); err != nil {
+	if _, err := s.retryTopics.readLog(ctx, uint64(len(s.retryTopics.recordsInOrder))+1); err != nil {
 		return nil, err
 	}
 	for _, t := range topics {
 		counted := slices.ContainsFunc(logged, func(l kadm.TopicDetail) bool { return l.ID == t.ID })
-		for _, g := range s.readersOf(t.Topic, groups) {
+		for _, g := range s.groupsReadingTopic(t.Topic, groups) {
 			at := slices.IndexFunc(list, func(c broker.Consumer) bool { return c.Name == g.name })
 			added := at < 0
 			if added {
-				at, list = len(list), append(list, broker.Consumer{Name: g.name, Durable: true, HasReader: len(g.members) > 0})
+				at, list = len(list), append(list, broker.Consumer{Name: g.name, Durable: true, HasReader: len(g.memberIDs) > 0})
 			}
 			c := &list[at]
 			pending, withoutOffset, _ := s.retryTopics.countPending(g, []kadm.TopicDetail{t})
@@ -57,26 +57,26 @@ func (s *Stream) addRetryTopics(ctx context.Context, admin *kadm.Client, list []
 				c.Pending, c.WithoutOffset = c.Pending+pending, append(c.WithoutOffset, withoutOffset...)
 			}
 			if pending > 0 {
-				c.Delay = retryDelay
+				c.Delay = maxRetryTopicWait
 			}
 		}
 	}
 	return list, nil
 }
 
-// readersOf returns the consumer groups that read a topic.
+// groupsReadingTopic returns the consumer groups that read a topic.
 //
 // The broker does not show two kinds of reader. A client that assigns partitions to itself is in no group until it
 // commits an offset. A client that has not found the topic yet is not listed as subscribed to it. For such a
-// reader, readersOf returns a placeholder group that has committed nothing.
-func (s *Stream) readersOf(topic string, groups []group) (list []group) {
+// reader, the result is a placeholder group that has committed nothing.
+func (s *Stream) groupsReadingTopic(topic string, groups []consumerGroup) (list []consumerGroup) {
 	for _, g := range groups {
-		if slices.Contains(g.topics, topic) && (len(g.members) > 0 || s.fetched[topic]) {
+		if slices.Contains(g.topics, topic) && (len(g.memberIDs) > 0 || s.isFetchedByTopic[topic]) {
 			list = append(list, g)
 		}
 	}
-	if len(list) == 0 && s.fetched[topic] {
-		return []group{{name: "the reader of " + topic, topics: []string{topic}}}
+	if len(list) == 0 && s.isFetchedByTopic[topic] {
+		return []consumerGroup{{name: "the reader of " + topic, topics: []string{topic}}}
 	}
 	return list
 }

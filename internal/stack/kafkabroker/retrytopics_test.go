@@ -25,7 +25,7 @@ func testParked(t *testing.T, k *Kafka) {
 				}
 			}
 			expect(true, "")
-			if err := createTopics(t.Context(), k.admin(), "again", "dead"); err != nil {
+			if err := createTopics(t.Context(), k.adminClient(), "again", "dead"); err != nil {
 				t.Fatal(err)
 			}
 			publish(t, connect(t, k.Addr()), &kgo.Record{Topic: "again"}, &kgo.Record{Topic: "dead"})

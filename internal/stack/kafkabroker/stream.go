@@ -24,29 +24,29 @@ import (
 // that are created later.
 type Stream struct {
 	broker.Names
-	broker        *Kafka
-	namedByLayout bool
-	preexisting   map[kadm.TopicID]bool
-	release       func()
+	broker              *Kafka
+	hasTopicsFromLayout bool
+	preexistingTopicIDs map[kadm.TopicID]bool
+	cancelCleanup       func()
 
 	mu sync.Mutex
 	ledger
 	// retryTopics is a second stream for the topics that consumers publish to. isFetchedByTopic records for each
 	// such topic whether a client reads it.
-	retryTopics *Stream
-	fetched     map[string]bool
+	retryTopics      *Stream
+	isFetchedByTopic map[string]bool
 }
 
 // NewStream creates the layout's topics, or one topic with a generated name. On a managed broker it first deletes
 // existing topics with those names, because a client of the previous trial may have recreated them.
 func (k *Kafka) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	s := &Stream{broker: k, Names: l.Topics, namedByLayout: len(l.Topics) > 0, preexisting: map[kadm.TopicID]bool{}, release: func() {}, ledger: newLedger()}
-	if !s.namedByLayout {
+	s := &Stream{broker: k, Names: l.Topics, hasTopicsFromLayout: len(l.Topics) > 0, preexistingTopicIDs: map[kadm.TopicID]bool{}, cancelCleanup: func() {}, ledger: newLedger()}
+	if !s.hasTopicsFromLayout {
 		name, release, err := k.ReserveStream(k.URL())
 		if err != nil {
 			return nil, err
 		}
-		s.Names, s.release = []string{name}, release
+		s.Names, s.cancelCleanup = []string{name}, release
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -57,7 +57,7 @@ func (k *Kafka) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, 
 }
 
 func (s *Stream) create(ctx context.Context) error {
-	admin := s.broker.admin()
+	admin := s.broker.adminClient()
 	existing, err := admin.ListTopics(ctx)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (s *Stream) create(ctx context.Context) error {
 	var stale []string
 	for name, t := range existing {
 		if !s.Matches(name) {
-			s.preexisting[t.ID] = true
+			s.preexistingTopicIDs[t.ID] = true
 			continue
 		}
 		if !s.broker.IsManaged() {
@@ -87,7 +87,7 @@ func (s *Stream) currentTopics(ctx context.Context, admin *kadm.Client) ([]kadm.
 	}
 	var found []kadm.TopicDetail
 	for _, t := range existing.Sorted() {
-		own := s.broker.IsManaged() && !s.namedByLayout && !s.preexisting[t.ID]
+		own := s.broker.IsManaged() && !s.hasTopicsFromLayout && !s.preexistingTopicIDs[t.ID]
 		if t.Err == nil && (own || s.Matches(t.Topic)) {
 			found = append(found, t)
 		}
@@ -109,7 +109,7 @@ func createTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 		if listErr == nil && listed.Error() == nil && len(listed) == len(names) {
 			return nil
 		}
-		err = pause(ctx)
+		err = sleepBeforeRetry(ctx)
 	}
 	return err
 }
@@ -129,17 +129,17 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 		if len(left) == 0 {
 			return nil
 		}
-		if err = pause(ctx); err == nil {
+		if err = sleepBeforeRetry(ctx); err == nil {
 			_, err = admin.DeleteTopics(ctx, left...)
 		}
 	}
 	return err
 }
 
-// pause waits before a request is sent again.
-func pause(ctx context.Context) error { return server.Sleep(ctx, minRetryDelay) }
+// sleepBeforeRetry waits before a request is sent again.
+func sleepBeforeRetry(ctx context.Context) error { return server.Sleep(ctx, minRetryDelay) }
 
 // Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.Address{URL: urlOf(cmp.Or(addr, s.broker.Addr()))}
+	return broker.Address{URL: kafkaURL(cmp.Or(addr, s.broker.Addr()))}
 }

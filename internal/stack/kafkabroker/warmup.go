@@ -43,14 +43,14 @@ func (k *Kafka) initTransactions(ctx context.Context) error {
 // initGroups makes the broker create its internal topic for consumer groups, by asking for the offsets of a group
 // that does not exist.
 func (k *Kafka) initGroups(ctx context.Context) error {
-	_, err := k.admin().FetchOffsets(ctx, server.ClientName)
+	_, err := k.adminClient().FetchOffsets(ctx, server.ClientName)
 	return err
 }
 
 // retryWhileRetriable calls try until the result is not a retriable Kafka error. The client library's own retries
 // stop too early on a busy machine. If the context ends or serverExited is closed, retryWhileRetriable returns the
 // last error. serverExited may be nil.
-func retryWhileRetriable(ctx context.Context, ended <-chan struct{}, try func(context.Context) error) error {
+func retryWhileRetriable(ctx context.Context, serverExited <-chan struct{}, try func(context.Context) error) error {
 	for pause := minRetryDelay; ; pause = min(2*pause, maxRetryDelay) {
 		err := try(ctx)
 		if !kerr.IsRetriable(err) {
@@ -59,7 +59,7 @@ func retryWhileRetriable(ctx context.Context, ended <-chan struct{}, try func(co
 		select {
 		case <-ctx.Done():
 			return err
-		case <-ended:
+		case <-serverExited:
 			return err
 		case <-time.After(pause):
 		}

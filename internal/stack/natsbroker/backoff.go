@@ -35,7 +35,7 @@ func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInf
 // countMessagesFor returns the number of messages in the stream that match a consumer's subject filters. No
 // message matches two filters of one consumer.
 func (s *Stream) countMessagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
-	_, js, _ := s.broker.clients()
+	_, js, _ := s.broker.currentConnections()
 	stream, err := js.Stream(ctx, s.name)
 	if err != nil {
 		return 0, err

@@ -12,10 +12,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// child is the process of a managed broker.
-type child struct {
+// childProcess is the process of a managed broker.
+type childProcess struct {
 	server.Child
-	config config
+	config serverConfig
 	spec   proc.Spec
 }
 
@@ -27,7 +27,7 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	if err := os.Mkdir(store, 0o700); err != nil {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
-	c := &child{config: newConfig(store)}
+	c := &childProcess{config: newServerConfig(store)}
 	argv, env := o.Role(Role)
 	c.spec = proc.Spec{
 		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), Log: filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Guard: o.Guard,
@@ -36,14 +36,14 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	if err := c.Restart(ctx); err != nil {
 		return err
 	}
-	n.adopt(c, server.Loopback(c.config.Port), c.config)
+	n.setManagedServer(c, server.Loopback(c.config.Port), c.config)
 	return nil
 }
 
 // Restart implements [server.Managed]. The first start lets the server choose its port.
-func (c *child) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.handshake) }
+func (c *childProcess) Restart(ctx context.Context) error { return c.Start(ctx, c.spec, c.handshake) }
 
-func (c *child) handshake(ctx context.Context, p *proc.Process) error {
+func (c *childProcess) handshake(ctx context.Context, p *proc.Process) error {
 	// The write fails if the server process has already exited. In that case the process's output explains the
 	// failure better than the write error does.
 	writeErr := json.NewEncoder(p.Stdin()).Encode(c.config)

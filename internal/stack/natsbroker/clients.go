@@ -21,12 +21,12 @@ type Client struct {
 	// Addr is the client's host:port.
 	Addr string
 	// IsFromHarness is true for the harness's own connections.
-	FromHarness bool
+	IsFromHarness bool
 }
 
 // listConnectionsTimeout is the timeout for listing the server's connections. An earlier deadline of the context
 // takes precedence.
-const connectionsTimeout = 10 * time.Second
+const listConnectionsTimeout = 10 * time.Second
 
 // connectionsPageSize is the number of connections in one reply.
 const connectionsPageSize = 1024
@@ -37,8 +37,8 @@ func (n *NATS) Connections(ctx context.Context) ([]Client, error) {
 	if !n.IsManaged() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", n.Addr(), server.ErrUnknown)
 	}
-	_, _, system := n.clients()
-	ctx, cancel := context.WithTimeout(ctx, connectionsTimeout)
+	_, _, system := n.currentConnections()
+	ctx, cancel := context.WithTimeout(ctx, listConnectionsTimeout)
 	defer cancel()
 	var all []Client
 	for {
@@ -83,7 +83,7 @@ func parseConnections(data []byte) (page []Client, total int, err error) {
 	for _, c := range answer.Data.Connections {
 		page = append(page, Client{
 			ID: c.CID, Name: c.Name, Addr: net.JoinHostPort(c.IP, strconv.Itoa(c.Port)),
-			FromHarness: c.Name == server.ClientName,
+			IsFromHarness: c.Name == server.ClientName,
 		})
 	}
 	return page, answer.Data.Total, nil
@@ -98,7 +98,7 @@ func (n *NATS) UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([
 	}
 	var list []string
 	for _, c := range clients {
-		if !c.FromHarness && !slices.Contains(proxiedIDs, c.ID) {
+		if !c.IsFromHarness && !slices.Contains(proxiedIDs, c.ID) {
 			list = append(list, fmt.Sprintf("a connection to the broker by %q", c.Name))
 		}
 	}

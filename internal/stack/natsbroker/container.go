@@ -15,23 +15,23 @@ import (
 const (
 	logFile = "nats.log"
 	// containerConfigPath and containerStoreDir are paths inside the container.
-	containerConfig = "/outboxtest.conf"
-	containerStore  = "/data"
+	containerConfigPath = "/outboxtest.conf"
+	containerStoreDir   = "/data"
 )
 
 // startContainer starts the server in a container, with the same accounts and limits as a local server.
 func (n *NATS) startContainer(ctx context.Context, o server.Options) error {
-	c := newConfig(containerStore)
+	c := newServerConfig(containerStoreDir)
 	text := accountsConfig(c)
 	text["server_name"], text["port"] = server.ClientName, nats.DefaultPort
-	text["jetstream"] = map[string]any{"store_dir": c.Store, "max_memory_store": maxMemory, "max_file_store": maxStore}
+	text["jetstream"] = map[string]any{"store_dir": c.StoreDir, "max_memory_store": maxMemoryStoreBytes, "max_file_store": maxFileStoreBytes}
 	file, err := json.Marshal(text)
 	if err != nil {
 		return fmt.Errorf("write the broker's configuration: %w", err)
 	}
 	container, err := server.StartContainer(ctx, o.Engine, engine.Spec{
-		Name: "nats", Image: o.Image, Command: []string{"--config", containerConfig}, Ports: map[int]int{nats.DefaultPort: 0},
-		Files: map[string]engine.File{containerConfig: {Text: file, Mode: 0o644}},
+		Name: "nats", Image: o.Image, Command: []string{"--config", containerConfigPath}, Ports: map[int]int{nats.DefaultPort: 0},
+		Files: map[string]engine.File{containerConfigPath: {Text: file, Mode: 0o644}},
 		Log:   filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},
 	}, func(ctx context.Context, c *engine.Container) error {
 		return server.ExpectGreeting(ctx, c.Addr(nats.DefaultPort), "", "INFO ")
@@ -39,6 +39,6 @@ func (n *NATS) startContainer(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	n.adopt(container, container.Container().Addr(nats.DefaultPort), c)
+	n.setManagedServer(container, container.Container().Addr(nats.DefaultPort), c)
 	return nil
 }

@@ -13,14 +13,14 @@ import (
 
 // Drop deletes the stream with its consumers. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
-	_, js, _ := s.broker.clients()
+	_, js, _ := s.broker.currentConnections()
 	if js == nil {
 		return fmt.Errorf("drop the stream %s: the stack is closed", s.name)
 	}
 	if err := deleteStream(ctx, js, s.name); err != nil {
 		return err
 	}
-	s.release()
+	s.cancelCleanup()
 	return nil
 }
 

@@ -18,22 +18,22 @@ import (
 // These are the headers and status codes of a reply to a JetStream direct get request. See ADR-31 of the NATS
 // project.
 const (
-	headerStream   = "Nats-Stream"
-	headerSubject  = "Nats-Subject"
-	headerSequence = "Nats-Sequence"
-	headerTime     = "Nats-Time-Stamp"
-	headerPending  = "Nats-Num-Pending"
-	headerLast     = "Nats-Last-Sequence"
-	headerStatus   = "Status"
-	statusEnd      = "204"
-	statusNone     = "404"
+	headerStream       = "Nats-Stream"
+	headerSubject      = "Nats-Subject"
+	headerSequence     = "Nats-Sequence"
+	headerTimestamp    = "Nats-Time-Stamp"
+	headerNumPending   = "Nats-Num-Pending"
+	headerLastSequence = "Nats-Last-Sequence"
+	headerStatus       = "Status"
+	statusEndOfBatch   = "204"
+	statusNoMessages   = "404"
 )
 
 const (
 	// readBatchSize is the number of messages that one request asks for.
 	readBatchSize = 1000
 	// readLogTimeout is the timeout for reading the log. An earlier deadline of the context takes precedence.
-	readTimeout = 30 * time.Second
+	readLogTimeout = 30 * time.Second
 )
 
 // Log implements [broker.Stream].
@@ -46,14 +46,14 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 }
 
 func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
-	conn, js, _ := s.broker.clients()
+	conn, js, _ := s.broker.currentConnections()
 	if js == nil {
 		return broker.Log{}, errors.New("the stack is closed")
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, readLogTimeout)
 	defer cancel()
 	stream, err := js.Stream(ctx, s.name) // this call fetches the current state
-	if s.notCreatedYet(err) {
+	if s.isNotCreatedYetError(err) {
 		return broker.Log{}, nil
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
 // this range has no more messages.
 func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
 	if !direct || !supportsBatchGet(s.broker.ServerVersion) {
-		return readNext(ctx, conn, s.name, from, last)
+		return readNextMessage(ctx, conn, s.name, from, last)
 	}
 	inbox := conn.NewRespInbox()
 	answers, err := conn.SubscribeSync(inbox)
@@ -121,7 +121,7 @@ func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint
 			return nil, err
 		}
 		if status := answer.Header.Get(headerStatus); status != "" && answer.Header.Get(headerSequence) == "" {
-			if status == statusEnd || status == statusNone {
+			if status == statusEndOfBatch || status == statusNoMessages {
 				return batch, nil
 			}
 			return nil, fmt.Errorf("the broker answers %s %s", status, answer.Header.Get("Description"))
@@ -149,11 +149,11 @@ func versionAtLeast(version string, minMinor int) bool {
 	return err == nil && (major > 2 || major == 2 && minor >= minMinor)
 }
 
-// codeNoMessage is JetStream's error code for a sequence that the stream does not hold.
-const codeNoMessage = 10037
+// errorCodeNoMessage is JetStream's error code for a sequence that the stream does not hold.
+const errorCodeNoMessage = 10037
 
 // readNextMessage reads one message with the STREAM.MSG.GET request, which older servers support too.
-func readNext(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
+func readNextMessage(ctx context.Context, conn *nats.Conn, name string, from, last uint64) ([]broker.Message, error) {
 	for seq := from; seq <= last; seq++ {
 		answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+name, fmt.Appendf(nil, `{"seq":%d}`, seq))
 		if err != nil {
@@ -189,7 +189,7 @@ func parseGetReply(data []byte) (m broker.Message, found bool, err error) {
 		return m, false, fmt.Errorf("read the broker's answer: %w", err)
 	}
 	switch {
-	case got.Error != nil && got.Error.Code == codeNoMessage:
+	case got.Error != nil && got.Error.Code == errorCodeNoMessage:
 		return m, false, nil
 	case got.Error != nil:
 		return m, false, fmt.Errorf("the broker answers: %s", got.Error.Description)
@@ -220,12 +220,12 @@ func parseDirectGetReply(answer *nats.Msg) (broker.Message, error) {
 	if m.Sequence, err = strconv.ParseUint(last(headerSequence), 10, 64); err != nil {
 		return m, fmt.Errorf("the broker's answer has no sequence: %w", err)
 	}
-	if m.Time, err = time.Parse(time.RFC3339Nano, last(headerTime)); err != nil {
+	if m.Time, err = time.Parse(time.RFC3339Nano, last(headerTimestamp)); err != nil {
 		return m, fmt.Errorf("the broker's answer has no time: %w", err)
 	}
 	for name, values := range answer.Header {
 		switch name {
-		case headerStream, headerSubject, headerSequence, headerTime, headerPending, headerLast:
+		case headerStream, headerSubject, headerSequence, headerTimestamp, headerNumPending, headerLastSequence:
 			if values = slices.Clone(values[:len(values)-1]); len(values) == 0 {
 				continue
 			}

@@ -18,14 +18,14 @@ import (
 
 // These are the storage limits of a managed broker, in bytes. A run uses far less.
 const (
-	maxMemory = 1 << 30
-	maxStore  = 64 << 30
+	maxMemoryStoreBytes = 1 << 30
+	maxFileStoreBytes   = 64 << 30
 )
 
 // serverConfig is the configuration that the harness sends to the broker's process, as one line on standard input.
 // It is not passed as arguments, because other users could then see the credentials.
-type config struct {
-	Store          string `json:"store"`
+type serverConfig struct {
+	StoreDir       string `json:"store"`
 	Port           int    `json:"port"` // 0 lets the server choose
 	User           string `json:"user"`
 	Password       string `json:"password"`
@@ -33,10 +33,10 @@ type config struct {
 	SystemPassword string `json:"system_password"`
 }
 
-// newConfig returns a configuration with random passwords.
-func newConfig(store string) config {
-	return config{
-		Store: store, User: stackserver.User, Password: rand.Text(),
+// newServerConfig returns a configuration with random passwords.
+func newServerConfig(store string) serverConfig {
+	return serverConfig{
+		StoreDir: store, User: stackserver.User, Password: rand.Text(),
 		SystemUser: stackserver.User + "-system", SystemPassword: rand.Text(),
 	}
 }
@@ -63,7 +63,7 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("read the broker's configuration: %w", err)
 	}
-	var config config
+	var config serverConfig
 	if err := json.Unmarshal(line, &config); err != nil {
 		return errors.New("read the broker's configuration: it is not the line that the stack writes")
 	}
@@ -93,7 +93,7 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 // accountsConfig returns a server configuration with two accounts, to be written as JSON. Clients get their own
 // account instead of the global account. A server with only the global account and the system account would accept
 // clients without a password.
-func accountsConfig(c config) map[string]any {
+func accountsConfig(c serverConfig) map[string]any {
 	type login struct {
 		User     string `json:"user"`
 		Password string `json:"password"`
@@ -108,7 +108,7 @@ func accountsConfig(c config) map[string]any {
 }
 
 // startNATS starts a server and waits until it listens. The server has the default durability settings.
-func startNATS(c config) (*server.Server, error) {
+func startNATS(c serverConfig) (*server.Server, error) {
 	accounts, err := json.Marshal(accountsConfig(c))
 	if err != nil {
 		return nil, fmt.Errorf("write the broker's accounts: %w", err)
@@ -123,8 +123,8 @@ func startNATS(c config) (*server.Server, error) {
 		options.Port = server.RANDOM_PORT
 	}
 	options.NoSigs = true // only the harness stops this process
-	options.JetStream, options.StoreDir = true, c.Store
-	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemory, maxStore
+	options.JetStream, options.StoreDir = true, c.StoreDir
+	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemoryStoreBytes, maxFileStoreBytes
 	s, err := server.NewServer(options)
 	if err != nil {
 		return nil, fmt.Errorf("make the broker: %w", err)

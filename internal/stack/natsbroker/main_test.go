@@ -92,7 +92,7 @@ func messages(t *testing.T, s *Stream) ([]broker.Message, error) {
 func testCrash(t *testing.T, n *NATS) {
 	s := freshStream(t, n)
 	publish(t, n, s, "m1")
-	pid, addr := n.Managed.(*child).Process().Pid(), n.Addr()
+	pid, addr := n.Managed.(*childProcess).Process().Pid(), n.Addr()
 	if err := n.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func testTaken(t *testing.T, n *NATS) {
 	if err := n.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	c := n.Managed.(*child)
+	c := n.Managed.(*childProcess)
 	port := c.config.Port
 	c.config.Port = l.Addr().(*net.TCPAddr).Port
 	if err := c.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "in use") {
@@ -135,11 +135,11 @@ func testTaken(t *testing.T, n *NATS) {
 
 // testSecrets looks into the log that the tests before filled.
 func testSecrets(t *testing.T, n *NATS) {
-	text, err := os.ReadFile(n.Managed.(*child).spec.Log)
+	text, err := os.ReadFile(n.Managed.(*childProcess).spec.Log)
 	if err != nil || len(text) == 0 {
 		t.Fatalf("the log: %d bytes, %v", len(text), err)
 	}
-	for _, secret := range []string{n.Managed.(*child).config.Password, n.Managed.(*child).config.SystemPassword} {
+	for _, secret := range []string{n.Managed.(*childProcess).config.Password, n.Managed.(*childProcess).config.SystemPassword} {
 		if strings.Contains(string(text), secret) {
 			t.Error("the log holds a password")
 		}

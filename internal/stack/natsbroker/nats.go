@@ -23,14 +23,14 @@ import (
 // NATS is the job's broker, a NATS server with JetStream.
 type NATS struct {
 	broker.Base
-	address *url.URL // with credentials
-	// systemLogin holds the credentials for the system account of a managed server.
-	systemLogin *url.Userinfo
+	serverURL *url.URL // with credentials
+	// systemAccountLogin holds the credentials for the system account of a managed server.
+	systemAccountLogin *url.Userinfo
 
-	mu     sync.Mutex
-	conn   *nats.Conn
-	js     jetstream.JetStream
-	system *nats.Conn // nil for an external server
+	mu                sync.Mutex
+	conn              *nats.Conn
+	jetStream         jetstream.JetStream
+	systemAccountConn *nats.Conn // nil for an external server
 }
 
 // Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
@@ -40,7 +40,7 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	var err error
 	switch {
 	case o.URL != "":
-		err = n.useExternal(o.URL)
+		err = n.useExternalServer(o.URL)
 	case o.Engine != nil:
 		err = n.startContainer(ctx, o)
 	default:
@@ -55,26 +55,26 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	return n, nil
 }
 
-// useExternal parses the URL of an external server and stores its address.
-func (n *NATS) useExternal(address string) error {
+// useExternalServer parses the URL of an external server and stores its address.
+func (n *NATS) useExternalServer(address string) error {
 	u, err := url.Parse(address)
 	if err != nil {
 		return fmt.Errorf("read the broker's URL %s: write it as nats://user:password@host:port", server.RedactURL(address))
 	}
 	u.Host = n.HostPort(u)
-	n.address, n.ServerAddr = u, u.Host
+	n.serverURL, n.ServerAddr = u, u.Host
 	return nil
 }
 
 // setManagedServer stores the address and credentials of a server that the harness has just started.
-func (n *NATS) adopt(o server.Managed, addr string, c config) {
-	n.Managed, n.ServerAddr, n.systemLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
-	n.address = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
+func (n *NATS) setManagedServer(o server.Managed, addr string, c serverConfig) {
+	n.Managed, n.ServerAddr, n.systemAccountLogin = o, addr, url.UserPassword(c.SystemUser, c.SystemPassword)
+	n.serverURL = &url.URL{Scheme: "nats", User: url.UserPassword(c.User, c.Password), Host: addr}
 }
 
 // connect replaces the harness's connections with new ones.
 func (n *NATS) connect(ctx context.Context) error {
-	conn, err := dial(ctx, n.address)
+	conn, err := dial(ctx, n.serverURL)
 	if err != nil {
 		return fmt.Errorf("connect to the broker at %s: %w", n.Addr(), err)
 	}
@@ -89,8 +89,8 @@ func (n *NATS) connect(ctx context.Context) error {
 	}
 	var system *nats.Conn
 	if n.IsManaged() {
-		address := *n.address
-		address.User = n.systemLogin
+		address := *n.serverURL
+		address.User = n.systemAccountLogin
 		if system, err = dial(ctx, &address); err != nil {
 			conn.Close()
 			return fmt.Errorf("connect to the broker's system account at %s: %w", n.Addr(), err)
@@ -99,7 +99,7 @@ func (n *NATS) connect(ctx context.Context) error {
 	n.disconnect()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.conn, n.js, n.system = conn, js, system
+	n.conn, n.jetStream, n.systemAccountConn = conn, js, system
 	n.ServerVersion = conn.ConnectedServerVersion()
 	return nil
 }
@@ -115,18 +115,18 @@ func dial(ctx context.Context, address *url.URL) (*nats.Conn, error) {
 func (n *NATS) disconnect() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, conn := range []*nats.Conn{n.conn, n.system} {
+	for _, conn := range []*nats.Conn{n.conn, n.systemAccountConn} {
 		if conn != nil {
 			conn.Close()
 		}
 	}
-	n.conn, n.js, n.system = nil, nil, nil
+	n.conn, n.jetStream, n.systemAccountConn = nil, nil, nil
 }
 
-func (n *NATS) clients() (conn *nats.Conn, js jetstream.JetStream, system *nats.Conn) {
+func (n *NATS) currentConnections() (conn *nats.Conn, js jetstream.JetStream, system *nats.Conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.conn, n.js, n.system
+	return n.conn, n.jetStream, n.systemAccountConn
 }
 
 // Codec implements [broker.Broker]. On a managed server, the decoder adds the credentials for clients that send
@@ -135,12 +135,12 @@ func (n *NATS) Codec() func() frame.Conversation {
 	if !n.IsManaged() {
 		return func() frame.Conversation { return natswire.New() }
 	}
-	login := broker.AddressOf(n.address)
+	login := broker.AddressOf(n.serverURL)
 	return func() frame.Conversation { return natswire.NewLogin(login.User, login.Password) }
 }
 
 // URL implements [broker.Broker].
-func (n *NATS) URL() string { return n.address.String() }
+func (n *NATS) URL() string { return n.serverURL.String() }
 
 // Restart restarts the server and reconnects the harness's clients.
 func (n *NATS) Restart(ctx context.Context) error {

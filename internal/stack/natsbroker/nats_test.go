@@ -16,7 +16,7 @@ import (
 
 func publish(t *testing.T, n *NATS, s *Stream, data string) {
 	t.Helper()
-	_, js, _ := n.clients()
+	_, js, _ := n.currentConnections()
 	msg := nats.NewMsg(s.Topic())
 	msg.Data = []byte(data)
 	msg.Header.Set("Event-Id", "id-"+data)
@@ -108,7 +108,7 @@ func testTheirs(t *testing.T, n *NATS) {
 	if err != nil || log.Last != 0 || s.ForceRedelivery(t.Context(), time.Second) != nil {
 		t.Errorf("before it is made it holds %+v, %v", log, err)
 	}
-	_, js, _ := n.clients()
+	_, js, _ := n.currentConnections()
 	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy} {
 		if _, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "ORDERS", Subjects: []string{"shop.>"}, Retention: retention}); err != nil {
 			t.Fatal(err)
@@ -133,7 +133,7 @@ func testTheirs(t *testing.T, n *NATS) {
 }
 
 func stream(t *testing.T, n *NATS, s *Stream) (jetstream.Stream, error) {
-	_, js, _ := n.clients()
+	_, js, _ := n.currentConnections()
 	return js.Stream(t.Context(), s.name)
 }
 
@@ -192,7 +192,7 @@ func testClients(t *testing.T, n *NATS) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	others := slices.DeleteFunc(slices.Clone(list), func(c Client) bool { return c.FromHarness })
+	others := slices.DeleteFunc(slices.Clone(list), func(c Client) bool { return c.IsFromHarness })
 	strangers, err := n.UnproxiedConnections(t.Context(), nil)
 	if err != nil || !slices.Equal(strangers, []string{`a connection to the broker by "relay"`}) {
 		t.Errorf("the strangers are %q, %v", strangers, err)
@@ -218,7 +218,7 @@ func TestPublishSubject(t *testing.T) {
 		"orders.event":    {"orders.>"},
 		"a.event.b.event": {"a.*.b.*", "c.>"},
 	} {
-		if got := publishSubject(subjects); got != want {
+		if got := subjectToPublishTo(subjects); got != want {
 			t.Errorf("%v: got %q, want %q", subjects, got, want)
 		}
 	}
@@ -246,7 +246,7 @@ func FuzzParseConnections(f *testing.F) {
 func FuzzParseStored(f *testing.F) {
 	f.Add("5", "2026-01-02T03:04:05.678Z", "own")
 	f.Fuzz(func(t *testing.T, seq, at, own string) {
-		m, err := parseDirectGetReply(&nats.Msg{Header: nats.Header{headerSequence: {own, seq}, headerTime: {at}, headerSubject: {"s"}}})
+		m, err := parseDirectGetReply(&nats.Msg{Header: nats.Header{headerSequence: {own, seq}, headerTimestamp: {at}, headerSubject: {"s"}}})
 		if err == nil && (nats.Header(m.Header).Get(headerSequence) != own || m.Topic != "s") {
 			t.Errorf("got %+v", m)
 		}

@@ -21,7 +21,7 @@ const flushTimeout = 10 * time.Second
 // contain any consumer sequence number that the server has already assigned (nats-server, server/consumer.go,
 // processNak). The formats of the subject and the delay follow ADR-15 and the nats.go client.
 func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) error {
-	conn, _, _ := s.broker.clients()
+	conn, _, _ := s.broker.currentConnections()
 	infos, err := s.consumerInfos(ctx)
 	if err != nil {
 		return fmt.Errorf("force redelivery: %w", err)

@@ -14,12 +14,12 @@ import (
 
 // Stream is the JetStream stream of one trial.
 type Stream struct {
-	name     string
-	subjects []string
-	broker   *NATS
-	release  func()
-	// createdByTarget means that the target creates the stream, with its own configuration.
-	createdByTarget bool
+	name          string
+	subjects      []string
+	broker        *NATS
+	cancelCleanup func()
+	// isCreatedByTarget means that the target creates the stream, with its own configuration.
+	isCreatedByTarget bool
 }
 
 // errTargetStreamOnExternal is returned if a target wants to create its own stream on an external server. That is
@@ -34,17 +34,17 @@ func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, e
 		if !n.IsManaged() {
 			return nil, fmt.Errorf("the stream %s: %w", l.Stream, errTargetStreamOnExternal)
 		}
-		return &Stream{name: l.Stream, subjects: l.Topics, broker: n, release: func() {}, createdByTarget: true}, nil
+		return &Stream{name: l.Stream, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: true}, nil
 	}
 	name, release, err := n.ReserveStream(n.URL())
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{name: name, subjects: l.Topics, broker: n, release: release}
+	s := &Stream{name: name, subjects: l.Topics, broker: n, cancelCleanup: release}
 	if len(l.Topics) == 0 {
 		s.subjects = []string{s.name + ".events"}
 	}
-	_, js, _ := n.clients()
+	_, js, _ := n.currentConnections()
 	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
 		// Direct gets let the harness read the log without a consumer.
@@ -65,17 +65,17 @@ func (s *Stream) Name() string { return s.name }
 func (s *Stream) Topics() []string { return s.subjects }
 
 // Topic returns a subject to publish to.
-func (s *Stream) Topic() string { return publishSubject(s.subjects) }
+func (s *Stream) Topic() string { return subjectToPublishTo(s.subjects) }
 
 // Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {
-	u := *s.broker.address
+	u := *s.broker.serverURL
 	u.Host = cmp.Or(addr, u.Host)
 	return broker.AddressOf(&u)
 }
 
-// publishSubject returns the first subject without wildcards, or else a subject that matches the first pattern.
-func publishSubject(subjects []string) string {
+// subjectToPublishTo returns the first subject without wildcards, or else a subject that matches the first pattern.
+func subjectToPublishTo(subjects []string) string {
 	for _, s := range subjects {
 		if !strings.ContainsAny(s, "*>") {
 			return s
@@ -114,9 +114,9 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
-	_, js, _ := s.broker.clients()
+	_, js, _ := s.broker.currentConnections()
 	stream, err := js.Stream(ctx, s.name)
-	if s.notCreatedYet(err) {
+	if s.isNotCreatedYetError(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -132,7 +132,7 @@ func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerI
 	return list, nil
 }
 
-// notCreatedYet reports whether an error means that the target has not created its stream yet.
-func (s *Stream) notCreatedYet(err error) bool {
-	return s.createdByTarget && errors.Is(err, jetstream.ErrStreamNotFound)
+// isNotCreatedYetError reports whether an error means that the target has not created its stream yet.
+func (s *Stream) isNotCreatedYetError(err error) bool {
+	return s.isCreatedByTarget && errors.Is(err, jetstream.ErrStreamNotFound)
 }

@@ -46,8 +46,8 @@ func (a *adminConn) exec(ctx context.Context, sql string) error {
 	})
 }
 
-// scan runs a query and reads its single row.
-func (a *adminConn) scan(ctx context.Context, sql string, args []any, into ...any) error {
+// scanRow runs a query and reads its single row.
+func (a *adminConn) scanRow(ctx context.Context, sql string, args []any, into ...any) error {
 	return a.withConn(ctx, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, sql, args...).Scan(into...) })
 }
 

@@ -18,9 +18,9 @@ const minMajorVersion = 13
 
 // binaries is a folder with the programs of one PostgreSQL version.
 type binaries struct {
-	dir     string
-	version string // as postgres --version prints it: 15.4
-	major   int
+	dir          string
+	version      string // as postgres --version prints it: 15.4
+	majorVersion int
 }
 
 // commonInstallDirs lists the folders in which Linux distributions and installers put PostgreSQL's programs. These
@@ -71,7 +71,7 @@ func findBinaries(ctx context.Context, path string, places []string) (binaries, 
 	if len(all) == 0 {
 		return binaries{}, cmp.Or(errors.Join(errs...), errors.New("no postgres on the PATH or in the usual places"))
 	}
-	return slices.MaxFunc(all, func(a, b binaries) int { return cmp.Compare(a.major, b.major) }), nil
+	return slices.MaxFunc(all, func(a, b binaries) int { return cmp.Compare(a.majorVersion, b.majorVersion) }), nil
 }
 
 var versionPattern = regexp.MustCompile(`\(PostgreSQL\) ((\d+)\S*)`)
@@ -98,5 +98,5 @@ func binariesIn(ctx context.Context, dir string) (binaries, error) {
 	if err != nil || major < minMajorVersion {
 		return binaries{}, fmt.Errorf("%s is PostgreSQL %s: version %d or newer is needed", program, match[1], minMajorVersion)
 	}
-	return binaries{dir: dir, version: string(match[1]), major: major}, nil
+	return binaries{dir: dir, version: string(match[1]), majorVersion: major}, nil
 }

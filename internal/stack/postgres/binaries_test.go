@@ -60,7 +60,7 @@ func TestFindBinaries(t *testing.T) {
 				return
 			}
 			want, _ := filepath.EvalSymlinks(test.dir)
-			if err != nil || got.dir != want || got.major != test.major {
+			if err != nil || got.dir != want || got.majorVersion != test.major {
 				t.Errorf("got %+v, %v", got, err)
 			}
 		})
@@ -75,7 +75,7 @@ func TestPassable(t *testing.T) {
 	if err := os.Chmod(filepath.Dir(dir), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := checkTraversable(dir); err == nil || !strings.Contains(err.Error(), filepath.Dir(dir)+": use another folder") {
+	if err := checkOthersCanEnterDir(dir); err == nil || !strings.Contains(err.Error(), filepath.Dir(dir)+": use another folder") {
 		t.Errorf("got %v", err)
 	}
 }

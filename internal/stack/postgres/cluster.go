@@ -21,19 +21,19 @@ const (
 	// stopTimeout is how long the server gets to shut down before it is killed.
 	stopTimeout = 5 * time.Second
 	// logFileName is the name of a managed server's log file.
-	postgresLog = "postgres.log"
+	logFileName = "postgres.log"
 )
 
 // cluster is a managed PostgreSQL on this machine: its data folder and its process.
 type cluster struct {
 	server.Child
 	Options
-	bin      binaries
-	data     string // owned by the OS user that runs the server
-	password string
-	user     *proc.Credential
-	release  func() // tells the guard process that the shared memory segment is gone
-	port     int
+	binaries      binaries
+	dataDir       string // owned by the OS user that runs the server
+	password      string
+	osUser        *proc.Credential
+	cancelCleanup func() // tells the guard process that the shared memory segment is gone
+	port          int
 }
 
 // serverSettings returns the settings of a managed server. All other settings keep their defaults. In particular,
@@ -73,30 +73,30 @@ func settingFlags(settings, overrides map[string]string) (flags []string) {
 	return flags
 }
 
-// createData creates the cluster's data folder, after which the cluster can start.
-func (c *cluster) createData(ctx context.Context) (err error) {
-	c.release = func() {}
-	if c.user, err = serverUser(); err != nil {
+// createDataDir creates the cluster's data folder, after which the cluster can start.
+func (c *cluster) createDataDir(ctx context.Context) (err error) {
+	c.cancelCleanup = func() {}
+	if c.osUser, err = serverOSUser(); err != nil {
 		return err
 	}
-	if c.user != nil {
-		if err := checkTraversable(c.Dir); err != nil {
+	if c.osUser != nil {
+		if err := checkOthersCanEnterDir(c.Dir); err != nil {
 			return err
 		}
 	}
-	c.data = filepath.Join(c.Dir, "postgres")
-	if err := c.makeFolder(c.data); err != nil {
+	c.dataDir = filepath.Join(c.Dir, "postgres")
+	if err := c.makeFolder(c.dataDir); err != nil {
 		return err
 	}
 	// The server's shared memory segment survives a kill -9. So register its removal with the guard process before
 	// the server starts.
-	if c.release, err = server.RegisterUndo(c.Guard, undoSegment, c.data); err != nil {
+	if c.cancelCleanup, err = server.RegisterUndo(c.Guard, undoRemoveSharedMemory, c.dataDir); err != nil {
 		return err
 	}
 	if c.Seed != nil {
 		return c.Seed.copyTo(ctx, c)
 	}
-	return c.initdb(ctx, c.data)
+	return c.initdb(ctx, c.dataDir)
 }
 
 // serverEnvironment returns a minimal environment for a managed server. The user's own variables, such as PGPORT,
@@ -115,10 +115,10 @@ func (c *cluster) start(ctx context.Context) error {
 
 // Restart implements [server.Managed]. It returns when the server has finished its recovery.
 func (c *cluster) Restart(ctx context.Context) error {
-	argv := append([]string{filepath.Join(c.bin.dir, "postgres"), "-D", c.data, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
+	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.Dir, postgresLog), MaxLog: c.MaxLog,
-		User: c.user, Guard: c.Guard, Secrets: []string{c.password},
+		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), Log: filepath.Join(c.Dir, logFileName), MaxLog: c.MaxLog,
+		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.
 		Tree: true,
@@ -130,7 +130,7 @@ func (c *cluster) Restart(ctx context.Context) error {
 // checkReady returns an error unless the eighth line of postmaster.pid says "ready" (src/include/utils/pidfile.h).
 // It also compares the process id in the first line, because a killed server may have left the file behind.
 func (c *cluster) checkReady(pid int) error {
-	text, err := os.ReadFile(filepath.Join(c.data, "postmaster.pid"))
+	text, err := os.ReadFile(filepath.Join(c.dataDir, "postmaster.pid"))
 	if lines := strings.Split(string(text), "\n"); len(lines) < 8 || lines[0] != strconv.Itoa(pid) || strings.TrimSpace(lines[7]) != "ready" {
 		return cmp.Or(err, errors.New("postmaster.pid does not say that it is"))
 	}
@@ -151,10 +151,10 @@ func (c *cluster) Close() error {
 		}
 		errs = append(errs, p.Kill())
 	}
-	if err := removeSegment(c.data); err != nil {
+	if err := removeSharedMemory(c.dataDir); err != nil {
 		errs = append(errs, err)
 	} else {
-		c.release()
+		c.cancelCleanup()
 	}
 	return errors.Join(errs...)
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// serverUser returns the unprivileged user for the server if the harness runs as root, and nil otherwise.
+// serverOSUser returns the unprivileged user for the server if the harness runs as root, and nil otherwise.
 // PostgreSQL refuses to run as root.
-func serverUser() (*proc.Credential, error) {
+func serverOSUser() (*proc.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
 	}
@@ -35,8 +35,8 @@ func serverUser() (*proc.Credential, error) {
 	return nil, errors.New("PostgreSQL does not run as root, and this machine has neither the user postgres nor the user nobody")
 }
 
-// checkTraversable returns an error unless other users may enter dir and all folders above it.
-func checkTraversable(dir string) error {
+// checkOthersCanEnterDir returns an error unless other users may enter dir and all folders above it.
+func checkOthersCanEnterDir(dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if err != nil {

@@ -117,12 +117,12 @@ func (d *Database) clockOffset(ctx context.Context) (offset time.Duration, err e
 	}); err != nil {
 		return 0, fmt.Errorf("ask Postgres for its time: %w", err)
 	}
-	return estimateOffset(slices.Max(lower), slices.Min(upper)), nil
+	return estimateClockOffset(slices.Max(lower), slices.Min(upper)), nil
 }
 
-// estimateOffset returns the midpoint of the lower and upper bound. It returns 0 if 0 lies between the bounds,
+// estimateClockOffset returns the midpoint of the lower and upper bound. It returns 0 if 0 lies between the bounds,
 // because the clocks may then be equal.
-func estimateOffset(lower, upper time.Duration) time.Duration {
+func estimateClockOffset(lower, upper time.Duration) time.Duration {
 	if lower <= 0 && upper >= 0 {
 		return 0
 	}

@@ -14,18 +14,18 @@ import (
 type Conn struct {
 	database *Database
 
-	mu     sync.Mutex
-	idle   []*pgx.Conn
-	closed bool
+	mu        sync.Mutex
+	idleConns []*pgx.Conn
+	isClosed  bool
 }
 
 // acquire returns an idle connection, or else a new one.
 func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err error) {
 	c.mu.Lock()
-	if c.closed {
+	if c.isClosed {
 		err = fmt.Errorf("the database %s was dropped", c.database.Name)
-	} else if last := len(c.idle) - 1; last >= 0 {
-		conn, c.idle, used = c.idle[last], c.idle[:last], true
+	} else if last := len(c.idleConns) - 1; last >= 0 {
+		conn, c.idleConns, used = c.idleConns[last], c.idleConns[:last], true
 	}
 	c.mu.Unlock()
 	if err == nil && !used {
@@ -35,7 +35,7 @@ func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err erro
 }
 
 func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
-	config := c.database.server.configFor(c.database.Name)
+	config := c.database.server.connConfigForDatabase(c.database.Name)
 	// Prepared statements would break when a target alters its tables during the trial.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// A manifest's query must not change the data that it reports on.
@@ -51,21 +51,21 @@ func (c *Conn) release(conn *pgx.Conn) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
+	if c.isClosed {
 		closeConn(conn)
 		return
 	}
-	c.idle = append(c.idle, conn)
+	c.idleConns = append(c.idleConns, conn)
 }
 
 func (c *Conn) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closed = true
-	for _, conn := range c.idle {
+	c.isClosed = true
+	for _, conn := range c.idleConns {
 		closeConn(conn)
 	}
-	c.idle = nil
+	c.idleConns = nil
 }
 
 // Query works like [pgx.Conn.Query]. The caller closes the rows or reads them to the end.
@@ -84,7 +84,7 @@ func (c *Conn) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, er
 		c.release(conn)
 		return nil, err
 	}
-	return &pooledRows{Rows: rows, release: sync.OnceFunc(func() { c.release(conn) })}, nil
+	return &pooledRows{Rows: rows, releaseConn: sync.OnceFunc(func() { c.release(conn) })}, nil
 }
 
 // QueryRow works like [pgx.Conn.QueryRow].
@@ -96,20 +96,20 @@ func (c *Conn) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
 // pooledRows releases its connection when the rows are closed or fully read.
 type pooledRows struct {
 	pgx.Rows
-	release func()
+	releaseConn func()
 }
 
 func (r *pooledRows) Next() bool {
 	if r.Rows.Next() {
 		return true
 	}
-	r.release()
+	r.releaseConn()
 	return false
 }
 
 func (r *pooledRows) Close() {
 	r.Rows.Close()
-	r.release()
+	r.releaseConn()
 }
 
 type pooledRow struct {

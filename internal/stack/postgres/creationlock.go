@@ -18,7 +18,7 @@ const creationLockTimeout = "10s"
 // run's advisory lock until the session ends, and the cleanup waits for that lock. The server finishes a statement
 // even if its client was killed. Without the lock, CREATE DATABASE could finish after the cleanup and leave a
 // database behind.
-func (p *Server) creatorConfig() *pgx.ConnConfig {
+func (p *Server) creatorSessionConfig() *pgx.ConnConfig {
 	config, lock := p.config.Copy(), creationLockKey(p.NewName())
 	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		return conn.Exec(ctx, "SELECT pg_advisory_lock_shared("+lock+")").Close()
@@ -28,7 +28,7 @@ func (p *Server) creatorConfig() *pgx.ConnConfig {
 
 // awaitCreatorSessions waits until all sessions that create databases for a run have ended. The name of the
 // database identifies the run.
-func awaitCreators(ctx context.Context, conn *pgx.Conn, database string) error {
+func awaitCreatorSessions(ctx context.Context, conn *pgx.Conn, database string) error {
 	lock := creationLockKey(database)
 	_, err := conn.Exec(ctx, "SET lock_timeout = '"+creationLockTimeout+"'; SELECT pg_advisory_lock("+lock+"); SELECT pg_advisory_unlock("+lock+"); RESET lock_timeout")
 	var pgErr *pgconn.PgError

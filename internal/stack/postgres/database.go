@@ -19,10 +19,10 @@ type Database struct {
 	// Name is the database's name on the server.
 	Name string
 
-	server  *Server
-	release func()
-	conn    Conn
-	dropped atomic.Bool
+	server        *Server
+	cancelCleanup func()
+	conn          Conn
+	isDropped     atomic.Bool
 }
 
 // reserveDatabase chooses the name for a database that is about to be created. On an external server it also tells
@@ -31,7 +31,7 @@ type Database struct {
 func (p *Server) reserveDatabase() (d *Database, err error) {
 	d = &Database{server: p}
 	d.conn.database = d
-	d.Name, d.release, err = p.Reserve(undoDropDatabase, p.url)
+	d.Name, d.cancelCleanup, err = p.Reserve(undoDropDatabase, p.url)
 	return d, err
 }
 
@@ -42,7 +42,7 @@ func (p *Server) createDatabase(ctx context.Context, options string) (*Database,
 		return nil, err
 	}
 	if err := p.createConn.exec(ctx, "CREATE DATABASE "+d.quotedName()+" "+options); err != nil {
-		p.dropper.add(d) // the server may have created it despite the error
+		p.dropper.scheduleDrop(d) // the server may have created it despite the error
 		return nil, fmt.Errorf("make the database %s: %w", d.Name, err)
 	}
 	return d, nil
@@ -59,17 +59,17 @@ func (d *Database) URL(addr string) string {
 
 // URL is like [Database.URL] for any database of the server.
 func (p *Server) URL(database, addr string) string {
-	return urlOf(p.config.User, p.config.Password, cmp.Or(addr, p.Addr()), database)
+	return databaseURL(p.config.User, p.config.Password, cmp.Or(addr, p.Addr()), database)
 }
 
-func urlOf(user, password, addr, database string) string {
+func databaseURL(user, password, addr, database string) string {
 	u := url.URL{Scheme: "postgres", User: url.UserPassword(user, password), Host: addr, Path: "/" + database, RawQuery: "sslmode=disable"}
 	return u.String()
 }
 
 // Connect opens a direct connection. The caller closes it.
 func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
-	return connect(ctx, d.server.configFor(d.Name))
+	return connect(ctx, d.server.connConfigForDatabase(d.Name))
 }
 
 func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
@@ -86,7 +86,7 @@ func (d *Database) Conn() *Conn { return &d.conn }
 
 // queryList runs a query whose $1 is the database's name, and scans the columns of each row into the fields of T,
 // in order. rowsDescription is the word for the rows in an error message.
-func queryList[T any](ctx context.Context, d *Database, what, sql string, args ...any) (list []T, err error) {
+func queryList[T any](ctx context.Context, d *Database, rowsDescription, sql string, args ...any) (list []T, err error) {
 	err = d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
 		if err == nil {
@@ -95,7 +95,7 @@ func queryList[T any](ctx context.Context, d *Database, what, sql string, args .
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("list the %s of the database %s: %w", what, d.Name, err)
+		return nil, fmt.Errorf("list the %s of the database %s: %w", rowsDescription, d.Name, err)
 	}
 	return list, nil
 }
@@ -128,7 +128,7 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 // through other sessions. Both lists contain process ids. A prepared transaction has no process id, and always
 // counts as one of the holders.
 func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
-	err = d.server.monitorConn.scan(ctx, `WITH RECURSIVE blocking (pid) AS (
+	err = d.server.monitorConn.scanRow(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
 			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
 		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{waiters, holders}, &waits)
@@ -140,8 +140,8 @@ func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (
 
 // PreparedTransaction is a transaction that waits for the second phase of a two-phase commit.
 type PreparedTransaction struct {
-	GID      string
-	Prepared time.Time
+	GID        string
+	PreparedAt time.Time
 }
 
 // PreparedTransactions lists the database's prepared transactions. Drop rolls them back.
@@ -153,12 +153,12 @@ func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransact
 // database itself is then dropped in the background, and [Server.Close] waits for that. A second call does
 // nothing.
 func (d *Database) Drop(ctx context.Context) error {
-	if d.dropped.Swap(true) {
+	if d.isDropped.Swap(true) {
 		return nil
 	}
 	d.conn.close()
-	err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, d.server.config, d.Name) })
-	d.server.dropper.add(d)
+	err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, d.server.config, d.Name) })
+	d.server.dropper.scheduleDrop(d)
 	return err
 }
 

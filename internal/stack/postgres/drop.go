@@ -19,14 +19,14 @@ const dropTimeout = time.Minute
 
 // These are the names of this package's cleanup tasks. The guard process runs the tasks if the harness is killed.
 const (
-	undoDropDatabase = "drop-database"  // takes a server.Resource
-	undoSegment      = "remove-segment" // takes the data folder of a cluster
+	undoDropDatabase       = "drop-database"  // takes a server.Resource
+	undoRemoveSharedMemory = "remove-segment" // takes the data folder of a cluster
 )
 
 // Undoers returns this package's cleanup functions by task name, for [proc.GuardMain].
 func Undoers() map[string]proc.Undoer {
 	return map[string]proc.Undoer{
-		undoSegment: func(_ context.Context, data string) error { return removeSegment(data) },
+		undoRemoveSharedMemory: func(_ context.Context, data string) error { return removeSharedMemory(data) },
 		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Resource) error {
 			config, err := pgx.ParseConfig(database.URL)
 			if err != nil {
@@ -37,36 +37,36 @@ func Undoers() map[string]proc.Undoer {
 	}
 }
 
-// dropper drops databases in the background, one after another.
-type dropper struct {
-	work sync.WaitGroup
+// databaseDropper drops databases in the background, one after another.
+type databaseDropper struct {
+	pendingDrops sync.WaitGroup
 	// isCancelled is set when all of the server's data is about to be deleted. No further drop starts after that.
-	skip atomic.Bool
+	isCancelled atomic.Bool
 
 	mu   sync.Mutex
 	errs []error
 }
 
-// add schedules a drop and returns at once.
-func (d *dropper) add(db *Database) {
-	d.work.Go(func() {
+// scheduleDrop schedules a drop and returns at once.
+func (d *databaseDropper) scheduleDrop(db *Database) {
+	d.pendingDrops.Go(func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.skip.Load() {
+		if d.isCancelled.Load() {
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
 		defer cancel()
-		if err := db.remove(ctx, db.server.dropConn); err != nil {
+		if err := db.dropNow(ctx, db.server.dropConn); err != nil {
 			d.errs = append(d.errs, err)
 		}
 	})
 }
 
 // close waits until all databases are dropped. If dropAll is false, it waits only for the drop in progress.
-func (d *dropper) close(dropAll bool) error {
-	d.skip.Store(!dropAll)
-	d.work.Wait()
+func (d *databaseDropper) close(dropAll bool) error {
+	d.isCancelled.Store(!dropAll)
+	d.pendingDrops.Wait()
 	if !dropAll {
 		return nil
 	}
@@ -74,30 +74,30 @@ func (d *dropper) close(dropAll bool) error {
 }
 
 // dropNow drops the database, and then tells the guard process that this database needs no cleanup.
-func (d *Database) remove(ctx context.Context, admin *adminConn) error {
-	err := admin.withConn(ctx, func(conn *pgx.Conn) error { return forceDrop(ctx, conn, d.server.config, d.Name) })
+func (d *Database) dropNow(ctx context.Context, admin *adminConn) error {
+	err := admin.withConn(ctx, func(conn *pgx.Conn) error { return forceDropDatabase(ctx, conn, d.server.config, d.Name) })
 	if err == nil {
-		d.release()
+		d.cancelCleanup()
 	}
 	return err
 }
 
 // dropDatabase drops a database on a new connection. The guard process calls it after the harness was killed.
 func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) error {
-	conn, err := pgx.ConnectConfig(ctx, markAsHarness(config))
+	conn, err := pgx.ConnectConfig(ctx, setHarnessApplicationName(config))
 	if err != nil {
 		return fmt.Errorf("connect to drop the database %s: %w", name, err)
 	}
 	defer closeConn(conn)
-	if err := awaitCreators(ctx, conn, name); err != nil {
+	if err := awaitCreatorSessions(ctx, conn, name); err != nil {
 		return err
 	}
-	return forceDrop(ctx, conn, config, name)
+	return forceDropDatabase(ctx, conn, config, name)
 }
 
-// forceDrop removes everything that blocks dropping a database, and then drops it.
-func forceDrop(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
-	if err := clearDatabase(ctx, conn, config, name); err != nil {
+// forceDropDatabase removes everything that blocks dropping a database, and then drops it.
+func forceDropDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
+	if err := clearSessionsAndSlots(ctx, conn, config, name); err != nil {
 		return err
 	}
 	if _, err := conn.Exec(ctx, "DROP DATABASE IF EXISTS "+pgx.Identifier{name}.Sanitize()+" WITH (FORCE)"); err != nil {
@@ -106,9 +106,9 @@ func forceDrop(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name
 	return nil
 }
 
-// clearDatabase ends the sessions of a database and removes its replication slots and prepared transactions. Slot
+// clearSessionsAndSlots ends the sessions of a database and removes its replication slots and prepared transactions. Slot
 // names are global to the server, and the next trial may use the same names.
-func clearDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
+func clearSessionsAndSlots(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConfig, name string) error {
 	var ended, slots, prepared int
 	err := conn.QueryRow(ctx, `SELECT
 		(SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = $1 AND pid <> pg_backend_pid()),

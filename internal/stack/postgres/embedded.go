@@ -21,11 +21,11 @@ const embeddedVersion = embeddedpostgres.V17
 
 // rootUserCacheDir is the cache folder for the binaries if the harness runs as root and XDG_CACHE_HOME is not set.
 // The server's unprivileged user cannot enter root's own cache folder.
-const rootCache = "/var/cache"
+const rootUserCacheDir = "/var/cache"
 
-// embeddedBinaries downloads and unpacks PostgreSQL into the user's cache folder, unless it is there already.
-func embeddedBinaries(ctx context.Context, scratch string) (binaries, error) {
-	cache, err := rootCache, error(nil)
+// ensureDownloadedBinaries downloads and unpacks PostgreSQL into the user's cache folder, unless it is there already.
+func ensureDownloadedBinaries(ctx context.Context, scratch string) (binaries, error) {
+	cache, err := rootUserCacheDir, error(nil)
 	if os.Geteuid() != 0 || os.Getenv("XDG_CACHE_HOME") != "" {
 		if cache, err = os.UserCacheDir(); err != nil {
 			return binaries{}, fmt.Errorf("find the user's cache folder: %w", err)
@@ -72,9 +72,9 @@ func download(cache, unpacked, scratch string) error {
 	startErr := library.Start()
 	// The library's HTTP client would keep its connection open.
 	http.DefaultClient.CloseIdleConnections()
-	removeLibraryLogs()
+	removeDownloaderLogs()
 	// Keep the library's log file open until here. If the garbage collector closed that file earlier,
-	// removeLibraryLogs would not find it.
+	// removeDownloaderLogs would not find it.
 	runtime.KeepAlive(library)
 	if _, err := os.Stat(filepath.Join(unpacked, "bin", "initdb")); err != nil {
 		return errors.Join(startErr, os.RemoveAll(unpacked))
@@ -82,9 +82,9 @@ func download(cache, unpacked, scratch string) error {
 	return nil
 }
 
-// removeLibraryLogs removes the log files that the library leaves open in the temporary folder. It finds them
+// removeDownloaderLogs removes the log files that the library leaves open in the temporary folder. It finds them
 // through /proc, so it does nothing on other systems.
-func removeLibraryLogs() {
+func removeDownloaderLogs() {
 	const open = "/proc/self/fd"
 	held, err := os.ReadDir(open)
 	if err != nil {

@@ -22,14 +22,14 @@ import (
 type Gate struct{ conn *pgx.Conn }
 
 const (
-	gateKey   = "1868722292"
-	gateLocks = `pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND classid = ` + gateKey + `
+	gateLockKey  = "1868722292"
+	gateLocksSQL = `pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND classid = ` + gateLockKey + `
 		AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`
-	gateFunction = `SET lock_timeout = '10s';
+	createGateFunctionsSQL = `SET lock_timeout = '10s';
 		CREATE SCHEMA IF NOT EXISTS outboxtest_gate;
 		CREATE OR REPLACE FUNCTION outboxtest_gate.wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-			PERFORM pg_advisory_xact_lock_shared(` + gateKey + `, 1);
-			WHILE (SELECT bool_or(objid = 0) AND NOT bool_or(objid = pg_backend_pid()) FROM ` + gateLocks + `) LOOP
+			PERFORM pg_advisory_xact_lock_shared(` + gateLockKey + `, 1);
+			WHILE (SELECT bool_or(objid = 0) AND NOT bool_or(objid = pg_backend_pid()) FROM ` + gateLocksSQL + `) LOOP
 				PERFORM pg_sleep(0.005);
 			END LOOP;
 			RETURN NULL;
@@ -44,7 +44,7 @@ const (
 			CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER INSERT ON outboxtest_gate.queued
 				INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.wait();
 		EXCEPTION WHEN duplicate_table THEN END $$;`
-	gateTriggers = tableFamilySQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
+	createGateTriggersSQL = tableFamilySQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
 			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue()', $2::text, oid::regclass), ';'), '')
 		FROM family JOIN pg_class USING (oid)
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
@@ -58,11 +58,11 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 		return nil, err
 	}
 	var triggers string
-	if err = conn.QueryRow(ctx, gateTriggers, table, kind).Scan(&triggers); err == nil && triggers != "" {
-		_, err = conn.Exec(ctx, gateFunction+triggers)
+	if err = conn.QueryRow(ctx, createGateTriggersSQL, table, kind).Scan(&triggers); err == nil && triggers != "" {
+		_, err = conn.Exec(ctx, createGateFunctionsSQL+triggers)
 	}
 	if err == nil {
-		_, err = conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", 0)")
+		_, err = conn.Exec(ctx, "SELECT pg_advisory_lock("+gateLockKey+", 0)")
 	}
 	if err != nil {
 		closeConn(conn)
@@ -82,7 +82,7 @@ func (d *Database) HasDeferredTriggers(ctx context.Context) (defers bool, err er
 
 // WaitingBackends returns the process ids of the backends that the gate has paused before their commit.
 func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
-	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocks+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
+	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocksSQL+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
 		return nil, fmt.Errorf("list the commits that are held back: %w", err)
 	}
 	return pids, nil
@@ -90,7 +90,7 @@ func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
 
 // Pass lets one backend commit its current transaction and all its later ones.
 func (g *Gate) Pass(ctx context.Context, pid uint64) error {
-	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateKey+", $1)", pid); err != nil {
+	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateLockKey+", $1)", pid); err != nil {
 		return fmt.Errorf("let a commit pass: %w", err)
 	}
 	return nil

@@ -30,7 +30,7 @@ import (
 type Options struct {
 	server.Options
 	// URLOrMethod is a postgres:// URL or a start method such as [server.Local]. The default is [server.Auto].
-	Where string
+	URLOrMethod string
 	// BinDir is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
 	BinDir string
 	// Settings override the default settings of a managed server.
@@ -44,20 +44,20 @@ type Options struct {
 // Server is a job's PostgreSQL server.
 type Server struct {
 	server.Handle
-	config  *pgx.ConnConfig // connects to the administrative database
-	url     string          // the same as config, in the form that the guard process needs
-	version string
-	major   int
-	image   string // empty unless the server runs in a container
-	logFile string // empty for an external server
+	config       *pgx.ConnConfig // connects to the administrative database
+	url          string          // the same as config, in the form that the guard process needs
+	version      string
+	majorVersion int
+	image        string // empty unless the server runs in a container
+	logFile      string // empty for an external server
 
 	monitorConn *adminConn // queries the server's activity
 	createConn  *adminConn // creates databases
 	dropConn    *adminConn // drops databases
-	dropper     dropper
+	dropper     databaseDropper
 
-	scratch  scratchDatabase
-	template atomic.Pointer[template]
+	scratchDatabase scratchDatabase
+	template        atomic.Pointer[template]
 }
 
 // Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
@@ -65,24 +65,24 @@ type Server struct {
 func Start(ctx context.Context, o Options) (*Server, error) {
 	p := &Server{Handle: server.Handle{Options: o.Options}}
 	var err error
-	if server.IsURL(o.Where) {
-		err = p.useExternal(o.Where)
+	if server.IsURL(o.URLOrMethod) {
+		err = p.useExternalServer(o.URLOrMethod)
 	} else {
-		p.logFile = filepath.Join(o.Dir, postgresLog)
+		p.logFile = filepath.Join(o.Dir, logFileName)
 		err = p.startManaged(ctx, o)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.creatorConfig()}, &adminConn{config: p.config}
+	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.creatorSessionConfig()}, &adminConn{config: p.config}
 	if err := p.checkVersion(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
 }
 
-// useExternal parses the URL of an external server and stores its address and credentials.
-func (p *Server) useExternal(address string) error {
+// useExternalServer parses the URL of an external server and stores its address and credentials.
+func (p *Server) useExternalServer(address string) error {
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
 		return fmt.Errorf("read the Postgres URL %s: write it as postgres://user:password@host:port/database", server.RedactURL(address))
@@ -93,13 +93,13 @@ func (p *Server) useExternal(address string) error {
 	if config.Database == "" {
 		config.Database = "postgres"
 	}
-	p.config, p.url = markAsHarness(config), address
+	p.config, p.url = setHarnessApplicationName(config), address
 	return nil
 }
 
 // startManaged starts a server. It tries each start method that Options.URLOrMethod allows until one works.
 func (p *Server) startManaged(ctx context.Context, o Options) error {
-	way := cmp.Or(o.Where, server.Auto)
+	way := cmp.Or(o.URLOrMethod, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
 		return fmt.Errorf("postgres %q must be %s, %s, %s, %s or a URL", way, server.Auto, server.Local, server.Container, server.Embedded)
 	}
@@ -109,7 +109,7 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 		if err == nil {
 			return p.startCluster(ctx, o, found)
 		}
-		tried = append(tried, server.Attempt{Way: "binaries of this machine", Err: err})
+		tried = append(tried, server.Attempt{StartMethod: "binaries of this machine", Err: err})
 		if o.BinDir != "" {
 			way = server.Local // a user who names a folder wants no fallback
 		}
@@ -118,16 +118,16 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 		password := rand.Text()
 		c, err := p.startContainer(ctx, o, password)
 		if err == nil {
-			return p.adopt(c, c.Container().Addr(postgresPort), password)
+			return p.setManagedServer(c, c.Container().Addr(postgresPort), password)
 		}
-		tried = append(tried, server.Attempt{Way: "a container", Err: err})
+		tried = append(tried, server.Attempt{StartMethod: "a container", Err: err})
 	}
 	if way == server.Auto || way == server.Embedded {
-		found, err := embeddedBinaries(ctx, o.Dir)
+		found, err := ensureDownloadedBinaries(ctx, o.Dir)
 		if err == nil {
 			return p.startCluster(ctx, o, found)
 		}
-		tried = append(tried, server.Attempt{Way: "binaries by download", Err: err})
+		tried = append(tried, server.Attempt{StartMethod: "binaries by download", Err: err})
 	}
 	fix := "install PostgreSQL 13 or newer (the package is called postgresql on Debian, Ubuntu and with Homebrew, " +
 		"postgresql-server on Fedora), or give a server with --postgres URL"
@@ -144,35 +144,37 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 
 // startCluster creates a local cluster and starts it.
 func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) error {
-	c := &cluster{Options: o, bin: bin, password: rand.Text()}
+	c := &cluster{Options: o, binaries: bin, password: rand.Text()}
 	if o.Seed != nil {
 		c.password = o.Seed.password
 	}
-	if err := c.createData(ctx); err != nil {
+	if err := c.createDataDir(ctx); err != nil {
 		return fmt.Errorf("make a Postgres cluster with %s: %w", bin.dir, err)
 	}
 	if err := c.start(ctx); err != nil {
 		return errors.Join(err, c.Close())
 	}
-	return p.adopt(c, server.Loopback(c.port), c.password)
+	return p.setManagedServer(c, server.Loopback(c.port), c.password)
 }
 
 // setManagedServer stores the address and credentials of a server that the harness has just started.
-func (p *Server) adopt(o server.Managed, addr, password string) error {
-	address := managedURL(addr, password)
+func (p *Server) setManagedServer(o server.Managed, addr, password string) error {
+	address := managedServerURL(addr, password)
 	config, err := pgx.ParseConfig(address)
 	if err != nil {
 		return errors.Join(fmt.Errorf("read our own URL: %w", err), o.Close())
 	}
-	p.Managed, p.config, p.url = o, markAsHarness(config), address
+	p.Managed, p.config, p.url = o, setHarnessApplicationName(config), address
 	return nil
 }
 
-// managedURL returns the URL of a managed server's administrative database.
-func managedURL(addr, password string) string { return urlOf(server.User, password, addr, "postgres") }
+// managedServerURL returns the URL of a managed server's administrative database.
+func managedServerURL(addr, password string) string {
+	return databaseURL(server.User, password, addr, "postgres")
+}
 
-// markAsHarness sets the application name by which the harness recognizes its own sessions.
-func markAsHarness(config *pgx.ConnConfig) *pgx.ConnConfig {
+// setHarnessApplicationName sets the application name by which the harness recognizes its own sessions.
+func setHarnessApplicationName(config *pgx.ConnConfig) *pgx.ConnConfig {
 	config.RuntimeParams["application_name"] = server.ClientName
 	return config
 }
@@ -187,11 +189,11 @@ func localBinaries(ctx context.Context, o Options) (binaries, error) {
 
 // checkVersion makes the first connection and checks that the server is new enough.
 func (p *Server) checkVersion(ctx context.Context) error {
-	err := p.monitorConn.scan(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.major)
+	err := p.monitorConn.scanRow(ctx, "SELECT current_setting('server_version'), current_setting('server_version_num')::int / 10000", nil, &p.version, &p.majorVersion)
 	if err != nil {
 		return fmt.Errorf("connect to Postgres: %w", err)
 	}
-	if p.major < minMajorVersion {
+	if p.majorVersion < minMajorVersion {
 		return fmt.Errorf("the Postgres at %s is version %s: %d or newer is needed", p.Addr(), p.version, minMajorVersion)
 	}
 	return nil
@@ -219,7 +221,7 @@ func (p *Server) Close() error {
 	if t := p.template.Swap(nil); t != nil {
 		t.close(!p.IsManaged())
 	}
-	p.closeScratch(!p.IsManaged())
+	p.closeScratchDatabase(!p.IsManaged())
 	err := p.dropper.close(!p.IsManaged())
 	for _, a := range []*adminConn{p.monitorConn, p.createConn, p.dropConn} {
 		a.close()

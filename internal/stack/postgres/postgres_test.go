@@ -76,8 +76,8 @@ func testBackends(t *testing.T, p *Server) {
 	if err := db.Conn().QueryRow(t.Context(), "SELECT nonsense").Scan(new(int)); err == nil {
 		t.Error("nonsense was selected")
 	}
-	if len(db.Conn().idle) != 2 {
-		t.Errorf("%d connections are kept, want the two that were used at once", len(db.Conn().idle))
+	if len(db.Conn().idleConns) != 2 {
+		t.Errorf("%d connections are kept, want the two that were used at once", len(db.Conn().idleConns))
 	}
 
 	target, err := pgx.Connect(t.Context(), db.URL(p.Addr())+"&application_name=relay")

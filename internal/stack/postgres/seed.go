@@ -18,10 +18,10 @@ import (
 // that needs the seed creates it. Running initdb takes more than a second of CPU time, and copying is ten times
 // cheaper. All clusters that share a seed must use the same binaries. They also get the same password.
 type Seed struct {
-	dir       string
-	password  string
-	once      sync.Once
-	createErr error
+	dir        string
+	password   string
+	createOnce sync.Once
+	createErr  error
 }
 
 // NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller must remove dir, but
@@ -30,7 +30,7 @@ func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
 // copyTo fills the data folder of a new cluster.
 func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
-	s.once.Do(func() {
+	s.createOnce.Do(func() {
 		if s.createErr = c.makeFolder(s.dir); s.createErr == nil {
 			s.createErr = c.initdb(ctx, s.dir)
 		}
@@ -38,7 +38,7 @@ func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
 	if s.createErr != nil {
 		return s.createErr
 	}
-	return c.run(ctx, "cp", "-Rp", s.dir+"/.", c.data)
+	return c.runAsServerUser(ctx, "cp", "-Rp", s.dir+"/.", c.dataDir)
 }
 
 // makeFolder creates a folder that only the server's user can access.
@@ -51,10 +51,10 @@ func (c *cluster) makeFolder(path string) error {
 
 // chownToServerUser makes the server's user the owner of a path.
 func (c *cluster) chownToServerUser(path string) error {
-	if c.user == nil {
+	if c.osUser == nil {
 		return nil
 	}
-	if err := os.Chown(path, int(c.user.UID), int(c.user.GID)); err != nil {
+	if err := os.Chown(path, int(c.osUser.UID), int(c.osUser.GID)); err != nil {
 		return fmt.Errorf("give %s to the server's user: %w", path, err)
 	}
 	return nil
@@ -75,31 +75,31 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 		return err
 	}
 	// An interrupted initdb leaves its backend's shared memory behind.
-	release, err := server.RegisterUndo(c.Guard, undoSegment, data)
+	release, err := server.RegisterUndo(c.Guard, undoRemoveSharedMemory, data)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if removeSegment(data) == nil {
+		if removeSharedMemory(data) == nil {
 			release()
 		}
 	}()
 	// md5 is the fastest password method that every driver supports. SCRAM would more than double the cost of
 	// opening a connection.
-	return c.run(ctx, filepath.Join(c.bin.dir, "initdb"), "--pgdata", data,
+	return c.runAsServerUser(ctx, filepath.Join(c.binaries.dir, "initdb"), "--pgdata", data,
 		"--username", server.User, "--pwfile", secret, "--auth", "md5", "--encoding", "UTF8",
 		"--locale", "C", "--no-sync")
 }
 
-// helperGracePeriod is how long initdb or cp may keep running after the context has ended.
-const helperGracePeriod = 5 * time.Second
+// helperProgramGracePeriod is how long initdb or cp may keep running after the context has ended.
+const helperProgramGracePeriod = 5 * time.Second
 
-// run runs a program as the server's user and waits for it.
-func (c *cluster) run(ctx context.Context, argv ...string) error {
+// runAsServerUser runs a program as the server's user and waits for it.
+func (c *cluster) runAsServerUser(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	// A backend of initdb that dies from a signal, even SIGTERM, leaves its files in /dev/shm.
 	return server.Run(ctx, proc.Spec{
-		Name: name, Argv: argv, Dir: c.data, Env: serverEnvironment(), Log: filepath.Join(c.Dir, name+".log"),
-		User: c.user, Guard: c.Guard, Secrets: []string{c.password},
-	}, helperGracePeriod)
+		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), Log: filepath.Join(c.Dir, name+".log"),
+		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
+	}, helperProgramGracePeriod)
 }

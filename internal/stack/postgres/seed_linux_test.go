@@ -47,7 +47,7 @@ func TestAStartThatIsGivenUpLeavesNoSharedMemory(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("no backend of initdb was seen with shared memory")
 	}
-	slow := time.Since(gaveUp) >= helperGracePeriod
+	slow := time.Since(gaveUp) >= helperProgramGracePeriod
 	for _, file := range files {
 		if err := os.Remove(file); !errors.Is(err, os.ErrNotExist) && !slow { // on a busy machine initdb is killed after all
 			t.Errorf("%s was left", file)

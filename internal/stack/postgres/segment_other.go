@@ -2,5 +2,5 @@
 
 package postgres
 
-// removeSegment does nothing, because the segment cannot be found on this system.
-func removeSegment(string) error { return nil }
+// removeSharedMemory does nothing, because the segment cannot be found on this system.
+func removeSharedMemory(string) error { return nil }

@@ -18,7 +18,7 @@ import (
 // segment's id is the second field in the seventh line of postmaster.pid (src/include/utils/pidfile.h). A clean
 // shutdown removes that file. The segment is removed only if this cluster created it and no process is attached to
 // it. The check is needed because after a reboot the id may belong to another program.
-func removeSegment(data string) error {
+func removeSharedMemory(data string) error {
 	text, err := os.ReadFile(filepath.Join(data, "postmaster.pid"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

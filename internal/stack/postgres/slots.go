@@ -38,7 +38,7 @@ type scratchDatabase struct {
 // database stays empty and is dropped on Close.
 func (p *Server) AdvanceWAL(ctx context.Context) (position int64, err error) {
 	const messageSize = 64 << 10 // bytes
-	e := &p.scratch
+	e := &p.scratchDatabase
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {
@@ -46,18 +46,18 @@ func (p *Server) AdvanceWAL(ctx context.Context) (position int64, err error) {
 		if e.database, err = p.createDatabase(ctx, "TEMPLATE template0"); err != nil {
 			return 0, fmt.Errorf("make a database to write to: %w", err)
 		}
-		e.conn = &adminConn{config: p.configFor(e.database.Name)}
+		e.conn = &adminConn{config: p.connConfigForDatabase(e.database.Name)}
 	}
-	err = e.conn.scan(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, []any{strings.Repeat("x", messageSize)}, &position)
+	err = e.conn.scanRow(ctx, `SELECT (pg_logical_emit_message(true, 'outboxtest', $1) - '0/0')::bigint`, []any{strings.Repeat("x", messageSize)}, &position)
 	if err != nil {
 		return 0, fmt.Errorf("write to the database %s: %w", e.database.Name, err)
 	}
 	return position, nil
 }
 
-// closeScratch closes the connection to the scratch database, and optionally drops the database.
-func (p *Server) closeScratch(drop bool) {
-	e := &p.scratch
+// closeScratchDatabase closes the connection to the scratch database, and optionally drops the database.
+func (p *Server) closeScratchDatabase(drop bool) {
+	e := &p.scratchDatabase
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.database == nil {
@@ -65,7 +65,7 @@ func (p *Server) closeScratch(drop bool) {
 	}
 	e.conn.close()
 	if drop {
-		p.dropper.add(e.database)
+		p.dropper.scheduleDrop(e.database)
 	}
 	e.database = nil
 }

@@ -23,7 +23,7 @@ func testSlots(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := p.scratch.database.Name
+	name := p.scratchDatabase.database.Name
 	if slices.Contains(before, name) || !slices.Contains(databases(t, p), name) {
 		t.Errorf("it wrote to the database %s; before there were %v", name, before)
 	}
@@ -31,7 +31,7 @@ func testSlots(t *testing.T, p *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again := p.scratch.database.Name; again != name {
+	if again := p.scratchDatabase.database.Name; again != name {
 		t.Errorf("it wrote to %s, and then to %s", name, again)
 	}
 	if first <= made || second <= first {

@@ -10,16 +10,16 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// createTimeout limits how long creating one database in the background may take.
-const createTimeout = time.Minute
+// createDatabaseTimeout limits how long creating one database in the background may take.
+const createDatabaseTimeout = time.Minute
 
 // template is the database from which each trial's database is copied. A background goroutine creates the copies
 // in advance.
 type template struct {
 	*Database
-	ready  chan copyResult
-	cancel context.CancelFunc
-	copier sync.WaitGroup
+	readyCopies   chan copyResult
+	stopCopying   context.CancelFunc
+	copyGoroutine sync.WaitGroup
 }
 
 type copyResult struct {
@@ -31,7 +31,7 @@ type copyResult struct {
 // function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
 	db, err := p.reserveDatabase()
-	t := &template{Database: db, ready: make(chan copyResult, 1)}
+	t := &template{Database: db, readyCopies: make(chan copyResult, 1)}
 	if err == nil {
 		err = t.create(ctx, apply)
 	}
@@ -40,8 +40,8 @@ func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context
 	}
 	// Two copies are kept ready: one in the channel, and one that the goroutine is waiting to send.
 	copying, cancel := context.WithCancel(context.Background())
-	t.cancel = cancel
-	t.copier.Go(func() { t.keepCopiesReady(copying) })
+	t.stopCopying = cancel
+	t.copyGoroutine.Go(func() { t.keepCopiesReady(copying) })
 	if old := p.template.Swap(t); old != nil {
 		old.close(true)
 	}
@@ -53,7 +53,7 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()); err != nil {
 		return err
 	}
-	conn, err := pgx.ConnectConfig(ctx, p.configFor(t.Name))
+	conn, err := pgx.ConnectConfig(ctx, p.connConfigForDatabase(t.Name))
 	if err != nil {
 		return err
 	}
@@ -61,14 +61,14 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 	closeConn(conn)
 	if err != nil {
 		// The cleanup needs a fresh context, because the end of ctx may have caused the error.
-		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), createTimeout)
+		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), createDatabaseTimeout)
 		defer cancel()
-		_ = t.remove(undo, p.createConn) // if this fails, the guard process drops the database
+		_ = t.dropNow(undo, p.createConn) // if this fails, the guard process drops the database
 		return err
 	}
 	// Remove the template's replication slots and sessions. Slots are not copied, and their names must be free for
 	// the copies because slot names are global. A database with open sessions cannot be copied.
-	if err := p.createConn.withConn(ctx, func(conn *pgx.Conn) error { return clearDatabase(ctx, conn, p.config, t.Name) }); err != nil {
+	if err := p.createConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, p.config, t.Name) }); err != nil {
 		return err
 	}
 	return p.createConn.exec(ctx, "ALTER DATABASE "+t.quotedName()+" ALLOW_CONNECTIONS false")
@@ -79,23 +79,23 @@ func (t *template) keepCopiesReady(ctx context.Context) {
 	for ctx.Err() == nil {
 		// Never cancel a running CREATE DATABASE, because the harness would then not know whether the database
 		// exists.
-		db, err := t.copy(context.WithoutCancel(ctx))
+		db, err := t.createCopy(context.WithoutCancel(ctx))
 		select {
-		case t.ready <- copyResult{db, err}:
+		case t.readyCopies <- copyResult{db, err}:
 		case <-ctx.Done():
 			if db != nil {
-				t.server.dropper.add(db)
+				t.server.dropper.scheduleDrop(db)
 			}
 		}
 	}
 }
 
-// copy creates one database from the template.
-func (t *template) copy(ctx context.Context) (*Database, error) {
-	ctx, cancel := context.WithTimeout(ctx, createTimeout)
+// createCopy creates one database from the template.
+func (t *template) createCopy(ctx context.Context) (*Database, error) {
+	ctx, cancel := context.WithTimeout(ctx, createDatabaseTimeout)
 	defer cancel()
 	options := "TEMPLATE " + t.quotedName()
-	if t.server.major >= 15 {
+	if t.server.majorVersion >= 15 {
 		// Where copying files is cheap, FILE_COPY is many times faster than the default strategy. It also copies
 		// the catalog's cache files.
 		options += " STRATEGY FILE_COPY"
@@ -110,7 +110,7 @@ func (p *Server) NewDatabase(ctx context.Context) (*Database, error) {
 		return nil, errors.New("make a database: there is no template yet")
 	}
 	select {
-	case c := <-t.ready:
+	case c := <-t.readyCopies:
 		if c.database != nil {
 			return c.database, nil
 		}
@@ -121,26 +121,26 @@ func (p *Server) NewDatabase(ctx context.Context) (*Database, error) {
 		return nil, fmt.Errorf("wait for a database: %w", ctx.Err())
 	}
 	// The background copy may have failed only because the server was down, so try again.
-	return t.copy(ctx)
+	return t.createCopy(ctx)
 }
 
 // close stops creating copies. If drop is set, it also drops the unused copies and the template.
 func (t *template) close(drop bool) {
-	t.cancel()
-	t.copier.Wait()
-	close(t.ready)
+	t.stopCopying()
+	t.copyGoroutine.Wait()
+	close(t.readyCopies)
 	if !drop {
 		return
 	}
-	for c := range t.ready {
+	for c := range t.readyCopies {
 		if c.database != nil {
-			t.server.dropper.add(c.database)
+			t.server.dropper.scheduleDrop(c.database)
 		}
 	}
-	t.server.dropper.add(t.Database)
+	t.server.dropper.scheduleDrop(t.Database)
 }
 
-func (p *Server) configFor(database string) *pgx.ConnConfig {
+func (p *Server) connConfigForDatabase(database string) *pgx.ConnConfig {
 	config := p.config.Copy()
 	config.Database = database
 	return config

@@ -25,13 +25,13 @@ var errNotFound = errors.New("not found")
 
 // managementAPI is a client for the HTTP API of the management plugin. The server documents that API at /api/.
 type managementAPI struct {
-	base   *url.URL
-	user   *url.Userinfo
-	client *http.Client
+	baseURL     *url.URL
+	credentials *url.Userinfo
+	client      *http.Client
 }
 
-func newAPI(base *url.URL, user *url.Userinfo) *managementAPI {
-	return &managementAPI{base: base, user: user, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}, Timeout: apiTimeout}}
+func newManagementAPI(base *url.URL, user *url.Userinfo) *managementAPI {
+	return &managementAPI{baseURL: base, credentials: user, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}, Timeout: apiTimeout}}
 }
 
 func (a *managementAPI) close() { a.client.CloseIdleConnections() }
@@ -47,14 +47,14 @@ func (a *managementAPI) do(ctx context.Context, method, path string, in, out any
 		}
 		body = bytes.NewReader(text)
 	}
-	where := strings.TrimSuffix(a.base.String(), "/") + "/api/" + path
+	where := strings.TrimSuffix(a.baseURL.String(), "/") + "/api/" + path
 	request, err := http.NewRequestWithContext(ctx, method, where, body)
 	if err != nil {
 		return fmt.Errorf("ask the broker's management API: %w", err)
 	}
 	request.Header.Set("Content-Type", "application/json")
-	password, _ := a.user.Password()
-	request.SetBasicAuth(a.user.Username(), password)
+	password, _ := a.credentials.Password()
+	request.SetBasicAuth(a.credentials.Username(), password)
 	answer, err := a.client.Do(request)
 	if err != nil {
 		return fmt.Errorf("ask the broker's management API: %w", err)
@@ -87,12 +87,12 @@ func (a *managementAPI) version(ctx context.Context) (string, error) {
 }
 
 // createVhost creates a virtual host with message tracing switched on, and gives the harness's user access to it.
-func (a *managementAPI) makeVhost(ctx context.Context, name string) error {
+func (a *managementAPI) createVhost(ctx context.Context, name string) error {
 	if err := a.enableTracing(ctx, name); err != nil {
 		return err
 	}
 	all := map[string]string{"configure": ".*", "write": ".*", "read": ".*"}
-	return a.do(ctx, http.MethodPut, "permissions/"+url.PathEscape(name)+"/"+url.PathEscape(a.user.Username()), all, nil)
+	return a.do(ctx, http.MethodPut, "permissions/"+url.PathEscape(name)+"/"+url.PathEscape(a.credentials.Username()), all, nil)
 }
 
 // enableTracing switches on RabbitMQ's message tracing (the firehose) for a virtual host. It creates the virtual
@@ -111,12 +111,12 @@ func (a *managementAPI) dropVhost(ctx context.Context, name string) error {
 
 // queue is the API's description of a queue.
 type queue struct {
-	Name      string `json:"name"`
-	Type      string `json:"type"`
-	Durable   bool   `json:"durable"`
-	Exclusive bool   `json:"exclusive"`
-	Ready     *int   `json:"messages_ready"` // nil for a stream, and for a queue that is down
-	Unacked   *int   `json:"messages_unacknowledged"`
+	Name         string `json:"name"`
+	Type         string `json:"type"`
+	Durable      bool   `json:"durable"`
+	Exclusive    bool   `json:"exclusive"`
+	ReadyCount   *int   `json:"messages_ready"` // nil for a stream, and for a queue that is down
+	UnackedCount *int   `json:"messages_unacknowledged"`
 	// Arguments holds the arguments that the queue was declared with. Policy is the name of the policy that
 	// applies to the queue.
 	Arguments map[string]any `json:"arguments"`
@@ -126,7 +126,7 @@ type queue struct {
 // listQueues lists the queues of a virtual host. The request disables the server's cached statistics, because they
 // are several seconds old. The server then asks each classic queue directly (rabbit_mgmt_wm_queues.erl,
 // queues_with_totals).
-func (a *managementAPI) queues(ctx context.Context, vhost string) ([]queue, error) {
+func (a *managementAPI) listQueues(ctx context.Context, vhost string) ([]queue, error) {
 	var list []queue
 	err := a.do(ctx, http.MethodGet, "queues/"+url.PathEscape(vhost)+"?disable_stats=true&enable_queue_totals=true", nil, &list)
 	return list, err
@@ -140,7 +140,7 @@ type policy struct {
 	Definition map[string]any `json:"definition"`
 }
 
-func (a *managementAPI) policies(ctx context.Context, vhost string) ([]policy, error) {
+func (a *managementAPI) listPolicies(ctx context.Context, vhost string) ([]policy, error) {
 	var list []policy
 	err := a.do(ctx, http.MethodGet, "policies/"+url.PathEscape(vhost), nil, &list)
 	return list, err
@@ -152,10 +152,10 @@ func (a *managementAPI) setPolicy(ctx context.Context, vhost, name string, p pol
 
 // binding is a route from an exchange to a queue or to another exchange.
 type binding struct {
-	Source string `json:"source"`
-	To     string `json:"destination"`
-	Kind   string `json:"destination_type"`
-	Key    string `json:"routing_key"`
+	Source          string `json:"source"`
+	Destination     string `json:"destination"`
+	DestinationType string `json:"destination_type"`
+	RoutingKey      string `json:"routing_key"`
 }
 
 // exchange is the API's description of an exchange.
@@ -164,8 +164,8 @@ type exchange struct {
 	Type string `json:"type"`
 }
 
-// topology returns the exchanges and bindings of a virtual host.
-func (a *managementAPI) topology(ctx context.Context, vhost string) (exchanges []exchange, bindings []binding, err error) {
+// listExchangesAndBindings returns the exchanges and bindings of a virtual host.
+func (a *managementAPI) listExchangesAndBindings(ctx context.Context, vhost string) (exchanges []exchange, bindings []binding, err error) {
 	if err := a.do(ctx, http.MethodGet, "exchanges/"+url.PathEscape(vhost)+"?disable_stats=true", nil, &exchanges); err != nil {
 		return nil, nil, err
 	}

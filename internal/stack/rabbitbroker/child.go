@@ -19,37 +19,37 @@ import (
 // childProcesses holds the two processes of a managed broker: the server and Erlang's port mapper, epmd. The
 // harness starts epmd itself. Otherwise the server would start epmd as a daemon, which would keep running after
 // the server has stopped.
-type child struct {
+type childProcesses struct {
 	server.Child
-	programs programs
-	api      *managementAPI
-	dir      string
-	ports    ports
-	password string
-	cookie   string // the secret that gives full control of the Erlang node
-	log      string
-	options  server.Options
-	mapper   server.Child
-	trimmed  bool // see linkNeededPlugins
+	programs              programs
+	api                   *managementAPI
+	dir                   string
+	ports                 ports
+	password              string
+	erlangCookie          string // the secret that gives full control of the Erlang node
+	logPath               string
+	options               server.Options
+	portMapper            server.Child
+	usesOnlyNeededPlugins bool // see linkNeededPlugins
 }
 
 // ports holds the loopback ports of a managed broker.
-type ports struct{ amqp, management, distribution, mapper int }
+type ports struct{ amqpPort, managementAPIPort, erlangDistributionPort, epmdPort int }
 
-func portsOf(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
+func assignPorts(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
 
 func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func(free []int) ports) error {
 	found, err := findPrograms(lookPath, commonInstallDirs())
 	if err != nil {
 		return err
 	}
-	c := &child{
-		programs: found, dir: filepath.Join(o.Dir, "rabbitmq"), password: rand.Text(), cookie: rand.Text(),
-		log: filepath.Join(o.Dir, "rabbitmq.log"), options: o,
+	c := &childProcesses{
+		programs: found, dir: filepath.Join(o.Dir, "rabbitmq"), password: rand.Text(), erlangCookie: rand.Text(),
+		logPath: filepath.Join(o.Dir, "rabbitmq.log"), options: o,
 	}
 	if err := server.OnFreePorts(ctx, 4, func(free []int) error {
 		c.ports = choose(free)
-		return c.startAll(ctx, r)
+		return c.startMapperAndServer(ctx, r)
 	}); err != nil {
 		return err
 	}
@@ -57,29 +57,29 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 	return nil
 }
 
-// startAll starts the port mapper and the server. After an error neither is running.
-func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
-	r.setManagedAddresses(server.Loopback(c.ports.amqp), server.Loopback(c.ports.management), c.password)
+// startMapperAndServer starts the port mapper and the server. After an error neither is running.
+func (c *childProcesses) startMapperAndServer(ctx context.Context, r *RabbitMQ) error {
+	r.setManagedAddresses(server.Loopback(c.ports.amqpPort), server.Loopback(c.ports.managementAPIPort), c.password)
 	c.api = r.api
 	if err := errors.Join(os.RemoveAll(c.dir), c.createFiles(), c.writeConfig(ctx, nil)); err != nil {
 		return err
 	}
 	// The mapper must listen first, or the server starts one of its own.
-	if err := c.mapper.Start(ctx, proc.Spec{
-		Name: mapperProgram, Argv: []string{c.programs.mapper, "-port", strconv.Itoa(c.ports.mapper), "-address", "127.0.0.1"},
-		Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
-	}, server.WhenListening(server.Loopback(c.ports.mapper))); err != nil {
+	if err := c.portMapper.Start(ctx, proc.Spec{
+		Name: portMapperProgram, Argv: []string{c.programs.portMapperPath, "-port", strconv.Itoa(c.ports.epmdPort), "-address", "127.0.0.1"},
+		Env: c.environment(), Log: c.logPath, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
+	}, server.WhenListening(server.Loopback(c.ports.epmdPort))); err != nil {
 		return err
 	}
-	c.trimmed = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
+	c.usesOnlyNeededPlugins = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
-	if err != nil && c.trimmed && ctx.Err() == nil && !server.AnyPortTaken(c.ports.amqp, c.ports.management, c.ports.distribution) {
+	if err != nil && c.usesOnlyNeededPlugins && ctx.Err() == nil && !server.AnyPortTaken(c.ports.amqpPort, c.ports.managementAPIPort, c.ports.erlangDistributionPort) {
 		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
-		c.trimmed = false
+		c.usesOnlyNeededPlugins = false
 		err = c.Restart(ctx)
 	}
 	if err != nil {
-		return errors.Join(err, c.mapper.Kill())
+		return errors.Join(err, c.portMapper.Kill())
 	}
 	// If another program took the mapper's port, the mapper has exited by now.
 	if err := c.Check(); err != nil {
@@ -88,38 +88,38 @@ func (c *child) startAll(ctx context.Context, r *RabbitMQ) error {
 	return nil
 }
 
-func (c *child) writeConfig(_ context.Context, vhosts []string) error {
-	return os.WriteFile(c.path(configFile), []byte(configuration(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
+func (c *childProcesses) writeConfig(_ context.Context, vhosts []string) error {
+	return os.WriteFile(c.pathInServerDir(configFile), []byte(configFileText(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
 }
 
 // Restart implements [server.Managed]. It restarts only the server, because the port mapper keeps running after a
 // kill, as it would after a real crash.
-func (c *child) Restart(ctx context.Context) error {
+func (c *childProcesses) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
-		Name: serverProgram, Argv: []string{c.programs.server}, Dir: c.dir, Env: c.environment(), Log: c.log, MaxLog: c.options.MaxLog,
-		Guard: c.options.Guard, Secrets: []string{c.password, c.cookie},
+		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), Log: c.logPath, MaxLog: c.options.MaxLog,
+		Guard: c.options.Guard, Secrets: []string{c.password, c.erlangCookie},
 	}, func(ctx context.Context, p *proc.Process) error {
-		if err := server.WhenListening(server.Loopback(c.ports.amqp))(ctx, p); err != nil {
+		if err := server.WhenListening(server.Loopback(c.ports.amqpPort))(ctx, p); err != nil {
 			return err
 		}
 		// Another program could be listening on that port, so the server must confirm that the listener is its
 		// own.
 		return server.PollUntilReady(ctx, p, func() error {
-			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(c.ports.amqp), nil, nil)
+			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(c.ports.amqpPort), nil, nil)
 		})
 	})
 }
 
 // Check implements [server.Managed].
-func (c *child) Check() error { return cmp.Or(c.Child.Check(), c.mapper.Check()) }
+func (c *childProcesses) Check() error { return cmp.Or(c.Child.Check(), c.portMapper.Check()) }
 
 // Close kills both processes. A clean shutdown would gain nothing, because the data is deleted too.
-func (c *child) Close() error { return errors.Join(c.Kill(), c.mapper.Kill()) }
+func (c *childProcesses) Close() error { return errors.Join(c.Kill(), c.portMapper.Kill()) }
 
-func (c *child) path(name string) string { return filepath.Join(c.dir, name) }
+func (c *childProcesses) pathInServerDir(name string) string { return filepath.Join(c.dir, name) }
 
-// withoutVariables removes the environment variables that begin with one of the prefixes.
-func withoutVariables(env []string, prefixes ...string) []string {
+// removeEnvVariables removes the environment variables that begin with one of the prefixes.
+func removeEnvVariables(env []string, prefixes ...string) []string {
 	return slices.DeleteFunc(env, func(entry string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	})

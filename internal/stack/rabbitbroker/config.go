@@ -23,15 +23,15 @@ const (
 )
 
 // createFiles creates the folders, and the files that do not change between restarts.
-func (c *child) createFiles() error {
+func (c *childProcesses) createFiles() error {
 	for _, dir := range []string{"", dataFolder, logFolder, homeFolder} {
-		if err := os.Mkdir(c.path(dir), 0o700); err != nil {
+		if err := os.Mkdir(c.pathInServerDir(dir), 0o700); err != nil {
 			return fmt.Errorf("make the broker's folder: %w", err)
 		}
 	}
-	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.cookie} {
+	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.erlangCookie} {
 		// Erlang refuses a cookie file that other users can read.
-		if err := os.WriteFile(c.path(name), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(c.pathInServerDir(name), []byte(text), 0o600); err != nil {
 			return fmt.Errorf("write the broker's files: %w", err)
 		}
 	}
@@ -42,7 +42,7 @@ func (c *child) createFiles() error {
 // makes the start almost a second slower. The server listens on the given address for clients and for the
 // management API. Message tracing is on from the start for the given virtual hosts. The default virtual host "/"
 // is not created, so a client that uses it by mistake gets an error.
-func configuration(p ports, listen, password string, traced []string) string {
+func configFileText(p ports, listen, password string, traced []string) string {
 	names := make([]string, len(traced))
 	for i, name := range traced {
 		names[i] = erlangBinary(name)
@@ -61,7 +61,7 @@ func configuration(p ports, listen, password string, traced []string) string {
  {rabbitmq_management_agent, [{disable_metrics_collector, true}]},
  {rabbitmq_management, [{tcp_config, [{port, %d}, {ip, %q}]}]}
 ].
-`, listen, p.amqp, erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTick.Milliseconds(), p.management, listen)
+`, listen, p.amqpPort, erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTickInterval.Milliseconds(), p.managementAPIPort, listen)
 }
 
 // erlangBinary formats a text as an Erlang binary literal. The text must not contain quotes.
@@ -69,39 +69,39 @@ func erlangBinary(text string) string { return `<<"` + text + `">>` }
 
 // environment returns the harness's environment with the settings for a managed server. It removes variables that
 // are meant for another RabbitMQ on this machine.
-func (c *child) environment() []string {
+func (c *childProcesses) environment() []string {
 	// The start script splits these arguments at spaces, so none may contain one.
 	arguments := []string{
 		"-noinput",
 		// If the node's name is on the command line, the server skips its check for a running port mapper. That
 		// check starts another program and takes almost a second.
-		"-sname", c.node(), "-start_epmd", "false",
+		"-sname", c.erlangNodeName(), "-start_epmd", "false",
 		"-kernel", "inet_dist_use_interface", "{127,0,0,1}",
-		"inet_dist_listen_min", strconv.Itoa(c.ports.distribution), "inet_dist_listen_max", strconv.Itoa(c.ports.distribution),
+		"inet_dist_listen_min", strconv.Itoa(c.ports.erlangDistributionPort), "inet_dist_listen_max", strconv.Itoa(c.ports.erlangDistributionPort),
 	}
-	env := append(withoutVariables(os.Environ(), "RABBITMQ_", "ERL_", "HOME=", "NOTIFY_SOCKET="),
-		"HOME="+c.path(homeFolder),
-		"ERL_EPMD_PORT="+strconv.Itoa(c.ports.mapper),
+	env := append(removeEnvVariables(os.Environ(), "RABBITMQ_", "ERL_", "HOME=", "NOTIFY_SOCKET="),
+		"HOME="+c.pathInServerDir(homeFolder),
+		"ERL_EPMD_PORT="+strconv.Itoa(c.ports.epmdPort),
 		"ERL_EPMD_ADDRESS=127.0.0.1",
 		"RABBITMQ_CONF_ENV_FILE=/dev/null",
-		"RABBITMQ_CONFIG_FILE="+c.path(configFile),
-		"RABBITMQ_ADVANCED_CONFIG_FILE="+c.path("none"),
-		"RABBITMQ_ENABLED_PLUGINS_FILE="+c.path(pluginsFile),
-		"RABBITMQ_MNESIA_BASE="+c.path(dataFolder),
-		"RABBITMQ_LOG_BASE="+c.path(logFolder),
+		"RABBITMQ_CONFIG_FILE="+c.pathInServerDir(configFile),
+		"RABBITMQ_ADVANCED_CONFIG_FILE="+c.pathInServerDir("none"),
+		"RABBITMQ_ENABLED_PLUGINS_FILE="+c.pathInServerDir(pluginsFile),
+		"RABBITMQ_MNESIA_BASE="+c.pathInServerDir(dataFolder),
+		"RABBITMQ_LOG_BASE="+c.pathInServerDir(logFolder),
 		"RABBITMQ_LOGS=-",
-		"RABBITMQ_PID_FILE="+c.path("pid"),
-		"RABBITMQ_NODENAME="+c.node(),
-		"RABBITMQ_DIST_PORT="+strconv.Itoa(c.ports.distribution),
+		"RABBITMQ_PID_FILE="+c.pathInServerDir("pid"),
+		"RABBITMQ_NODENAME="+c.erlangNodeName(),
+		"RABBITMQ_DIST_PORT="+strconv.Itoa(c.ports.erlangDistributionPort),
 		// Without this variable, the server would run as a child of a shell and not of the harness. The variable
 		// also makes the server read standard input, so -noinput is set above.
 		"RABBITMQ_ALLOW_INPUT=1",
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+strings.Join(arguments, " "),
 	)
-	if c.trimmed {
-		env = append(env, "RABBITMQ_SCRIPTS_DIR="+c.path(trimmedFolder+"/sbin"), "RABBITMQ_PLUGINS_DIR="+c.path(trimmedFolder+"/plugins"))
+	if c.usesOnlyNeededPlugins {
+		env = append(env, "RABBITMQ_SCRIPTS_DIR="+c.pathInServerDir(trimmedInstallFolder+"/sbin"), "RABBITMQ_PLUGINS_DIR="+c.pathInServerDir(trimmedInstallFolder+"/plugins"))
 	}
 	return env
 }
 
-func (c *child) node() string { return server.ClientName + "@localhost" }
+func (c *childProcesses) erlangNodeName() string { return server.ClientName + "@localhost" }

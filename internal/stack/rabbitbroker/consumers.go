@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	typeClassic = "classic"
-	typeStream  = "stream"
+	queueTypeClassic = "classic"
+	queueTypeStream  = "stream"
 	// quorumTickInterval is how often a quorum queue on a managed server updates its message counters.
 	// defaultQuorumTickInterval is RabbitMQ's default for that interval.
-	quorumTick        = 100 * time.Millisecond
-	defaultQuorumTick = 5 * time.Second
+	quorumTickInterval        = 100 * time.Millisecond
+	defaultQuorumTickInterval = 5 * time.Second
 	// maxCounterAgeInTicks is the maximum age of a quorum queue's message counters, as a multiple of
 	// quorumTickInterval.
-	maxTicksBehind = 20
+	maxCounterAgeInTicks = 20
 )
 
 // Consumers lists the queues of the virtual host. Each queue counts as one consumer, because its readers share the
@@ -50,7 +50,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	if err := s.observer.catchUp(ctx); err != nil {
 		return nil, err
 	}
-	queues, err := s.broker.api.queues(ctx, s.name)
+	queues, err := s.broker.api.listQueues(ctx, s.name)
 	if err != nil {
 		return nil, err
 	}
@@ -66,24 +66,24 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 			continue
 		}
 		if readers > 0 {
-			s.observer.ledger.noteReader(q.Name)
+			s.observer.ledger.recordQueueHasReader(q.Name)
 		}
-		down := q.Ready == nil || q.Unacked == nil
+		down := q.ReadyCount == nil || q.UnackedCount == nil
 		if down {
-			q.Ready, q.Unacked = new(int), new(int)
+			q.ReadyCount, q.UnackedCount = new(int), new(int)
 		}
-		messageCounts[q.Name] = max(*q.Ready, ready) + *q.Unacked
+		messageCounts[q.Name] = max(*q.ReadyCount, ready) + *q.UnackedCount
 		last, ever := s.observer.ledger.lastDeliveryFrom(q.Name)
 		if !ever && !slices.Contains(s.queues, q.Name) {
 			continue
 		}
-		if down && q.Type != typeStream {
+		if down && q.Type != queueTypeStream {
 			return nil, fmt.Errorf("the queue %s is down", q.Name)
 		}
-		c := broker.Consumer{Name: q.Name, Pending: *q.Ready, AckPending: *q.Unacked, Durable: q.Durable, HasReader: readers > 0}
-		if q.Type != typeClassic {
+		c := broker.Consumer{Name: q.Name, Pending: *q.ReadyCount, AckPending: *q.UnackedCount, Durable: q.Durable, HasReader: readers > 0}
+		if q.Type != queueTypeClassic {
 			c.Pending = max(c.Pending, ready)
-			if time.Since(last) < s.broker.maxCounterAge() {
+			if time.Since(last) < s.broker.maxQuorumCounterAge() {
 				c.AckPending = max(c.AckPending, 1)
 			}
 		}
@@ -92,12 +92,12 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	return list, s.addDelayedMessages(ctx, queues, messageCounts, list)
 }
 
-// maxCounterAge returns how old the counters of a quorum queue can be.
-func (r *RabbitMQ) maxCounterAge() time.Duration {
+// maxQuorumCounterAge returns how old the counters of a quorum queue can be.
+func (r *RabbitMQ) maxQuorumCounterAge() time.Duration {
 	if r.IsManaged() {
-		return maxTicksBehind * quorumTick
+		return maxCounterAgeInTicks * quorumTickInterval
 	}
-	return 2 * defaultQuorumTick
+	return 2 * defaultQuorumTickInterval
 }
 
 // inspectQueue asks a queue directly for its number of ready messages and its number of readers. An exclusive

@@ -12,8 +12,8 @@ import (
 // These are the configuration files of the official image and of images built like it. advanced.config is written
 // as Erlang terms and overrides the other configuration file.
 const (
-	containerConfig  = "/etc/rabbitmq/advanced.config"
-	containerPlugins = "/etc/rabbitmq/enabled_plugins"
+	containerConfigPath  = "/etc/rabbitmq/advanced.config"
+	containerPluginsPath = "/etc/rabbitmq/enabled_plugins"
 )
 
 // containerServer is a managed server in a container.
@@ -29,7 +29,7 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	b.Containerized, err = server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "rabbitmq", Image: o.Image, Ports: map[int]int{defaultPort: 0, managementPort: 0},
 		Env:   []string{"RABBITMQ_LOGS=-"},
-		Files: map[string]engine.File{containerConfig: b.config(nil), containerPlugins: {Text: []byte(enabledPlugins), Mode: 0o644}},
+		Files: map[string]engine.File{containerConfigPath: b.configFile(nil), containerPluginsPath: {Text: []byte(enabledPlugins), Mode: 0o644}},
 		Log:   filepath.Join(o.Dir, "rabbitmq.log"), MaxLog: o.MaxLog, Secrets: []string{b.password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		if r.api == nil {
@@ -52,11 +52,11 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 // configFile returns the configuration file that switches on message tracing for the given virtual hosts. The file
 // is readable by all users, because the server does not run as root. It is harmless that other processes inside
 // the container can read the password.
-func (b containerServer) config(traced []string) engine.File {
-	inside := ports{amqp: defaultPort, management: managementPort}
-	return engine.File{Text: []byte(configuration(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}
+func (b containerServer) configFile(traced []string) engine.File {
+	inside := ports{amqpPort: defaultPort, managementAPIPort: managementPort}
+	return engine.File{Text: []byte(configFileText(inside, "0.0.0.0", b.password, traced)), Mode: 0o644}
 }
 
 func (b containerServer) writeConfig(ctx context.Context, vhosts []string) error {
-	return b.Container().WriteFile(ctx, containerConfig, b.config(vhosts))
+	return b.Container().WriteFile(ctx, containerConfigPath, b.configFile(vhosts))
 }

@@ -105,7 +105,7 @@ func deliveries(t *testing.T, s *Stream, queue string, most int) (times int) {
 
 func testQuorum(t *testing.T, r *RabbitMQ) {
 	s := freshStream(t, r, broker.Layout{Queues: []string{"classic", "usual", "few"}, Quorum: map[string]int{"usual": 0, "few": 2}})
-	queues, err := r.api.queues(t.Context(), s.Name())
+	queues, err := r.api.listQueues(t.Context(), s.Name())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 // Drop deletes a virtual host that a killed harness has left on an external server.
 func Drop(ctx context.Context, vhost server.Resource) error {
 	var r RabbitMQ
-	if err := r.useExternal(vhost.URL); err != nil {
+	if err := r.useExternalServer(vhost.URL); err != nil {
 		return err
 	}
 	defer r.api.close()
@@ -23,9 +23,9 @@ func Drop(ctx context.Context, vhost server.Resource) error {
 
 // cleanupURL returns the URL that the guard process needs to drop a virtual host. It is the server's URL plus the
 // address of the management API.
-func (r *RabbitMQ) undoURL() string {
-	u := *r.address
+func (r *RabbitMQ) cleanupURL() string {
+	u := *r.serverURL
 	u.Path = "/"
-	u.RawQuery = url.Values{managementKey: {r.api.base.String()}}.Encode()
+	u.RawQuery = url.Values{managementURLParameter: {r.api.baseURL.String()}}.Encode()
 	return u.String()
 }

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	serverProgram = "rabbitmq-server"
-	mapperProgram = "epmd"
+	serverProgram     = "rabbitmq-server"
+	portMapperProgram = "epmd"
 )
 
 // debianStartScript is the real start script in Debian's package. The script on the PATH is a wrapper that
 // switches to another user, who cannot read the harness's data folder.
-const debianServer = "/usr/lib/rabbitmq/bin/" + serverProgram
+const debianStartScript = "/usr/lib/rabbitmq/bin/" + serverProgram
 
 // commonInstallDirs lists folders that may not be on the PATH: those of Homebrew, of the generic archive, and of
 // Erlang.
@@ -33,8 +33,8 @@ func commonInstallDirs() []string {
 
 // programs holds the paths of the executables that a local server needs.
 type programs struct {
-	server string // the start script
-	mapper string // epmd, through which Erlang nodes find each other
+	startScriptPath string // the start script
+	portMapperPath  string // epmd, through which Erlang nodes find each other
 }
 
 // findPrograms searches the PATH and the given folders. The error is a [server.MissingError].
@@ -52,12 +52,12 @@ func findPrograms(look func(string) (string, error), places []string) (p program
 			}
 		}
 		tried = append(tried, server.Attempt{
-			Way: "local " + name, Err: fmt.Errorf("it is neither on the PATH nor in one of %q: %w", places, fs.ErrNotExist),
+			StartMethod: "local " + name, Err: fmt.Errorf("it is neither on the PATH nor in one of %q: %w", places, fs.ErrNotExist),
 		})
 		return ""
 	}
-	p = programs{server: find(serverProgram, debianServer), mapper: find(mapperProgram)}
-	if slices.Contains([]string{p.server, p.mapper}, "") {
+	p = programs{startScriptPath: find(serverProgram, debianStartScript), portMapperPath: find(portMapperProgram)}
+	if slices.Contains([]string{p.startScriptPath, p.portMapperPath}, "") {
 		return p, &server.MissingError{
 			Server: "RabbitMQ", Attempts: tried,
 			Fix: "install it (apt-get install rabbitmq-server, brew install rabbitmq), or give the URL of a server: amqp://user:password@host:port",

@@ -13,56 +13,56 @@ import (
 
 // These are the prefixes of the routing keys of RabbitMQ's trace messages.
 const (
-	publishPrefix = "publish."
-	deliverPrefix = "deliver."
+	publishTracePrefix  = "publish."
+	deliveryTracePrefix = "deliver."
 )
 
 // ledger records the messages that the queues of a virtual host accepted, in the order of acceptance. It combines
 // RabbitMQ's trace messages (the firehose) with what the proxies see on the clients' connections.
 type ledger struct {
-	mu           sync.Mutex
-	entries      []entry
-	fingerprints fingerprints
-	routing      routingHistory
+	mu             sync.Mutex
+	entries        []ledgerEntry
+	traceMatcher   traceMatcher
+	routingHistory routingHistory
 	// lastDeliveryByQueue holds the time of the latest delivery for each queue that has ever had a reader.
-	lastDelivery     map[string]time.Time
-	markerCount      int
-	lastTracedMarker string // the last marker message whose trace has arrived
-	markerWaiters    map[string]chan bool
+	lastDeliveryByQueue map[string]time.Time
+	sentMarkerCount     int
+	lastTracedMarkerID  string // the last marker message whose trace has arrived
+	waiterByMarkerID    map[string]chan bool
 }
 
 // ledgerEntry is one entry of a ledger: a published message or a gap.
-type entry struct {
-	message     broker.Message
-	gap         bool // the ledger may have missed messages here
-	unroutable  bool
-	publication *publication // nil for a gap
+type ledgerEntry struct {
+	message      broker.Message
+	isGap        bool // the ledger may have missed messages here
+	isUnroutable bool
+	publication  *publication // nil for a gap
 }
 
-// handle processes one message from the observer's queue.
-func (l *ledger) handle(d amqp.Delivery) {
+// handleObserverMessage processes one message from the observer's queue.
+func (l *ledger) handleObserverMessage(d amqp.Delivery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d.Exchange != traceExchange {
-		if arrived := l.markerWaiters[d.MessageId]; arrived != nil {
-			arrived <- l.lastTracedMarker == d.MessageId
-			delete(l.markerWaiters, d.MessageId)
+		if arrived := l.waiterByMarkerID[d.MessageId]; arrived != nil {
+			arrived <- l.lastTracedMarkerID == d.MessageId
+			delete(l.waiterByMarkerID, d.MessageId)
 		}
 		return
 	}
-	if queue, ok := strings.CutPrefix(d.RoutingKey, deliverPrefix); ok {
-		l.lastDelivery[queue] = time.Now()
+	if queue, ok := strings.CutPrefix(d.RoutingKey, deliveryTracePrefix); ok {
+		l.lastDeliveryByQueue[queue] = time.Now()
 		m, _ := parseTrace(d)
 		l.recordDelivery(m)
 		return
 	}
 	m, queues := parseTrace(d)
 	if m.Topic == observerQueue {
-		l.lastTracedMarker = firstValue(m.Header["message-id"])
+		l.lastTracedMarkerID = firstValue(m.Header["message-id"])
 		return
 	}
-	l.routing.record(m, queues)
-	l.recordPublish(entry{message: m, unroutable: len(queues) == 0})
+	l.routingHistory.record(m, queues)
+	l.recordPublish(ledgerEntry{message: m, isUnroutable: len(queues) == 0})
 }
 
 func firstValue(values []string) string {
@@ -76,14 +76,14 @@ func firstValue(values []string) string {
 func (l *ledger) recordGap() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entries = append(l.entries, entry{gap: true})
+	l.entries = append(l.entries, ledgerEntry{isGap: true})
 }
 
 // reset empties the ledger of a virtual host that no client has published to yet.
 func (l *ledger) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entries, l.lastDelivery, l.fingerprints, l.routing = nil, map[string]time.Time{}, newFingerprints(), newRoutingHistory()
+	l.entries, l.lastDeliveryByQueue, l.traceMatcher, l.routingHistory = nil, map[string]time.Time{}, newTraceMatcher(), newRoutingHistory()
 }
 
 // expectMarker returns the id for a new marker message (see observer.catchUp). When the marker arrives, the
@@ -91,10 +91,10 @@ func (l *ledger) reset() {
 func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.markerCount++
-	id = strconv.Itoa(l.markerCount)
+	l.sentMarkerCount++
+	id = strconv.Itoa(l.sentMarkerCount)
 	c := make(chan bool, 1)
-	l.markerWaiters[id] = c
+	l.waiterByMarkerID[id] = c
 	return id, c
 }
 
@@ -102,7 +102,7 @@ func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 func (l *ledger) forgetMarker(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.markerWaiters, id)
+	delete(l.waiterByMarkerID, id)
 }
 
 // logFrom returns the ledger's messages, starting at the given sequence number. It stops at the first message that
@@ -114,12 +114,12 @@ func (l *ledger) logFrom(position uint64) broker.Log {
 	log := broker.Log{Last: uint64(len(l.entries))}
 	for i := max(position, 1); i <= log.Last; i++ {
 		switch e := l.entries[i-1]; {
-		case e.gap:
+		case e.isGap:
 			log.Missing = append(log.Missing, i)
-		case e.publication.outcome == undecided:
+		case e.publication.outcome == outcomeUndecided:
 			log.Last, log.Incomplete = i-1, true
-		case e.publication.outcome == refused:
-		case e.unroutable:
+		case e.publication.outcome == outcomeRefused:
+		case e.isUnroutable:
 			log.Unroutable = append(log.Unroutable, e.message)
 		default:
 			log.Messages = append(log.Messages, e.message)
@@ -132,15 +132,15 @@ func (l *ledger) logFrom(position uint64) broker.Log {
 func (l *ledger) lastDeliveryFrom(queue string) (at time.Time, ever bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	at, ever = l.lastDelivery[queue]
+	at, ever = l.lastDeliveryByQueue[queue]
 	return at, ever
 }
 
-// noteReader records that a queue has a reader.
-func (l *ledger) noteReader(queue string) {
+// recordQueueHasReader records that a queue has a reader.
+func (l *ledger) recordQueueHasReader(queue string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, known := l.lastDelivery[queue]; !known {
-		l.lastDelivery[queue] = time.Time{}
+	if _, known := l.lastDeliveryByQueue[queue]; !known {
+		l.lastDeliveryByQueue[queue] = time.Time{}
 	}
 }

@@ -29,7 +29,7 @@ func testCrash(t *testing.T, r *RabbitMQ, g *proc.Guard) {
 	if err := r.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if left := descendants(t, g); !slices.Equal(left, []string{mapperProgram}) {
+	if left := descendants(t, g); !slices.Equal(left, []string{portMapperProgram}) {
 		t.Errorf("a killed server leaves %q", left)
 	}
 	if err := r.Check(); err == nil || !strings.Contains(err.Error(), "rabbitmq-server was ended by the signal: killed") {
@@ -103,7 +103,7 @@ func descendants(t *testing.T, g *proc.Guard) (names []string) {
 // last: the server is gone then.
 func testGuarded(t *testing.T, g *proc.Guard) {
 	all := descendants(t, g)
-	for _, name := range []string{"beam.smp", "erl_child_setup", mapperProgram} {
+	for _, name := range []string{"beam.smp", "erl_child_setup", portMapperProgram} {
 		if !slices.Contains(all, name) {
 			t.Errorf("%s is not among %q", name, all)
 		}
@@ -118,17 +118,17 @@ func testGuarded(t *testing.T, g *proc.Guard) {
 
 // testSecrets looks into what the tests before have filled.
 func testSecrets(t *testing.T, r *RabbitMQ) {
-	text, err := os.ReadFile(r.Managed.(*child).log)
+	text, err := os.ReadFile(r.Managed.(*childProcesses).logPath)
 	if err != nil || len(text) == 0 {
 		t.Fatalf("the log: %d bytes, %v", len(text), err)
 	}
-	for _, secret := range []string{r.Managed.(*child).password, r.Managed.(*child).cookie} {
+	for _, secret := range []string{r.Managed.(*childProcesses).password, r.Managed.(*childProcesses).erlangCookie} {
 		if strings.Contains(string(text), secret) {
 			t.Error("the log holds a secret")
 		}
 	}
 	for _, name := range []string{configFile, cookieFile} {
-		if info, err := os.Stat(r.Managed.(*child).path(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
+		if info, err := os.Stat(r.Managed.(*childProcesses).pathInServerDir(name)); err != nil || info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s may be read by others: %v, %v", name, info, err)
 		}
 	}
@@ -145,7 +145,7 @@ func testStrangers(t *testing.T, r *RabbitMQ) {
 // testGiven uses the own server as one that was given.
 func testGiven(t *testing.T, own *RabbitMQ) {
 	g := startGuard(t)
-	o := server.Options{URL: own.undoURL(), RunID: "given", Guard: g}
+	o := server.Options{URL: own.cleanupURL(), RunID: "given", Guard: g}
 	r, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -220,11 +220,11 @@ func TestWrongURLs(t *testing.T) {
 
 func TestDefaultsOfAURL(t *testing.T) {
 	var r RabbitMQ
-	if err := r.useExternal("amqp://h"); err != nil || r.URL() != "amqp://guest:guest@h:5672" || r.api.base.String() != "http://h:15672" {
-		t.Errorf("got %s and %s, %v", r.URL(), r.api.base, err)
+	if err := r.useExternalServer("amqp://h"); err != nil || r.URL() != "amqp://guest:guest@h:5672" || r.api.baseURL.String() != "http://h:15672" {
+		t.Errorf("got %s and %s, %v", r.URL(), r.api.baseURL, err)
 	}
-	r.address.User = url.UserPassword("u@", "p/")
-	if got := r.addressOf("a/b", "127.0.0.1:7").String(); got != "amqp://u%40:p%2F@127.0.0.1:7/a%2Fb" {
+	r.serverURL.User = url.UserPassword("u@", "p/")
+	if got := r.vhostURL("a/b", "127.0.0.1:7").String(); got != "amqp://u%40:p%2F@127.0.0.1:7/a%2Fb" {
 		t.Errorf("got %s", got)
 	}
 }
@@ -242,14 +242,14 @@ func TestMissing(t *testing.T) {
 		}
 		return "", fs.ErrNotExist
 	}
-	if p, err := findPrograms(homebrew, []string{"/elsewhere", "/somewhere"}); err != nil || p.server != "/somewhere/rabbitmq-server" {
+	if p, err := findPrograms(homebrew, []string{"/elsewhere", "/somewhere"}); err != nil || p.startScriptPath != "/somewhere/rabbitmq-server" {
 		t.Errorf("got %+v, %v", p, err)
 	}
 }
 
 func TestApplicationsOf(t *testing.T) {
 	text := "{application, 'rabbit', [\n {applications, [kernel,stdlib,\n  ra]},\n {optional_applications,[thoas]},{env, [{x, [y]}]}]}."
-	if got := applicationsOf(text); !slices.Equal(got, []string{"kernel", "stdlib", "ra", "thoas"}) {
+	if got := appFileDependencies(text); !slices.Equal(got, []string{"kernel", "stdlib", "ra", "thoas"}) {
 		t.Errorf("got %q", got)
 	}
 }

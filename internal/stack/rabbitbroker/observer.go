@@ -27,7 +27,7 @@ const (
 	markerTimeout = 30 * time.Second
 	// observerHeartbeatInterval is the heartbeat interval of the connection that reads the trace messages. If the
 	// broker is silent for two intervals, the connection ends and the ledger records a gap.
-	heartbeat = 30 * time.Second
+	observerHeartbeatInterval = 30 * time.Second
 )
 
 // observer reads the trace messages of a virtual host and records them in a ledger.
@@ -37,20 +37,20 @@ type observer struct {
 
 	mu           sync.Mutex // held while connecting
 	conn         *amqp.Connection
-	ch           *amqp.Channel
+	channel      *amqp.Channel
 	disconnected chan struct{} // closed when the connection's last trace message is in the ledger
-	closed       bool
+	isClosed     bool
 }
 
 func newObserver(v *vhost) *observer {
-	return &observer{vhost: v, ledger: ledger{fingerprints: newFingerprints(), routing: newRoutingHistory(), lastDelivery: map[string]time.Time{}, markerWaiters: map[string]chan bool{}}}
+	return &observer{vhost: v, ledger: ledger{traceMatcher: newTraceMatcher(), routingHistory: newRoutingHistory(), lastDeliveryByQueue: map[string]time.Time{}, waiterByMarkerID: map[string]chan bool{}}}
 }
 
 // ensureConnected connects unless the observer has a live connection.
 func (o *observer) ensureConnected(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.closed {
+	if o.isClosed {
 		return fmt.Errorf("observe the virtual host %s: it is dropped", o.vhost.name)
 	}
 	if o.conn != nil {
@@ -83,7 +83,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 	if _, err := ch.QueueDeclare(observerQueue, true, false, false, false, nil); err != nil {
 		return err
 	}
-	for _, key := range []string{publishPrefix + "#", deliverPrefix + "#"} {
+	for _, key := range []string{publishTracePrefix + "#", deliveryTracePrefix + "#"} {
 		if err := ch.QueueBind(observerQueue, key, traceExchange, false, nil); err != nil {
 			return err
 		}
@@ -98,12 +98,12 @@ func (o *observer) connect(ctx context.Context) (err error) {
 	go func() {
 		defer close(disconnected)
 		for d := range copies {
-			o.ledger.handle(d)
+			o.ledger.handleObserverMessage(d)
 		}
 		// Some trace messages may have been lost with the connection.
 		o.ledger.recordGap()
 	}()
-	o.conn, o.ch, o.disconnected = conn, ch, disconnected
+	o.conn, o.channel, o.disconnected = conn, ch, disconnected
 	return nil
 }
 
@@ -111,10 +111,10 @@ func (o *observer) connect(ctx context.Context) (err error) {
 func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, error) {
 	properties := amqp.NewConnectionProperties()
 	properties.SetClientConnectionName(server.ClientName)
-	u := *r.address
+	u := *r.serverURL
 	u.Path = "/"
 	return amqp.DialConfig(u.String(), amqp.Config{
-		Vhost: vhost, Heartbeat: heartbeat, Properties: properties,
+		Vhost: vhost, Heartbeat: observerHeartbeatInterval, Properties: properties,
 		Dial: func(network, addr string) (net.Conn, error) {
 			conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
 			if err != nil {
@@ -138,7 +138,7 @@ func (o *observer) catchUp(ctx context.Context) error {
 		return err
 	}
 	o.mu.Lock()
-	ch, disconnected := o.ch, o.disconnected
+	ch, disconnected := o.channel, o.disconnected
 	o.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, markerTimeout)
 	defer cancel()
@@ -166,8 +166,8 @@ func (o *observer) catchUp(ctx context.Context) error {
 	}
 }
 
-// drainAfterKill waits until the ledger has everything that the killed server had sent.
-func (o *observer) drainAfterKill() {
+// awaitLastTracesAfterKill waits until the ledger has everything that the killed server had sent.
+func (o *observer) awaitLastTracesAfterKill() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.awaitDisconnect()
@@ -177,7 +177,7 @@ func (o *observer) drainAfterKill() {
 func (o *observer) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.closed = true
+	o.isClosed = true
 	if o.conn != nil {
 		_ = o.conn.CloseDeadline(time.Now().Add(closeTimeout)) // the connection may be closed already
 	}
@@ -195,12 +195,12 @@ func (o *observer) awaitDisconnect() {
 		_ = o.conn.CloseDeadline(time.Now())
 		<-o.disconnected
 	}
-	o.conn, o.ch = nil, nil
+	o.conn, o.channel = nil, nil
 }
 
-// addressOf returns the URL of a virtual host through host:port.
-func (r *RabbitMQ) addressOf(vhost, addr string) *url.URL {
-	u := *r.address
+// vhostURL returns the URL of a virtual host through host:port.
+func (r *RabbitMQ) vhostURL(vhost, addr string) *url.URL {
+	u := *r.serverURL
 	u.Host = cmp.Or(addr, u.Host)
 	u.Path, u.RawPath = "/"+vhost, "/"+url.PathEscape(vhost)
 	return &u

@@ -10,12 +10,12 @@ import (
 )
 
 // publishOutcome records whether the broker accepted a published message.
-type outcome uint8
+type publishOutcome uint8
 
 const (
-	undecided outcome = iota // the publisher has no answer yet
-	refused                  // the publisher was told that no queue has the message
-	accepted                 // a queue has the message, or had it
+	outcomeUndecided publishOutcome = iota // the publisher has no answer yet
+	outcomeRefused                         // the publisher was told that no queue has the message
+	outcomeAccepted                        // a queue has the message, or had it
 )
 
 // publication is one published message.
@@ -23,26 +23,26 @@ type publication struct {
 	topic string
 	// isInTransaction means that no queue gets the message before the publisher commits. Until then the message is
 	// not in the ledger, so it does not block later messages.
-	inTransaction bool
-	outcome       outcome
-	trace         *entry // from RabbitMQ's trace message; nil until that arrives
+	isInTransaction bool
+	outcome         publishOutcome
+	tracedEntry     *ledgerEntry // from RabbitMQ's trace message; nil until that arrives
 }
 
 // traceMatcher matches RabbitMQ's trace messages with the publishes that the proxies see. A trace message and a
 // publish have no common id, so they are matched by a hash of their content, called a fingerprint.
-type fingerprints struct {
-	seed maphash.Seed
+type traceMatcher struct {
+	hashSeed maphash.Seed
 	// untracedByHash holds the publications whose trace message has not arrived yet. If several are identical, a
 	// trace message is matched with the latest one. An earlier one may never have reached the server.
-	untraced map[uint64][]*publication
+	untracedByHash map[uint64][]*publication
 	// unconfirmedByHash holds the traced publications that no queue is known to have accepted. acceptedHashes is
 	// the set of hashes of the accepted publications.
-	unconfirmed map[uint64][]*publication
-	accepted    map[uint64]bool
+	unconfirmedByHash map[uint64][]*publication
+	acceptedHashes    map[uint64]bool
 }
 
-func newFingerprints() fingerprints {
-	return fingerprints{seed: maphash.MakeSeed(), untraced: map[uint64][]*publication{}, unconfirmed: map[uint64][]*publication{}, accepted: map[uint64]bool{}}
+func newTraceMatcher() traceMatcher {
+	return traceMatcher{hashSeed: maphash.MakeSeed(), untracedByHash: map[uint64][]*publication{}, unconfirmedByHash: map[uint64][]*publication{}, acceptedHashes: map[uint64]bool{}}
 }
 
 // fingerprintBodyBytes is the number of bytes at the start of a message's body that are hashed. The proxies see
@@ -50,15 +50,15 @@ func newFingerprints() fingerprints {
 const fingerprintBodyBytes = 64 << 10
 
 // hash returns a message's fingerprint. It ignores everything that RabbitMQ adds, removes or truncates.
-func (k *fingerprints) hash(m broker.Message) uint64 {
+func (k *traceMatcher) hash(m broker.Message) uint64 {
 	var h maphash.Hash
-	h.SetSeed(k.seed)
+	h.SetSeed(k.hashSeed)
 	write := func(s string) {
 		_, _ = h.WriteString(s)
 		_ = h.WriteByte(0)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
-		if changedByBroker(name) {
+		if isChangedByBroker(name) {
 			continue
 		}
 		write(name)
@@ -72,7 +72,7 @@ func (k *fingerprints) hash(m broker.Message) uint64 {
 
 // isChangedByBroker reports whether RabbitMQ may add or change this header between a publish and a delivery.
 // Dead-lettering adds most of these headers and removes the expiration. A trace message truncates the timestamp.
-func changedByBroker(name string) bool {
+func isChangedByBroker(name string) bool {
 	switch strings.ToLower(name) {
 	case "expiration", "timestamp", "bcc", "x-delivery-count", "x-acquired-count", "x-stream-offset":
 		return true
@@ -88,52 +88,52 @@ func (s *Stream) ObservePublish(m broker.Message, inTransaction bool) (resolve f
 func (l *ledger) observePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fingerprint, s := l.fingerprints.hash(m), &publication{topic: m.Topic, inTransaction: inTransaction}
-	l.fingerprints.untraced[fingerprint] = append(l.fingerprints.untraced[fingerprint], s)
+	fingerprint, s := l.traceMatcher.hash(m), &publication{topic: m.Topic, isInTransaction: inTransaction}
+	l.traceMatcher.untracedByHash[fingerprint] = append(l.traceMatcher.untracedByHash[fingerprint], s)
 	return func(queued bool) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if queued {
 			l.markAccepted(fingerprint, s)
-		} else if s.outcome == undecided {
-			s.outcome = refused
+		} else if s.outcome == outcomeUndecided {
+			s.outcome = outcomeRefused
 		}
 	}
 }
 
 // matchTrace finds the publication that a trace message belongs to. A message that bypassed the proxies counts as
 // accepted, because nothing more is known about it.
-func (k *fingerprints) matchTrace(fingerprint uint64, topic string) *publication {
-	list := k.untraced[fingerprint]
+func (k *traceMatcher) matchTrace(fingerprint uint64, topic string) *publication {
+	list := k.untracedByHash[fingerprint]
 	for i, s := range slices.Backward(list) {
 		if s.topic == topic {
-			k.untraced[fingerprint] = slices.Delete(list, i, i+1)
+			k.untracedByHash[fingerprint] = slices.Delete(list, i, i+1)
 			return s
 		}
 	}
-	return &publication{topic: topic, outcome: accepted}
+	return &publication{topic: topic, outcome: outcomeAccepted}
 }
 
 // recordPublish handles the trace message of a publish.
-func (l *ledger) recordPublish(e entry) {
-	fingerprint := l.fingerprints.hash(e.message)
-	s := l.fingerprints.matchTrace(fingerprint, e.message.Topic)
-	s.trace = &e
-	if !s.inTransaction || s.outcome == accepted {
+func (l *ledger) recordPublish(e ledgerEntry) {
+	fingerprint := l.traceMatcher.hash(e.message)
+	s := l.traceMatcher.matchTrace(fingerprint, e.message.Topic)
+	s.tracedEntry = &e
+	if !s.isInTransaction || s.outcome == outcomeAccepted {
 		l.appendEntry(s)
 	}
-	if s.outcome == accepted {
-		l.fingerprints.accepted[fingerprint] = true
+	if s.outcome == outcomeAccepted {
+		l.traceMatcher.acceptedHashes[fingerprint] = true
 	} else {
-		l.fingerprints.unconfirmed[fingerprint] = append(l.fingerprints.unconfirmed[fingerprint], s)
+		l.traceMatcher.unconfirmedByHash[fingerprint] = append(l.traceMatcher.unconfirmedByHash[fingerprint], s)
 	}
 }
 
 // recordDelivery handles the trace message of a delivery. A delivery proves that a queue had the message, even if
 // the publisher got a refusal. RabbitMQ sends a refusal when only one of several queues refuses the message.
 func (l *ledger) recordDelivery(m broker.Message) {
-	fingerprint := l.fingerprints.hash(m)
-	if list := l.fingerprints.unconfirmed[fingerprint]; len(list) > 0 && !l.fingerprints.accepted[fingerprint] {
+	fingerprint := l.traceMatcher.hash(m)
+	if list := l.traceMatcher.unconfirmedByHash[fingerprint]; len(list) > 0 && !l.traceMatcher.acceptedHashes[fingerprint] {
 		l.markAccepted(fingerprint, list[len(list)-1])
 	}
 }
@@ -142,22 +142,22 @@ func (l *ledger) recordDelivery(m broker.Message) {
 // message that was refused before gets a new sequence number, because readers of the log have skipped its old one.
 func (l *ledger) markAccepted(fingerprint uint64, s *publication) {
 	before := s.outcome
-	if s.outcome = accepted; before == accepted || s.trace == nil {
+	if s.outcome = outcomeAccepted; before == outcomeAccepted || s.tracedEntry == nil {
 		return // if the trace message has not arrived yet, recordPublish does the rest later
 	}
-	l.fingerprints.accepted[fingerprint] = true
-	l.fingerprints.unconfirmed[fingerprint] = slices.DeleteFunc(l.fingerprints.unconfirmed[fingerprint], func(other *publication) bool { return other == s })
-	if before == refused {
-		s.outcome, s = refused, &publication{topic: s.topic, outcome: accepted, trace: s.trace}
+	l.traceMatcher.acceptedHashes[fingerprint] = true
+	l.traceMatcher.unconfirmedByHash[fingerprint] = slices.DeleteFunc(l.traceMatcher.unconfirmedByHash[fingerprint], func(other *publication) bool { return other == s })
+	if before == outcomeRefused {
+		s.outcome, s = outcomeRefused, &publication{topic: s.topic, outcome: outcomeAccepted, tracedEntry: s.tracedEntry}
 	}
-	if s.inTransaction || before == refused {
+	if s.isInTransaction || before == outcomeRefused {
 		l.appendEntry(s)
 	}
 }
 
 // appendEntry adds a message to the ledger, with the next sequence number.
 func (l *ledger) appendEntry(s *publication) {
-	e := *s.trace
+	e := *s.tracedEntry
 	e.publication, e.message.Sequence = s, uint64(len(l.entries))+1
 	l.entries = append(l.entries, e)
 }

@@ -32,7 +32,7 @@ func TestAPortIsTaken(t *testing.T) {
 				if chosen++; chosen == 1 {
 					free[place] = stranger.Addr().(*net.TCPAddr).Port
 				}
-				return portsOf(free)
+				return assignPorts(free)
 			})
 			if err != nil {
 				t.Fatal(err)

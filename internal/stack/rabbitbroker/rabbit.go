@@ -34,27 +34,27 @@ const (
 	defaultPort    = 5672
 	managementPort = 15672
 	// managementURLParameter is the name of the query parameter that gives the address of the management API.
-	managementKey = "management"
+	managementURLParameter = "management"
 )
 
 // RabbitMQ is the job's broker, a RabbitMQ server with its management plugin.
 type RabbitMQ struct {
 	broker.Base
-	address *url.URL // with credentials, without a virtual host
-	api     *managementAPI
+	serverURL *url.URL // with credentials, without a virtual host
+	api       *managementAPI
 	// traceOnRestart rewrites a managed server's configuration, so that tracing is on for these virtual hosts as
 	// soon as the server restarts.
 	traceOnRestart func(ctx context.Context, vhosts []string) error
 
 	// backgroundWork tracks the goroutines that Close waits for. They stop when backgroundCtx is cancelled.
-	work    sync.WaitGroup
-	ctx     context.Context
-	endWork context.CancelFunc
+	backgroundWork       sync.WaitGroup
+	backgroundCtx        context.Context
+	cancelBackgroundWork context.CancelFunc
 
-	mu     sync.Mutex
-	vhosts map[string]*vhost // all existing virtual hosts, including the spare one
-	spare  *pendingVhost     // the virtual host prepared for the next trial, or nil
-	closed bool
+	mu          sync.Mutex
+	vhostByName map[string]*vhost // all existing virtual hosts, including the spare one
+	spareVhost  *pendingVhost     // the virtual host prepared for the next trial, or nil
+	isClosed    bool
 }
 
 // Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
@@ -67,32 +67,32 @@ type RabbitMQ struct {
 // amqp://user:password@host:5672/?management=http://other:15672
 func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	r := &RabbitMQ{Base: broker.NewBase(brokers.RabbitMQ, o), vhosts: map[string]*vhost{}}
-	r.ctx, r.endWork = context.WithCancel(context.WithoutCancel(ctx))
+	r := &RabbitMQ{Base: broker.NewBase(brokers.RabbitMQ, o), vhostByName: map[string]*vhost{}}
+	r.backgroundCtx, r.cancelBackgroundWork = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
 	switch {
 	case o.URL != "":
-		err = r.useExternal(o.URL)
+		err = r.useExternalServer(o.URL)
 	case o.Engine != nil:
 		err = r.startContainer(ctx, o)
 	default:
-		err = r.startChild(ctx, o, portsOf)
+		err = r.startChild(ctx, o, assignPorts)
 	}
 	if err != nil {
-		r.endWork()
+		r.cancelBackgroundWork()
 		return nil, err
 	}
 	if r.ServerVersion, err = r.api.version(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its version: %w", r.Addr(), err), r.Close())
 	}
-	r.prepareSpare()
+	r.prepareSpareVhost()
 	return r, nil
 }
 
 // setAddresses records where the server and its management API listen.
 func (r *RabbitMQ) setAddresses(addr string, management *url.URL, user *url.Userinfo) {
-	r.ServerAddr, r.address = addr, &url.URL{Scheme: "amqp", User: user, Host: addr}
-	r.api = newAPI(management, user)
+	r.ServerAddr, r.serverURL = addr, &url.URL{Scheme: "amqp", User: user, Host: addr}
+	r.api = newManagementAPI(management, user)
 }
 
 // setManagedAddresses is setAddresses for a server that the harness starts.
@@ -100,12 +100,12 @@ func (r *RabbitMQ) setManagedAddresses(addr, management, password string) {
 	r.setAddresses(addr, &url.URL{Scheme: "http", Host: management}, url.UserPassword(server.User, password))
 }
 
-// useExternal parses the URL of an external server and stores its addresses and credentials.
-func (r *RabbitMQ) useExternal(text string) error {
+// useExternalServer parses the URL of an external server and stores its addresses and credentials.
+func (r *RabbitMQ) useExternalServer(text string) error {
 	invalid := func(what string) error {
 		shown, _, _ := strings.Cut(text, "?") // the query may contain a password
 		return fmt.Errorf("read the broker's URL %s: %s: write it as amqp://user:password@host:port/?%s=http://host:%d",
-			server.RedactURL(shown), what, managementKey, managementPort)
+			server.RedactURL(shown), what, managementURLParameter, managementPort)
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" {
@@ -115,7 +115,7 @@ func (r *RabbitMQ) useExternal(text string) error {
 		u.User = url.UserPassword("guest", "guest") // the defaults of the AMQP URI
 	}
 	management := &url.URL{Scheme: "http", Host: net.JoinHostPort(u.Hostname(), strconv.Itoa(managementPort))}
-	if where := u.Query().Get(managementKey); where != "" {
+	if where := u.Query().Get(managementURLParameter); where != "" {
 		if management, err = url.Parse(where); err != nil || management.Host == "" {
 			return invalid("the address of the management API is invalid")
 		}
@@ -133,7 +133,7 @@ func (r *RabbitMQ) Codec() func() frame.Conversation {
 }
 
 // URL returns the URL for a direct connection to the server's default virtual host.
-func (r *RabbitMQ) URL() string { return r.address.String() }
+func (r *RabbitMQ) URL() string { return r.serverURL.String() }
 
 // Kill sends SIGKILL to a managed server. It waits until the server is dead and the harness has recorded all trace
 // messages that the server sent. For an external server the error wraps server.ErrNotManaged.
@@ -142,7 +142,7 @@ func (r *RabbitMQ) Kill() error {
 		return err
 	}
 	for _, v := range r.currentVhosts() {
-		v.observer.drainAfterKill()
+		v.observer.awaitLastTracesAfterKill()
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 		return fmt.Errorf("restart: %w", err)
 	}
 	for _, v := range vhosts {
-		if !v.used.Load() {
+		if !v.isInUse.Load() {
 			continue // the spare virtual host may not exist yet, and takeVhost reconnects its observer
 		}
 		if err := v.observer.ensureConnected(ctx); err != nil {
@@ -176,7 +176,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 func (r *RabbitMQ) currentVhosts() []*vhost {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Collect(maps.Values(r.vhosts))
+	return slices.Collect(maps.Values(r.vhostByName))
 }
 
 // closeTimeout is the timeout for closing a connection. It is also the timeout for the cleanup on an external
@@ -187,12 +187,12 @@ const closeTimeout = 10 * time.Second
 // trial.
 func (r *RabbitMQ) Close() error {
 	r.mu.Lock()
-	r.closed = true
-	spare := r.spare
-	r.spare = nil
+	r.isClosed = true
+	spare := r.spareVhost
+	r.spareVhost = nil
 	r.mu.Unlock()
-	r.endWork()
-	r.work.Wait()
+	r.cancelBackgroundWork()
+	r.backgroundWork.Wait()
 	defer r.api.close()
 	err := r.Stop()
 	if !r.IsManaged() && spare != nil && spare.vhost != nil {

@@ -22,10 +22,10 @@ const defaultExchange = "events"
 // Stream is the virtual host of one trial, with its exchanges and queues.
 type Stream struct {
 	*vhost
-	topics       []string
-	exchangeType string
-	queues       []string
-	quorum       map[string]int
+	topics                     []string
+	exchangeType               string
+	queues                     []string
+	deliveryLimitByQuorumQueue map[string]int
 }
 
 // NewStream returns a virtual host that contains only the layout's exchanges and queues. Each topic becomes a
@@ -37,15 +37,15 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), quorum: l.Quorum}
+	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), deliveryLimitByQuorumQueue: l.Quorum}
 	if len(s.topics) == 0 {
 		s.topics = []string{defaultExchange}
 	}
 	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
 		return nil, errors.Join(fmt.Errorf("set up the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
 	}
-	v.used.Store(true)
-	r.prepareSpare()
+	v.isInUse.Store(true)
+	r.prepareSpareVhost()
 	return s, nil
 }
 
@@ -77,7 +77,7 @@ func (s *Stream) declareLayout() error {
 // queueArguments returns the arguments with which a queue is declared. A client that declares the queue again must
 // give the same arguments.
 func (s *Stream) queueArguments(queue string) amqp.Table {
-	limit, quorum := s.quorum[queue]
+	limit, quorum := s.deliveryLimitByQuorumQueue[queue]
 	switch {
 	case !quorum:
 		return nil
@@ -96,7 +96,7 @@ const defaultDeliveryLimit = 20
 // declare the queue.
 func (s *Stream) applyDeliveryLimit(ctx context.Context) error {
 	var names []string
-	for name, limit := range s.quorum {
+	for name, limit := range s.deliveryLimitByQuorumQueue {
 		if limit == 0 {
 			names = append(names, regexp.QuoteMeta(name))
 		}
@@ -119,7 +119,7 @@ func (s *Stream) Topic() string { return s.topics[0] }
 
 // Address implements [broker.Stream]. The URL includes the virtual host.
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.AddressOf(s.broker.addressOf(s.name, addr))
+	return broker.AddressOf(s.broker.vhostURL(s.name, addr))
 }
 
 // ForceRedelivery does nothing. RabbitMQ redelivers a message only when the consumer's connection ends.

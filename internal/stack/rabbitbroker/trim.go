@@ -10,13 +10,13 @@ import (
 
 // trimmedInstallFolder is a folder with symbolic links to the server's installation. It links only the plugins
 // that are needed.
-const trimmedFolder = "server"
+const trimmedInstallFolder = "server"
 
 // linkNeededPlugins creates trimmedInstallFolder. RabbitMQ loads about 1500 modules when it starts, and Erlang
 // searches the folders of all plugins for each module. An installation has about seventy plugins. With only the
 // needed plugins, the start takes 25% less CPU time.
-func (c *child) linkNeededPlugins() error {
-	script, err := filepath.EvalSymlinks(c.programs.server)
+func (c *childProcesses) linkNeededPlugins() error {
+	script, err := filepath.EvalSymlinks(c.programs.startScriptPath)
 	if err != nil {
 		return err
 	}
@@ -25,7 +25,7 @@ func (c *child) linkNeededPlugins() error {
 	if err != nil {
 		return err
 	}
-	trimmed := c.path(trimmedFolder)
+	trimmed := c.pathInServerDir(trimmedInstallFolder)
 	if err := os.MkdirAll(filepath.Join(trimmed, "plugins"), 0o700); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func neededPlugins(dir string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		queue = append(queue, applicationsOf(string(text))...)
+		queue = append(queue, appFileDependencies(string(text))...)
 	}
 	if !known["rabbit"] {
 		return nil, errors.New("the server is not among its plugins")
@@ -81,8 +81,8 @@ var (
 	atomPattern         = regexp.MustCompile(`[a-z][a-z0-9_]*`)
 )
 
-// applicationsOf returns the applications that an .app file depends on.
-func applicationsOf(text string) []string {
+// appFileDependencies returns the applications that an .app file depends on.
+func appFileDependencies(text string) []string {
 	var names []string
 	for _, list := range applicationsPattern.FindAllStringSubmatch(text, -1) {
 		names = append(names, atomPattern.FindAllString(list[1], -1)...)

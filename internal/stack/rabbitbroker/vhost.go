@@ -9,11 +9,11 @@ import (
 
 // vhost is a virtual host that the harness created, with its ledger.
 type vhost struct {
-	name     string
-	broker   *RabbitMQ
-	observer *observer
-	release  func()      // tells the guard process that the virtual host is gone
-	used     atomic.Bool // a stream uses this virtual host
+	name          string
+	broker        *RabbitMQ
+	observer      *observer
+	cancelCleanup func()      // tells the guard process that the virtual host is gone
+	isInUse       atomic.Bool // a stream uses this virtual host
 }
 
 // pendingVhost is a virtual host that is being created.
@@ -23,37 +23,37 @@ type pendingVhost struct {
 	err   error
 }
 
-// prepareSpare creates the next virtual host in the background. Creating one takes a fifth of a second, and a
+// prepareSpareVhost creates the next virtual host in the background. Creating one takes a fifth of a second, and a
 // trial takes only a tenth.
-func (r *RabbitMQ) prepareSpare() {
+func (r *RabbitMQ) prepareSpareVhost() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.closed || r.spare != nil {
+	if r.isClosed || r.spareVhost != nil {
 		return
 	}
 	m := &pendingVhost{done: make(chan struct{})}
-	r.spare = m
-	r.work.Go(func() {
+	r.spareVhost = m
+	r.backgroundWork.Go(func() {
 		defer close(m.done)
-		m.vhost, m.err = r.newVhost(r.ctx)
+		m.vhost, m.err = r.newVhost(r.backgroundCtx)
 	})
 }
 
 // runInBackground starts a goroutine that Close waits for. It returns false if Close has already been called.
-func (r *RabbitMQ) goBackground(do func(context.Context)) bool {
+func (r *RabbitMQ) runInBackground(do func(context.Context)) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.closed {
-		r.work.Go(func() { do(r.ctx) })
+	if !r.isClosed {
+		r.backgroundWork.Go(func() { do(r.backgroundCtx) })
 	}
-	return !r.closed
+	return !r.isClosed
 }
 
 // takeVhost returns the virtual host that was prepared in advance. If the preparation failed, for example because
 // the server was down, takeVhost creates a new virtual host.
 func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
-	m, closed := r.spare, r.closed
+	m, closed := r.spareVhost, r.isClosed
 	r.mu.Unlock()
 	if closed {
 		return nil, errors.New("the stack is closed")
@@ -65,9 +65,9 @@ func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 			return nil, ctx.Err()
 		}
 		r.mu.Lock()
-		mine := r.spare == m
+		mine := r.spareVhost == m
 		if mine {
-			r.spare = nil
+			r.spareVhost = nil
 		}
 		r.mu.Unlock()
 		if mine && m.err == nil {
@@ -83,15 +83,15 @@ func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 }
 
 func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
-	name, release, err := r.ReserveStream(r.undoURL())
+	name, release, err := r.ReserveStream(r.cleanupURL())
 	if err != nil {
 		return nil, err
 	}
-	v := &vhost{name: name, broker: r, release: release}
+	v := &vhost{name: name, broker: r, cancelCleanup: release}
 	v.observer = newObserver(v)
 	// Register the virtual host before creating it, so that a server that restarts meanwhile traces it too.
 	v.register()
-	err = r.api.makeVhost(ctx, v.name)
+	err = r.api.createVhost(ctx, v.name)
 	if err == nil {
 		err = v.observer.ensureConnected(ctx)
 	}
@@ -115,7 +115,7 @@ func (v *vhost) drop(ctx context.Context) error {
 		return nil
 	}
 	if v.broker.IsManaged() {
-		started := v.broker.goBackground(func(ctx context.Context) {
+		started := v.broker.runInBackground(func(ctx context.Context) {
 			v.observer.close()
 			if err := v.broker.api.dropVhost(ctx, v.name); err != nil {
 				v.broker.Options.Log.Debug("a virtual host is left until the broker ends", "vhost", v.name, "err", err)
@@ -131,21 +131,21 @@ func (v *vhost) drop(ctx context.Context) error {
 		v.register() // allows another attempt; otherwise the guard process drops the virtual host
 		return fmt.Errorf("drop the virtual host %s: %w", v.name, err)
 	}
-	v.release()
+	v.cancelCleanup()
 	return nil
 }
 
 func (v *vhost) register() {
 	v.broker.mu.Lock()
 	defer v.broker.mu.Unlock()
-	v.broker.vhosts[v.name] = v
+	v.broker.vhostByName[v.name] = v
 }
 
 // unregister removes the virtual host from the broker's list, and reports whether it was in that list.
 func (v *vhost) unregister() bool {
 	v.broker.mu.Lock()
 	defer v.broker.mu.Unlock()
-	_, known := v.broker.vhosts[v.name]
-	delete(v.broker.vhosts, v.name)
+	_, known := v.broker.vhostByName[v.name]
+	delete(v.broker.vhostByName, v.name)
 	return known
 }

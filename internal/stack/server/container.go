@@ -20,15 +20,15 @@ const (
 	probeInterval = 20 * time.Millisecond
 	// slowStartLogDelay is how long the harness waits for a server to start before it logs that it is still
 	// waiting.
-	slowStartNotice = 10 * time.Second
+	slowStartLogDelay = 10 * time.Second
 )
 
 // Containerized is a managed server in a container.
 type Containerized struct {
-	container *engine.Container
-	image     string
-	log       *slog.Logger
-	ready     func(ctx context.Context, c *engine.Container) error
+	container  *engine.Container
+	image      string
+	log        *slog.Logger
+	checkReady func(ctx context.Context, c *engine.Container) error
 }
 
 // StartContainer starts a server in a container and calls ready until ready succeeds. An open port does not show
@@ -38,7 +38,7 @@ func StartContainer(ctx context.Context, e *engine.Engine, s engine.Spec, ready 
 	if err != nil {
 		return nil, err
 	}
-	c := &Containerized{container: container, image: s.Image, log: e.Log(), ready: ready}
+	c := &Containerized{container: container, image: s.Image, log: e.Log(), checkReady: ready}
 	if err := c.awaitReady(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s in a container of %s: %w", s.Name, s.Image, err), container.Remove())
 	}
@@ -48,10 +48,10 @@ func StartContainer(ctx context.Context, e *engine.Engine, s engine.Spec, ready 
 func (c *Containerized) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	slow := time.After(slowStartNotice)
+	slow := time.After(slowStartLogDelay)
 	for {
 		probe, done := context.WithTimeout(ctx, probeTimeout)
-		err := c.ready(probe, c.container)
+		err := c.checkReady(probe, c.container)
 		done()
 		if err == nil {
 			return nil

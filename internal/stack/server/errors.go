@@ -28,8 +28,8 @@ type MissingError struct {
 
 // Attempt is one failed attempt to start a server: the method that was tried and its error.
 type Attempt struct {
-	Way string
-	Err error
+	StartMethod string
+	Err         error
 }
 
 // Error puts each attempt on its own line.
@@ -37,7 +37,7 @@ func (e *MissingError) Error() string {
 	var text strings.Builder
 	text.WriteString("cannot start " + e.Server + ":")
 	for _, a := range e.Attempts {
-		text.WriteString("\n  " + a.Way + ": " + strings.ReplaceAll(a.Err.Error(), "\n", "\n    "))
+		text.WriteString("\n  " + a.StartMethod + ": " + strings.ReplaceAll(a.Err.Error(), "\n", "\n    "))
 	}
 	return text.String() + "\n  fix: " + e.Fix
 }

@@ -29,12 +29,12 @@ type Handle struct {
 	// Options holds the options that were used to start or find the server.
 	Options Options
 
-	serial atomic.Int64
+	lastNameNumber atomic.Int64
 }
 
 // NewName returns a new, unique name for a database or stream on the server.
 func (l *Handle) NewName() string {
-	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.serial.Add(1), 10)
+	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.lastNameNumber.Add(1), 10)
 }
 
 // Reserve returns the name for a database or stream that the caller is about to create. On an external server it

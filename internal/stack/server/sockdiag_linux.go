@@ -16,13 +16,13 @@ const (
 	sockDiagByFamily = 20
 	// These are the sizes of inet_diag_req_v2 and inet_diag_msg, and offsets of their fields. Ports are in network
 	// byte order.
-	requestLength, replyLength             = 56, 72
-	requestStatesOffset, requestPortOffset = 4, 10
-	replyFamilyOffset, replyPortOffset     = 0, 6
-	replyRemoteOffset, replyInodeOffset    = 24, 68
-	establishedBit                         = 1 << 1
-	netlinkTimeout                         = 5 * time.Second
-	addressLength4, addressLength6         = 4, 16
+	requestLength, replyLength                 = 56, 72
+	requestStatesOffset, requestPortOffset     = 4, 10
+	replyFamilyOffset, replyPortOffset         = 0, 6
+	replyRemoteAddressOffset, replyInodeOffset = 24, 68
+	tcpEstablishedStateBit                     = 1 << 1
+	netlinkTimeout                             = 5 * time.Second
+	ipv4AddressLength, ipv6AddressLength       = 4, 16
 )
 
 // clientSocketsByNetlink asks the kernel for the inodes of the local sockets that are connected to an address.
@@ -58,7 +58,7 @@ func sockDiagRequest(family byte, port uint16) []byte {
 	binary.NativeEndian.PutUint16(q[6:], syscall.NLM_F_REQUEST|syscall.NLM_F_DUMP)
 	request := q[syscall.NLMSG_HDRLEN:]
 	request[0], request[1] = family, syscall.IPPROTO_TCP
-	binary.NativeEndian.PutUint32(request[requestStatesOffset:], establishedBit)
+	binary.NativeEndian.PutUint32(request[requestStatesOffset:], tcpEstablishedStateBit)
 	binary.BigEndian.PutUint16(request[requestPortOffset:], port)
 	return q
 }
@@ -100,11 +100,11 @@ func parseSockDiagMessage(data []byte, to netip.AddrPort) (inode string, ok bool
 	if len(data) < replyLength {
 		return "", false
 	}
-	length := addressLength4
+	length := ipv4AddressLength
 	if data[replyFamilyOffset] == syscall.AF_INET6 {
-		length = addressLength6
+		length = ipv6AddressLength
 	}
-	remote, _ := netip.AddrFromSlice(data[replyRemoteOffset : replyRemoteOffset+length])
+	remote, _ := netip.AddrFromSlice(data[replyRemoteAddressOffset : replyRemoteAddressOffset+length])
 	number := binary.NativeEndian.Uint32(data[replyInodeOffset:])
 	return strconv.FormatUint(uint64(number), 10), number != 0 &&
 		remote.Unmap() == to.Addr().Unmap() && binary.BigEndian.Uint16(data[replyPortOffset:]) == to.Port()

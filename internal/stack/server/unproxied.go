@@ -14,7 +14,7 @@ func UnproxiedConnections(addr string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the connections to %s: %w", addr, err)
 	}
-	names, err := foreignClients(to.AddrPort())
+	names, err := otherClientProcessNames(to.AddrPort())
 	if err != nil {
 		return nil, fmt.Errorf("list the connections to %s: %w", addr, err)
 	}

@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// A socket counts as another process's socket only if it appears in scanCount consecutive scans. One scan is
+	// A socket counts as another process's socket only if it appears in socketScanCount consecutive scans. One scan is
 	// not enough, because a newly forked child holds the harness's own sockets for a moment.
-	scanCount    = 4
-	scanInterval = 5 * time.Millisecond
+	socketScanCount    = 4
+	socketScanInterval = 5 * time.Millisecond
 )
 
-// foreignClients returns the name of the process behind each connection to an address, except the connections of
+// otherClientProcessNames returns the name of the process behind each connection to an address, except the connections of
 // this process. A name is empty if it cannot be read.
-func foreignClients(to netip.AddrPort) ([]string, error) {
+func otherClientProcessNames(to netip.AddrPort) ([]string, error) {
 	var suspects []string
-	for scan := range scanCount {
+	for scan := range socketScanCount {
 		if scan > 0 {
-			time.Sleep(scanInterval)
+			time.Sleep(socketScanInterval)
 		}
 		// List the connections first and this process's sockets second. Then a socket that this process opens
 		// between the two steps is not reported by mistake. A socket that it closes between the steps is gone in
@@ -38,7 +38,7 @@ func foreignClients(to netip.AddrPort) ([]string, error) {
 		if scan > 0 {
 			sockets = slices.DeleteFunc(sockets, func(s string) bool { return !slices.Contains(suspects, s) })
 		}
-		ownSockets, err := socketsOf("self")
+		ownSockets, err := socketInodesOfProcess("self")
 		if err != nil {
 			return nil, err
 		}
@@ -47,7 +47,7 @@ func foreignClients(to netip.AddrPort) ([]string, error) {
 			return nil, nil
 		}
 	}
-	names := socketOwners(suspects) // this is slow, so the connections are checked again afterwards
+	names := socketOwnerNames(suspects) // this is slow, so the connections are checked again afterwards
 	stillOpen, err := clientSockets(to)
 	if err != nil {
 		return nil, err
@@ -98,13 +98,13 @@ func parseTCPLine(line string, to netip.AddrPort) (inode string, ok bool) {
 	if len(fields) < 10 || fields[3] != established || fields[9] == closed {
 		return "", false
 	}
-	remote, ok := parseAddr(fields[2])
+	remote, ok := parseProcNetAddr(fields[2])
 	return fields[9], ok && remote == netip.AddrPortFrom(to.Addr().Unmap(), to.Port())
 }
 
-// parseAddr parses an address such as 0100007F:1F90. The IP address consists of four-byte words in the machine's
+// parseProcNetAddr parses an address such as 0100007F:1F90. The IP address consists of four-byte words in the machine's
 // byte order, which is little-endian on all supported machines. The port is plain hexadecimal.
-func parseAddr(text string) (netip.AddrPort, bool) {
+func parseProcNetAddr(text string) (netip.AddrPort, bool) {
 	host, port, _ := strings.Cut(text, ":")
 	bytes, err := hex.DecodeString(host)
 	if err != nil {
@@ -118,8 +118,8 @@ func parseAddr(text string) (netip.AddrPort, bool) {
 	return netip.AddrPortFrom(addr.Unmap(), uint16(number)), ok && err == nil
 }
 
-// socketsOf returns the inodes of the sockets that a process has open.
-func socketsOf(process string) ([]string, error) {
+// socketInodesOfProcess returns the inodes of the sockets that a process has open.
+func socketInodesOfProcess(process string) ([]string, error) {
 	dir := filepath.Join("/proc", process, "fd")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -138,12 +138,12 @@ func socketsOf(process string) ([]string, error) {
 	return all, nil
 }
 
-// socketOwners returns, for each socket, the name of a process that has it open.
-func socketOwners(sockets []string) []string {
+// socketOwnerNames returns, for each socket, the name of a process that has it open.
+func socketOwnerNames(sockets []string) []string {
 	names := make([]string, len(sockets))
 	processes, _ := filepath.Glob("/proc/[0-9]*") // only a malformed pattern is an error
 	for _, p := range processes {
-		open, err := socketsOf(filepath.Base(p))
+		open, err := socketInodesOfProcess(filepath.Base(p))
 		if err != nil {
 			continue // the process belongs to another user or has exited
 		}

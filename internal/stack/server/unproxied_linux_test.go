@@ -175,12 +175,12 @@ func TestParseAddr(t *testing.T) {
 		"0000000000000000FFFF00000100007F:1F90": "127.0.0.1:8080",
 		"00000000000000000000000001000000:0001": "[::1]:1",
 	} {
-		if got, ok := parseAddr(text); !ok || got != netip.MustParseAddrPort(want) {
+		if got, ok := parseProcNetAddr(text); !ok || got != netip.MustParseAddrPort(want) {
 			t.Errorf("%s: got %v, %v", text, got, ok)
 		}
 	}
 	for _, text := range []string{"", ":", "0100007F", "01:1F90", "0100007F:1F90F", "x:1"} {
-		if got, ok := parseAddr(text); ok {
+		if got, ok := parseProcNetAddr(text); ok {
 			t.Errorf("%q: got %v", text, got)
 		}
 	}

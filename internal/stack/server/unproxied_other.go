@@ -8,6 +8,6 @@ import (
 	"runtime"
 )
 
-func foreignClients(netip.AddrPort) ([]string, error) {
+func otherClientProcessNames(netip.AddrPort) ([]string, error) {
 	return nil, fmt.Errorf("%s does not report which process owns a socket: %w", runtime.GOOS, ErrUnknown)
 }

@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// answer is the emulator's parsed response to a successful [call].
-type answer struct {
+// parsedResponse is the emulator's parsed response to a successful [apiCall].
+type parsedResponse struct {
 	MessageID string `json:"MessageId"` // the id of the sent message
 	// Successful and Failed are the entries of a batch, each with its id. Messages are the received messages.
 	Successful, Failed, Messages []resultEntry
@@ -20,9 +20,9 @@ type resultEntry struct {
 	ReceiptHandle string
 }
 
-// parseAnswer parses the response to a call, in either protocol.
-func parseAnswer(c *call, body []byte) (*answer, error) {
-	a := new(answer)
+// parseResponse parses the response to a call, in either protocol.
+func parseResponse(c *apiCall, body []byte) (*parsedResponse, error) {
+	a := new(parsedResponse)
 	body = bytes.TrimSpace(body)
 	if c.action != actionSend && c.action != actionReceive && c.action != actionDelete && c.action != actionChangeVisibility || len(body) == 0 {
 		return a, nil
@@ -42,22 +42,22 @@ func parseAnswer(c *call, body []byte) (*answer, error) {
 
 // xmlElement is any XML element.
 type xmlElement struct {
-	XMLName xml.Name
-	Text    string       `xml:",chardata"`
-	Inner   []xmlElement `xml:",any"`
+	XMLName  xml.Name
+	Text     string       `xml:",chardata"`
+	Children []xmlElement `xml:",any"`
 }
 
 func (e *xmlElement) childText(name string) string {
-	for i := range e.Inner {
-		if e.Inner[i].XMLName.Local == name {
-			return e.Inner[i].Text
+	for i := range e.Children {
+		if e.Children[i].XMLName.Local == name {
+			return e.Children[i].Text
 		}
 	}
 	return ""
 }
 
 // fillFromXML copies the results in an element and its descendants into the answer.
-func (a *answer) fillFromXML(e *xmlElement) {
+func (a *parsedResponse) fillFromXML(e *xmlElement) {
 	p := resultEntry{ID: e.childText("Id"), MessageID: e.childText("MessageId"), ReceiptHandle: e.childText("ReceiptHandle")}
 	switch e.XMLName.Local {
 	case "SendMessageResult":
@@ -69,8 +69,8 @@ func (a *answer) fillFromXML(e *xmlElement) {
 	case "Message":
 		a.Messages = append(a.Messages, p)
 	default:
-		for i := range e.Inner {
-			a.fillFromXML(&e.Inner[i])
+		for i := range e.Children {
+			a.fillFromXML(&e.Children[i])
 		}
 	}
 }

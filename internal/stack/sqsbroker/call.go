@@ -24,18 +24,18 @@ const (
 	actionGetQueueURL      = "GetQueueUrl"
 )
 
-// call holds the parts of a request that the gateway needs.
-type call struct {
-	action string // without the suffix Batch
-	batch  bool
+// apiCall holds the parts of a request that the gateway needs.
+type apiCall struct {
+	action  string // without the suffix Batch
+	isBatch bool
 
 	QueueURL string `json:"QueueUrl"`
 	requestEntry
 	Entries []requestEntry
 	// SQS's older query protocol uses these three names instead of Entries.
-	Sends   []requestEntry `json:"SendMessageBatchRequestEntry"`
-	Deletes []requestEntry `json:"DeleteMessageBatchRequestEntry"`
-	Changes []requestEntry `json:"ChangeMessageVisibilityBatchRequestEntry"`
+	SendEntries             []requestEntry `json:"SendMessageBatchRequestEntry"`
+	DeleteEntries           []requestEntry `json:"DeleteMessageBatchRequestEntry"`
+	ChangeVisibilityEntries []requestEntry `json:"ChangeMessageVisibilityBatchRequestEntry"`
 
 	// These fields describe a queue that is created, changed or looked up.
 	QueueName  string
@@ -85,8 +85,8 @@ func (i *requestEntry) header() map[string][]string {
 	return h
 }
 
-// attributes returns a new map with the attributes that the call gives to a queue.
-func (c *call) attributes() map[string]string {
+// queueAttributes returns a new map with the attributes that the call gives to a queue.
+func (c *apiCall) queueAttributes() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, c.Attributes)
 	for _, a := range c.Attribute {
@@ -100,14 +100,14 @@ func isFIFO(queue string) bool { return strings.HasSuffix(queue, ".fifo") }
 // isJSON reports whether a request or response uses the JSON protocol.
 func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) }
 
-func (c *call) isSend() bool { return c.action == actionSend }
+func (c *apiCall) isSend() bool { return c.action == actionSend }
 
 // mustRunAlone reports whether this is a send or a CreateQueue call. The gateway forwards only one of these calls
 // at a time.
-func (c *call) isSerialized() bool { return c.isSend() || c.action == actionCreateQueue }
+func (c *apiCall) mustRunAlone() bool { return c.isSend() || c.action == actionCreateQueue }
 
-// addsNothing reports whether the call can add neither a message nor a queue.
-func (c *call) addsNothing() bool {
+// addsNoMessageOrQueue reports whether the call can add neither a message nor a queue.
+func (c *apiCall) addsNoMessageOrQueue() bool {
 	switch c.action {
 	case actionReceive, actionDelete, actionChangeVisibility, actionGetQueueURL, "GetQueueAttributes", "ListQueues":
 		return true
@@ -115,8 +115,8 @@ func (c *call) addsNothing() bool {
 	return false
 }
 
-// queue returns the name of the queue that the call addresses.
-func (c *call) queue() string { return queueNameOf(c.QueueURL) }
+// queueName returns the name of the queue that the call addresses.
+func (c *apiCall) queueName() string { return queueNameOf(c.QueueURL) }
 
 // queueNameOf returns the last part of a queue's URL.
 func queueNameOf(address string) string {
@@ -128,16 +128,16 @@ func queueNameOf(address string) string {
 }
 
 // entries returns the entries of a batch, or the single entry of a plain request.
-func (c *call) entries() []requestEntry {
-	if !c.batch {
+func (c *apiCall) entries() []requestEntry {
+	if !c.isBatch {
 		return []requestEntry{c.requestEntry}
 	}
-	return slices.Concat(c.Entries, c.Sends, c.Deletes, c.Changes)
+	return slices.Concat(c.Entries, c.SendEntries, c.DeleteEntries, c.ChangeVisibilityEntries)
 }
 
 // parseCall parses a request in either protocol. The result may have its action set even if there is an error.
-func parseCall(r *http.Request, body []byte) (*call, error) {
-	c := new(call)
+func parseCall(r *http.Request, body []byte) (*apiCall, error) {
+	c := new(apiCall)
 	_, action, named := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	if !named {
 		form, err := url.ParseQuery(string(body))
@@ -154,7 +154,7 @@ func parseCall(r *http.Request, body []byte) (*call, error) {
 			return c, fmt.Errorf("read a form: %w", err)
 		}
 	}
-	c.action, c.batch = strings.CutSuffix(action, "Batch")
+	c.action, c.isBatch = strings.CutSuffix(action, "Batch")
 	switch c.action {
 	case actionSend, actionReceive, actionDelete, actionChangeVisibility, actionCreateQueue, actionSetAttributes, actionGetQueueURL:
 		if err := json.Unmarshal(body, c); err != nil {

@@ -12,19 +12,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-const loopback = "127.0.0.1"
+const loopbackHost = "127.0.0.1"
 
-// child is the process of a managed emulator.
-type child struct {
+// childProcess is the process of a managed emulator.
+type childProcess struct {
 	server.Child
 	addr string
 }
 
 // startChild starts an emulator process that keeps its files in o.Dir. The flags are passed to Java.
-func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*child, error) {
-	c, file := &child{}, filepath.Join(o.Dir, "elasticmq.conf")
+func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*childProcess, error) {
+	c, file := &childProcess{}, filepath.Join(o.Dir, "elasticmq.conf")
 	return c, server.OnFreePorts(ctx, 1, func(ports []int) error {
-		if err := os.WriteFile(file, []byte(configuration(ports[0])), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(configFileText(ports[0])), 0o600); err != nil {
 			return fmt.Errorf("write the broker's configuration: %w", err)
 		}
 		c.addr = server.Loopback(ports[0])
@@ -35,34 +35,34 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	})
 }
 
-// configuration returns the emulator's configuration file. The emulator keeps everything in memory, and builds
+// configFileText returns the emulator's configuration file. The emulator keeps everything in memory, and builds
 // queue URLs from the host that a client asked for.
-func configuration(port int) string {
+func configFileText(port int) string {
 	return fmt.Sprintf(`include classpath("application.conf")
 node-address { protocol = http, host = "*", port = %[1]d, context-path = "" }
 rest-sqs { enabled = true, bind-port = %[1]d, bind-hostname = %[2]q, sqs-limits = strict }
 rest-stats { enabled = false }
-`, port, loopback)
+`, port, loopbackHost)
 }
 
 // awaitReady waits until the emulator answers, and then warms it up.
-func (c *child) awaitReady(ctx context.Context, p *proc.Process) error {
+func (c *childProcess) awaitReady(ctx context.Context, p *proc.Process) error {
 	probe := newClient(c.addr)
 	defer probe.close()
 	if err := server.PollUntilReady(ctx, p, func() error {
-		_, err := probe.queues(ctx)
+		_, err := probe.listQueueURLs(ctx)
 		return err
 	}); err != nil {
 		return err
 	}
-	return exercise(ctx, probe)
+	return runSampleWorkload(ctx, probe)
 }
 
 // managedService is the SQS service that clients see: the gateway in front of a managed emulator. To simulate a
 // crash, it shuts the gateway and leaves the emulator's process running. The package comment explains why the
 // emulator is not killed.
 type managedService struct {
-	*child
+	*childProcess
 	gateway *gateway
 }
 
@@ -72,7 +72,7 @@ func (m managedService) Kill() error { return m.gateway.shut() }
 
 // Restart makes the gateway accept connections again, on the same port.
 func (m managedService) Restart(ctx context.Context) error {
-	if err := m.child.Check(); err != nil {
+	if err := m.childProcess.Check(); err != nil {
 		return fmt.Errorf("restart: the emulator and its messages are lost: %w", err)
 	}
 	return m.gateway.open(ctx)
@@ -80,7 +80,7 @@ func (m managedService) Restart(ctx context.Context) error {
 
 // Check returns an error if the emulator is not running or the gateway is shut.
 func (m managedService) Check() error {
-	err := m.child.Check()
+	err := m.childProcess.Check()
 	if err == nil && !m.gateway.isOpen() {
 		return errors.New("sqs was killed: it takes no connections")
 	}

@@ -25,15 +25,15 @@ const (
 
 // client sends the harness's own requests directly to the emulator, in the JSON protocol.
 type client struct {
-	addr string // host:port
-	http *http.Client
+	addr       string // host:port
+	httpClient *http.Client
 }
 
 func newClient(to string) *client {
-	return &client{addr: to, http: &http.Client{Transport: newTransport(), Timeout: requestTimeout}}
+	return &client{addr: to, httpClient: &http.Client{Transport: newTransport(), Timeout: requestTimeout}}
 }
 
-func (c *client) close() { c.http.CloseIdleConnections() }
+func (c *client) close() { c.httpClient.CloseIdleConnections() }
 
 // apiError is an error response from the emulator.
 type apiError struct{ action, code, text string }
@@ -60,14 +60,14 @@ func (c *client) do(ctx context.Context, action string, in, out any) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", action, err)
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint(c.addr)+"/", bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, endpointURL(c.addr)+"/", bytes.NewReader(body))
 	if err != nil {
 		return fmt.Errorf("write %s: %w", action, err)
 	}
 	r.Header.Set("Content-Type", "application/x-amz-json-1.0")
 	r.Header.Set("X-Amz-Target", "AmazonSQS."+action)
 	r.Header.Set("Authorization", fakeSignature)
-	response, err := c.http.Do(r)
+	response, err := c.httpClient.Do(r)
 	if err != nil {
 		return fmt.Errorf("ask for %s: %w", action, err)
 	}
@@ -93,8 +93,8 @@ func (c *client) do(ctx context.Context, action string, in, out any) error {
 	return nil
 }
 
-// queues returns the URLs of all queues by name.
-func (c *client) queues(ctx context.Context) (map[string]string, error) {
+// listQueueURLs returns the URLs of all queues by name.
+func (c *client) listQueueURLs(ctx context.Context) (map[string]string, error) {
 	all := map[string]string{}
 	for next := ""; ; {
 		in := map[string]any{"MaxResults": maxQueuesPerPage}
@@ -117,9 +117,9 @@ func (c *client) queues(ctx context.Context) (map[string]string, error) {
 	}
 }
 
-// create creates a queue and returns its URL.
-func (c *client) create(ctx context.Context, name string) (address string, err error) {
-	in := map[string]any{"QueueName": name, "Attributes": defaultAttributes(name)}
+// createQueue creates a queue and returns its URL.
+func (c *client) createQueue(ctx context.Context, name string) (address string, err error) {
+	in := map[string]any{"QueueName": name, "Attributes": defaultQueueAttributes(name)}
 	var decoded struct {
 		QueueURL string `json:"QueueUrl"`
 	}
@@ -127,17 +127,17 @@ func (c *client) create(ctx context.Context, name string) (address string, err e
 	return decoded.QueueURL, err
 }
 
-// defaultAttributes returns the attributes with which the harness creates a queue. As in SQS, a name that ends in
+// defaultQueueAttributes returns the attributes with which the harness creates a queue. As in SQS, a name that ends in
 // .fifo means a FIFO queue. That queue deduplicates by id, or by content if a message has no id.
-func defaultAttributes(name string) map[string]string {
+func defaultQueueAttributes(name string) map[string]string {
 	if !isFIFO(name) {
 		return map[string]string{}
 	}
 	return map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"}
 }
 
-// delete deletes the queue at a URL. A missing queue is not an error.
-func (c *client) delete(ctx context.Context, address string) error {
+// deleteQueue deletes the queue at a URL. A missing queue is not an error.
+func (c *client) deleteQueue(ctx context.Context, address string) error {
 	err := c.do(ctx, "DeleteQueue", map[string]string{"QueueUrl": address}, nil)
 	if isNoSuchQueue(err) {
 		return nil
@@ -145,20 +145,20 @@ func (c *client) delete(ctx context.Context, address string) error {
 	return err
 }
 
-// deleteMatching deletes every queue whose name matches.
-func (c *client) deleteMatching(ctx context.Context, matches func(name string) bool) error {
-	queues, err := c.queues(ctx)
+// deleteMatchingQueues deletes every queue whose name matches.
+func (c *client) deleteMatchingQueues(ctx context.Context, matches func(name string) bool) error {
+	queues, err := c.listQueueURLs(ctx)
 	for name, address := range queues {
 		if matches(name) {
-			err = errors.Join(err, c.delete(ctx, address))
+			err = errors.Join(err, c.deleteQueue(ctx, address))
 		}
 	}
 	return err
 }
 
-// makeVisible makes a received message visible again after a delay, rounded up to whole seconds. The emulator
+// makeMessageVisible makes a received message visible again after a delay, rounded up to whole seconds. The emulator
 // refuses this if the message was deleted or received again.
-func (c *client) makeVisible(ctx context.Context, address, receipt string, after time.Duration) error {
+func (c *client) makeMessageVisible(ctx context.Context, address, receipt string, after time.Duration) error {
 	seconds := int((after + time.Second - 1) / time.Second)
 	return c.do(ctx, actionChangeVisibility, map[string]any{"QueueUrl": address, "ReceiptHandle": receipt, "VisibilityTimeout": seconds}, nil)
 }

@@ -16,12 +16,12 @@ import (
 // queueState holds the attributes that the emulator reports for a queue. ElasticMQ counts the messages again for
 // each request, so its "approximate" numbers are exact.
 type queueState struct {
-	Visible    int `json:"ApproximateNumberOfMessages,string"`
-	InFlight   int `json:"ApproximateNumberOfMessagesNotVisible,string"`
-	Delayed    int `json:"ApproximateNumberOfMessagesDelayed,string"`
-	Visibility int `json:"VisibilityTimeout,string"`
+	VisibleCount             int `json:"ApproximateNumberOfMessages,string"`
+	InFlightCount            int `json:"ApproximateNumberOfMessagesNotVisible,string"`
+	DelayedCount             int `json:"ApproximateNumberOfMessagesDelayed,string"`
+	VisibilityTimeoutSeconds int `json:"VisibilityTimeout,string"`
 	// RedrivePolicy is the JSON text that names the dead-letter queue.
-	Redrive string `json:"RedrivePolicy"`
+	RedrivePolicy string `json:"RedrivePolicy"`
 }
 
 // deadLetterQueue returns the name of the queue's dead-letter queue, or "" if it has none.
@@ -29,40 +29,40 @@ func (s queueState) deadLetterQueue() string {
 	var decoded struct {
 		Target string `json:"deadLetterTargetArn"`
 	}
-	_ = json.Unmarshal([]byte(s.Redrive), &decoded) // without a policy the target stays empty
+	_ = json.Unmarshal([]byte(s.RedrivePolicy), &decoded) // without a policy the target stays empty
 	return decoded.Target[strings.LastIndexByte(decoded.Target, ':')+1:]
 }
 
 // isEmpty reports whether the queue holds no messages.
-func (s queueState) isEmpty() bool { return s.Visible+s.InFlight+s.Delayed == 0 }
+func (s queueState) isEmpty() bool { return s.VisibleCount+s.InFlightCount+s.DelayedCount == 0 }
 
-// stateCache holds the last known states of a stream's queues. The zero value is ready to use.
-type stateCache struct {
-	mu      sync.Mutex
-	changes int64 // the gateway's change counter at the last query
-	urls    map[string]string
-	states  map[string]queueState
+// queueStateCache holds the last known states of a stream's queues. The zero value is ready to use.
+type queueStateCache struct {
+	mu              sync.Mutex
+	lastChangeCount int64 // the gateway's change counter at the last query
+	urlByQueue      map[string]string
+	stateByQueue    map[string]queueState
 }
 
 // queueStates returns the state of each queue, by queue name. A waiting trial calls queueStates many times a
 // second. So the state of an empty queue is cached until a request could have added a message. The cache is used
 // only with a managed emulator, where all such requests pass through the gateway.
 func (s *Stream) queueStates(ctx context.Context) (map[string]queueState, error) {
-	last := &s.cache
+	last := &s.queueStateCache
 	last.mu.Lock()
 	defer last.mu.Unlock()
-	changes := s.broker.gateway.changes.Load()
-	unchanged := s.broker.IsManaged() && last.states != nil && changes == last.changes
+	changes := s.broker.gateway.changeCount.Load()
+	unchanged := s.broker.IsManaged() && last.stateByQueue != nil && changes == last.lastChangeCount
 	if !unchanged {
 		existing, err := s.currentQueues(ctx)
 		if err != nil {
 			return nil, err
 		}
-		last.urls = existing
+		last.urlByQueue = existing
 	}
 	states := map[string]queueState{}
-	for name, address := range last.urls {
-		if was, known := last.states[name]; unchanged && known && was.isEmpty() {
+	for name, address := range last.urlByQueue {
+		if was, known := last.stateByQueue[name]; unchanged && known && was.isEmpty() {
 			states[name] = was
 			continue
 		}
@@ -76,7 +76,7 @@ func (s *Stream) queueStates(ctx context.Context) (map[string]queueState, error)
 		}
 		states[name] = decoded.Attributes
 	}
-	last.changes, last.states = changes, states
+	last.lastChangeCount, last.stateByQueue = changes, states
 	return states, nil
 }
 
@@ -100,14 +100,14 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 			continue
 		}
 		q, redelivered := states[name], 0
-		for _, h := range l.inFlight {
+		for _, h := range l.inFlightByMessageID {
 			if h.queue == name && h.receiveCount > 1 {
 				redelivered++
 			}
 		}
 		list = append(list, broker.Consumer{
-			Name: name, Pending: q.Visible + q.Delayed, AckPending: q.InFlight, Redelivered: min(redelivered, q.InFlight),
-			AckWait: max(time.Duration(q.Visibility)*time.Second, l.maxVisibility[name]), Durable: true, HasReader: s.broker.gateway.countReceivers(name, 0) > 0,
+			Name: name, Pending: q.VisibleCount + q.DelayedCount, AckPending: q.InFlightCount, Redelivered: min(redelivered, q.InFlightCount),
+			AckWait: max(time.Duration(q.VisibilityTimeoutSeconds)*time.Second, l.maxVisibilityByQueue[name]), Durable: true, HasReader: s.broker.gateway.addToReceiverCount(name, 0) > 0,
 		})
 	}
 	return list, nil
@@ -121,15 +121,15 @@ func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) erro
 		return fmt.Errorf("force redelivery for the queues of %s: %w", s.Name(), err)
 	}
 	s.ledger.mu.Lock()
-	all := make([]inFlightMessage, 0, len(s.ledger.inFlight))
-	for _, h := range s.ledger.inFlight {
+	all := make([]inFlightMessage, 0, len(s.ledger.inFlightByMessageID))
+	for _, h := range s.ledger.inFlightByMessageID {
 		all = append(all, *h)
 	}
 	s.ledger.mu.Unlock()
 	for _, h := range all {
 		// The emulator refuses a message that was deleted or received again meanwhile. That message needs no
 		// redelivery.
-		if err := s.broker.client.makeVisible(ctx, existing[h.queue], h.receipt, within); err != nil && !isAPIError(err) {
+		if err := s.broker.client.makeMessageVisible(ctx, existing[h.queue], h.receiptHandle, within); err != nil && !isAPIError(err) {
 			return fmt.Errorf("force redelivery for the queue %s: %w", h.queue, err)
 		}
 	}

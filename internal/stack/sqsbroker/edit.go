@@ -8,13 +8,13 @@ import (
 
 // editRequest returns a changed copy of a request body. It calls editAsJSON for the JSON protocol and editAsForm
 // for the query protocol. A body that cannot be parsed stays unchanged, so that the emulator refuses it.
-func editRequest(body []byte, inJSON func(decoded map[string]any), inForm func(form url.Values)) []byte {
+func editRequest(body []byte, editAsJSON func(decoded map[string]any), editAsForm func(form url.Values)) []byte {
 	if isJSON(body) {
-		if changed, err := editJSON(body, inJSON); err == nil {
+		if changed, err := editJSON(body, editAsJSON); err == nil {
 			return changed
 		}
 	} else if form, err := url.ParseQuery(string(body)); err == nil {
-		inForm(form)
+		editAsForm(form)
 		return []byte(form.Encode())
 	}
 	return body

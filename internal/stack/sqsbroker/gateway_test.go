@@ -11,7 +11,7 @@ import (
 
 // seen is what a door observed.
 type seen struct {
-	call *call
+	call *apiCall
 	err  error
 }
 
@@ -23,7 +23,7 @@ func gatewayTo(t *testing.T, answers http.HandlerFunc) (*gateway, <-chan seen) {
 	c := newClient(strings.TrimPrefix(emulator.URL, "http://"))
 	t.Cleanup(c.close)
 	observed := make(chan seen, 10)
-	d := newGateway(c, func(c *call, _ *answer, err error) { observed <- seen{c, err} }, func(_ context.Context, _ *call, body []byte) []byte { return body })
+	d := newGateway(c, func(c *apiCall, _ *parsedResponse, err error) { observed <- seen{c, err} }, func(_ context.Context, _ *apiCall, body []byte) []byte { return body })
 	if err := d.open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestShutWaitsForSends(t *testing.T) {
 	}
 	select {
 	case s := <-observed:
-		if s.err != nil || s.call.queue() != "orders" {
+		if s.err != nil || s.call.queueName() != "orders" {
 			t.Errorf("observed: %+v", s)
 		}
 	default:
@@ -89,7 +89,7 @@ func TestUnansweredSend(t *testing.T) {
 		t.Fatal("nothing is wrong")
 	}
 	stream := &Stream{broker: &SQS{gateway: d}, Names: []string{"orders"}}
-	stream.ledger.observe(s.call, nil, s.err)
+	stream.ledger.recordCall(s.call, nil, s.err)
 	if log, err := stream.Log(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "the outcome of a sent message is unknown") {
 		t.Errorf("the log is %+v, %v", log, err)
 	}
@@ -105,13 +105,13 @@ func FuzzCallAndAnswer(f *testing.F) {
 			r.Header.Set("X-Amz-Target", target)
 		}
 		c, unread := parseCall(r, []byte(body))
-		a, err := parseAnswer(c, []byte(said))
+		a, err := parseResponse(c, []byte(said))
 		if unread == nil {
 			unread = err
 		}
 		var l ledger
-		l.observe(c, a, unread)
-		l.observe(c, a, unread)
+		l.recordCall(c, a, unread)
+		l.recordCall(c, a, unread)
 		if n := len(l.messages); n > 0 && (!c.isSend() || unread != nil) || n > 2*len(c.entries()) {
 			t.Errorf("%s makes %d messages: %v", c.action, n, unread)
 		}

@@ -11,15 +11,15 @@ import (
 // javaServer describes the ElasticMQ that the harness downloads.
 func javaServer() java.Server {
 	return java.Server{
-		Name: "ElasticMQ", Train: train,
-		Jars:        []java.Jar{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
-		Alternative: "or give the URL of an SQS emulator: sqs://host:port",
+		Name: "ElasticMQ", RunTraining: runTraining,
+		Jars:           []java.Jar{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
+		AlternativeFix: "or give the URL of an SQS emulator: sqs://host:port",
 	}
 }
 
-// train runs an emulator through a typical workload, so that Java records the classes that it loads. On two busy
+// runTraining runs an emulator through a typical workload, so that Java records the classes that it loads. On two busy
 // cores with Java 17, a start takes 3.4 s of processor time without the class archive and 1.9 s with it.
-func train(ctx context.Context, in java.Installation, o server.Options, flag string) error {
+func runTraining(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing the classes of ElasticMQ, once for all runs")
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
@@ -32,8 +32,8 @@ func train(ctx context.Context, in java.Installation, o server.Options, flag str
 
 // runSampleWorkload sends and receives one message, so that Java loads the classes for sending and receiving.
 // Otherwise the first clients would have to wait for the class loading, and would retry.
-func exercise(ctx context.Context, c *client) error {
-	queue, err := c.create(ctx, "exercise")
+func runSampleWorkload(ctx context.Context, c *client) error {
+	queue, err := c.createQueue(ctx, "exercise")
 	if err != nil {
 		return err
 	}
@@ -41,5 +41,5 @@ func exercise(ctx context.Context, c *client) error {
 		c.do(ctx, actionSend, map[string]any{"QueueUrl": queue, "MessageBody": "exercise"}, nil),
 		c.do(ctx, actionReceive, map[string]any{"QueueUrl": queue, "WaitTimeSeconds": 1}, nil),
 		c.do(ctx, "GetQueueAttributes", map[string]any{"QueueUrl": queue, "AttributeNames": []string{"All"}}, nil),
-		c.delete(ctx, queue))
+		c.deleteQueue(ctx, queue))
 }

@@ -54,12 +54,12 @@ func testQueues(t *testing.T, s *SQS) {
 			t.Fatal(err)
 		}
 	}
-	existing, err := s.client.queues(t.Context())
+	existing, err := s.client.listQueueURLs(t.Context())
 	if err != nil || len(existing) != 1 || existing["other"] == "" {
 		t.Errorf("there are %v, %v", existing, err)
 	}
 	for _, address := range existing {
-		if err := s.client.delete(t.Context(), address); err != nil {
+		if err := s.client.deleteQueue(t.Context(), address); err != nil {
 			t.Error(err)
 		}
 	}
@@ -119,7 +119,7 @@ func testGone(t *testing.T, s *SQS) {
 		_, err := c.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: queue, WaitTimeSeconds: 20, VisibilityTimeout: 600})
 		waits <- err
 	}()
-	for s.gateway.countReceivers(stream.Topic(), 0) == 0 {
+	for s.gateway.addToReceiverCount(stream.Topic(), 0) == 0 {
 		time.Sleep(10 * time.Millisecond)
 	}
 	leave()
@@ -266,7 +266,7 @@ func testCrashWhileSending(t *testing.T, s *SQS) {
 
 // An emulator that dies has lost what it held, and nobody is told otherwise.
 func testDeath(t *testing.T, s *SQS) {
-	if err := s.Managed.(managedService).child.Kill(); err != nil {
+	if err := s.Managed.(managedService).childProcess.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Check(); err == nil || !strings.Contains(err.Error(), "elasticmq was ended by the signal: killed") {

@@ -139,11 +139,11 @@ func testQuery(t *testing.T, s *SQS) {
 	got := say("Action", "ReceiveMessage", "VisibilityTimeout", "600")
 	_, receipt, _ := strings.Cut(got, "<ReceiptHandle>")
 	receipt, _, _ = strings.Cut(receipt, "</ReceiptHandle>")
-	if list, err := stream.Consumers(t.Context()); err != nil || list[0].AckPending != 1 || list[0].AckWait != 10*time.Minute || len(stream.ledger.inFlight) != 1 {
+	if list, err := stream.Consumers(t.Context()); err != nil || list[0].AckPending != 1 || list[0].AckWait != 10*time.Minute || len(stream.ledger.inFlightByMessageID) != 1 {
 		t.Errorf("after %s the broker holds %+v, %v", got, list, err)
 	}
 	say("Action", "DeleteMessage", "ReceiptHandle", receipt)
-	if list, err := stream.Consumers(t.Context()); err != nil || list[0].AckPending != 0 || list[0].Pending != 2 || len(stream.ledger.inFlight) != 0 {
+	if list, err := stream.Consumers(t.Context()); err != nil || list[0].AckPending != 0 || list[0].Pending != 2 || len(stream.ledger.inFlightByMessageID) != 0 {
 		t.Errorf("after the deletion the broker holds %+v, %v", list, err)
 	}
 }

@@ -143,7 +143,7 @@ func bodies(t *testing.T, s *Stream, from uint64) string {
 // A broker given by URL keeps what is not ours.
 func testGiven(t *testing.T, s *SQS) {
 	o := options(t)
-	o.URL = strings.Replace(endpoint(s.client.addr), "http", "sqs", 1)
+	o.URL = strings.Replace(endpointURL(s.client.addr), "http", "sqs", 1)
 	given, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func testGiven(t *testing.T, s *SQS) {
 			t.Error(err)
 		}
 	})
-	if _, err := s.client.create(t.Context(), "theirs"); err != nil {
+	if _, err := s.client.createQueue(t.Context(), "theirs"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := given.NewStream(t.Context(), broker.Layout{Topics: []string{"theirs"}}); err == nil || !strings.Contains(err.Error(), "already exists") {
@@ -173,12 +173,12 @@ func testGiven(t *testing.T, s *SQS) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{stream.Name(): "", "theirs": "outboxtest did not create it"} {
-		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpoint(s.client.addr), name))
+		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpointURL(s.client.addr), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}
 	}
-	existing, err := s.client.queues(t.Context())
+	existing, err := s.client.listQueueURLs(t.Context())
 	if err != nil || existing["theirs"] == "" || existing[stream.Name()] != "" || existing[stream.Name()+"_kitchen"] != "" {
 		t.Errorf("there are %v, %v", existing, err)
 	}

@@ -26,30 +26,30 @@ import (
 // assume that those are the first ones. In a FIFO queue the gateway refuses the last entry, because any other
 // choice would change the order of the messages.
 const (
-	refusedCode = "InternalError"
-	refusedText = "We encountered an internal error. Please try again. (outboxtest injects this error once after a broken connection.)"
+	refusedEntryErrorCode    = "InternalError"
+	refusedEntryErrorMessage = "We encountered an internal error. Please try again. (outboxtest injects this error once after a broken connection.)"
 )
 
 // batchFailures tracks the queues for which the gateway will refuse one entry of the next batch. The zero value is
 // ready to use.
 type batchFailures struct {
-	mu         sync.Mutex
-	connQueues map[net.Conn]map[string]bool // the queues that each connection has used
-	queues     map[string]bool
+	mu               sync.Mutex
+	usedQueuesByConn map[net.Conn]map[string]bool // the queues that each connection has used
+	queuesToFail     map[string]bool
 }
 
-// connQueuesKey is the context key for the set of queues that a request's connection has used.
-type connQueuesKey struct{}
+// usedQueuesContextKey is the context key for the set of queues that a request's connection has used.
+type usedQueuesContextKey struct{}
 
 // connContext is the ConnContext hook of the [http.Server].
 func (t *batchFailures) connContext(ctx context.Context, conn net.Conn) context.Context {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.connQueues == nil {
-		t.connQueues, t.queues = map[net.Conn]map[string]bool{}, map[string]bool{}
+	if t.usedQueuesByConn == nil {
+		t.usedQueuesByConn, t.queuesToFail = map[net.Conn]map[string]bool{}, map[string]bool{}
 	}
-	t.connQueues[conn] = map[string]bool{}
-	return context.WithValue(ctx, connQueuesKey{}, t.connQueues[conn])
+	t.usedQueuesByConn[conn] = map[string]bool{}
+	return context.WithValue(ctx, usedQueuesContextKey{}, t.usedQueuesByConn[conn])
 }
 
 // connState is the ConnState hook of the [http.Server].
@@ -59,39 +59,39 @@ func (t *batchFailures) connState(conn net.Conn, state http.ConnState) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.Copy(t.queues, t.connQueues[conn])
-	delete(t.connQueues, conn)
+	maps.Copy(t.queuesToFail, t.usedQueuesByConn[conn])
+	delete(t.usedQueuesByConn, conn)
 }
 
-// forget cancels the pending failures of the matching queues.
-func (t *batchFailures) forget(match func(queue string) bool) {
+// forgetQueues cancels the pending failures of the matching queues.
+func (t *batchFailures) forgetQueues(match func(queue string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.queues, func(queue string, _ bool) bool { return match(queue) })
+	maps.DeleteFunc(t.queuesToFail, func(queue string, _ bool) bool { return match(queue) })
 }
 
 // shouldRefuseEntry records that a client uses a queue, and reports whether an entry of this call must be refused.
-func (t *batchFailures) shouldRefuseEntry(ctx context.Context, c *call) bool {
-	queue := cmp.Or(c.QueueName, c.queue())
+func (t *batchFailures) shouldRefuseEntry(ctx context.Context, c *apiCall) bool {
+	queue := cmp.Or(c.QueueName, c.queueName())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if asked, known := ctx.Value(connQueuesKey{}).(map[string]bool); known && queue != "" {
+	if asked, known := ctx.Value(usedQueuesContextKey{}).(map[string]bool); known && queue != "" {
 		asked[queue] = true
 	}
-	if !c.isSend() || !c.batch || !t.queues[queue] {
+	if !c.isSend() || !c.isBatch || !t.queuesToFail[queue] {
 		return false
 	}
-	delete(t.queues, queue)
+	delete(t.queuesToFail, queue)
 	return true
 }
 
 // forwardPartialBatch forwards a batch without one entry, and reports that entry as failed.
-func (d *gateway) forwardPartialBatch(ctx context.Context, c *call, r *http.Request, body []byte) (*reply, error) {
-	rest, id, left := removeEntry(body, isFIFO(c.queue()))
+func (d *gateway) forwardPartialBatch(ctx context.Context, c *apiCall, r *http.Request, body []byte) (*httpResponse, error) {
+	rest, id, left := removeBatchEntry(body, isFIFO(c.queueName()))
 	if id == "" {
 		return d.forward(ctx, r, body)
 	}
-	response := successReply(actionSend+"Batch", isJSON(body))
+	response := emptySuccessResponse(actionSend+"Batch", isJSON(body))
 	if left > 0 {
 		var err error
 		if response, err = d.forward(ctx, r, rest); err != nil || response.status != http.StatusOK {
@@ -103,9 +103,9 @@ func (d *gateway) forwardPartialBatch(ctx context.Context, c *call, r *http.Requ
 	return response, err
 }
 
-// removeEntry removes the first or the last entry from a batch. It returns the new body, the removed entry's id
+// removeBatchEntry removes the first or the last entry from a batch. It returns the new body, the removed entry's id
 // and the number of remaining entries. The id is empty if the batch has no entries.
-func removeEntry(body []byte, last bool) (rest []byte, id string, left int) {
+func removeBatchEntry(body []byte, last bool) (rest []byte, id string, left int) {
 	inJSON := func(decoded map[string]any) {
 		entries, _ := decoded["Entries"].([]any)
 		if len(entries) == 0 {
@@ -157,7 +157,7 @@ func addFailedEntry(body []byte, id string) ([]byte, error) {
 	if isJSON(body) {
 		return editJSON(body, func(decoded map[string]any) {
 			failed, _ := decoded["Failed"].([]any)
-			decoded["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedCode, "Message": refusedText, "SenderFault": false})
+			decoded["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedEntryErrorCode, "Message": refusedEntryErrorMessage, "SenderFault": false})
 		})
 	}
 	var name bytes.Buffer
@@ -165,6 +165,6 @@ func addFailedEntry(body []byte, id string) ([]byte, error) {
 		return nil, err
 	}
 	const end = "</SendMessageBatchResult>"
-	entry := "<BatchResultErrorEntry><Id>" + name.String() + "</Id><Code>" + refusedCode + "</Code><Message>" + refusedText + "</Message><SenderFault>false</SenderFault></BatchResultErrorEntry>"
+	entry := "<BatchResultErrorEntry><Id>" + name.String() + "</Id><Code>" + refusedEntryErrorCode + "</Code><Message>" + refusedEntryErrorMessage + "</Message><SenderFault>false</SenderFault></BatchResultErrorEntry>"
 	return bytes.Replace(body, []byte(end), []byte(entry+end), 1), nil
 }

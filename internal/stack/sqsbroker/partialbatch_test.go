@@ -42,9 +42,9 @@ func testRefused(t *testing.T, s *SQS) {
 		t.Helper()
 		transport.CloseIdleConnections()
 		for ; ; time.Sleep(time.Millisecond) { // the door hears of it a little later
-			s.gateway.failures.mu.Lock()
-			heard := s.gateway.failures.queues[stream.Topic()]
-			s.gateway.failures.mu.Unlock()
+			s.gateway.batchFailures.mu.Lock()
+			heard := s.gateway.batchFailures.queuesToFail[stream.Topic()]
+			s.gateway.batchFailures.mu.Unlock()
 			if heard {
 				return
 			}
@@ -100,7 +100,7 @@ func TestWithoutOne(t *testing.T) {
 		"Action=SendMessageBatch&" + entry + "1.Id=a":                                                  "Action=SendMessageBatch a 0",
 		"Action=SendMessageBatch": "Action=SendMessageBatch  0",
 	} {
-		rest, id, left := removeEntry([]byte(body), false)
+		rest, id, left := removeBatchEntry([]byte(body), false)
 		if got := fmt.Sprint(string(rest), " ", id, " ", left); got != want {
 			t.Errorf("%s: got %s, want %s", body, got, want)
 		}
@@ -109,7 +109,7 @@ func TestWithoutOne(t *testing.T) {
 		`{"Entries":[{"Id":"a"},{"Id":"b"}]}`:                              `{"Entries":[{"Id":"a"}]} b 1`,
 		entry + "1.Id=a&" + entry + "2.Id=b&" + entry + "2.DelaySeconds=1": entry + "1.Id=a b 1",
 	} {
-		if rest, id, left := removeEntry([]byte(body), true); fmt.Sprint(string(rest), " ", id, " ", left) != want {
+		if rest, id, left := removeBatchEntry([]byte(body), true); fmt.Sprint(string(rest), " ", id, " ", left) != want {
 			t.Errorf("%s without its last: got %s %s %d, want %s", body, rest, id, left, want)
 		}
 	}

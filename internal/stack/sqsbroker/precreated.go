@@ -10,7 +10,7 @@ import (
 
 // precreatedQueue is a queue that the harness created before the trial, for clients that expect it to exist.
 type precreatedQueue struct {
-	address string
+	url string
 	// clientAttributes are the attributes of the first CreateQueue call for this queue, or nil before that call.
 	// The gateway forwards one such call at a time.
 	clientAttributes map[string]string
@@ -23,19 +23,19 @@ type precreatedQueue struct {
 // SQS refuses to create an existing queue with different attributes. ElasticMQ compares the request with the
 // attributes that the queue was created with, and ignores later changes. So rewriteCreateQueue sets the client's
 // attributes in separate requests, and puts the harness's attributes into the forwarded request.
-func (s *SQS) rewriteCreate(ctx context.Context, c *call, body []byte) []byte {
+func (s *SQS) rewriteCreateQueue(ctx context.Context, c *apiCall, body []byte) []byte {
 	s.mu.Lock()
-	queue := s.precreated[c.QueueName]
+	queue := s.precreatedQueueByName[c.QueueName]
 	s.mu.Unlock()
 	if queue == nil {
 		return body
 	}
-	asked := c.attributes()
+	asked := c.queueAttributes()
 	if queue.clientAttributes == nil {
 		queue.clientAttributes = asked
 		for name, value := range asked {
 			// Set the attributes one by one, because some cannot be changed or are unknown to the emulator.
-			_ = s.client.do(ctx, actionSetAttributes, map[string]any{"QueueUrl": queue.address, "Attributes": map[string]string{name: value}}, nil)
+			_ = s.client.do(ctx, actionSetAttributes, map[string]any{"QueueUrl": queue.url, "Attributes": map[string]string{name: value}}, nil)
 		}
 	}
 	for name, value := range asked {
@@ -43,11 +43,11 @@ func (s *SQS) rewriteCreate(ctx context.Context, c *call, body []byte) []byte {
 			return body
 		}
 	}
-	return withAttributes(body, defaultAttributes(c.QueueName))
+	return replaceQueueAttributes(body, defaultQueueAttributes(c.QueueName))
 }
 
-// withAttributes replaces the queue attributes in a request body.
-func withAttributes(body []byte, attributes map[string]string) []byte {
+// replaceQueueAttributes replaces the queue attributes in a request body.
+func replaceQueueAttributes(body []byte, attributes map[string]string) []byte {
 	inJSON := func(decoded map[string]any) { decoded["Attributes"] = attributes }
 	inForm := func(form url.Values) {
 		maps.DeleteFunc(form, func(name string, _ []string) bool { return strings.HasPrefix(name, "Attribute.") })

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// invalidReceipt is the emulator's error code for a receipt handle that deletes nothing.
-const invalidReceipt = "ReceiptHandleIsInvalid"
+// invalidReceiptErrorCode is the emulator's error code for a receipt handle that deletes nothing.
+const invalidReceiptErrorCode = "ReceiptHandleIsInvalid"
 
 // failedEntryPattern matches a failed batch entry in the query protocol, and captures its id.
 var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(.*?)</Id>.*?</BatchResultErrorEntry>`)
@@ -20,52 +20,54 @@ var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(
 // delete a message twice, and an SDK does so when a response is lost. A standard SQS queue also accepts an old
 // handle from an earlier delivery of the message, although it may then keep the message. A FIFO queue refuses an
 // old handle as expired. The zero value is ready to use.
-type receipts struct {
-	mu    sync.Mutex
-	valid map[queueKey]bool
-	last  map[queueKey]string
+type receiptTracker struct {
+	mu                    sync.Mutex
+	validHandles          map[queueKey]bool
+	newestHandleByMessage map[queueKey]string
 }
 
 // queueKey is a map key that combines a queue's name with an id that is unique only within that queue.
-type queueKey struct{ queue, name string }
+type queueKey struct{ queue, id string }
 
-func (r *receipts) record(queue string, received []resultEntry) {
+func (r *receiptTracker) record(queue string, received []resultEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.valid == nil {
-		r.valid, r.last = map[queueKey]bool{}, map[queueKey]string{}
+	if r.validHandles == nil {
+		r.validHandles, r.newestHandleByMessage = map[queueKey]bool{}, map[queueKey]string{}
 	}
 	for _, m := range received {
 		if message := (queueKey{queue, m.MessageID}); isFIFO(queue) {
-			delete(r.valid, queueKey{queue, r.last[message]})
-			r.last[message] = m.ReceiptHandle
+			delete(r.validHandles, queueKey{queue, r.newestHandleByMessage[message]})
+			r.newestHandleByMessage[message] = m.ReceiptHandle
 		}
-		r.valid[queueKey{queue, m.ReceiptHandle}] = true
+		r.validHandles[queueKey{queue, m.ReceiptHandle}] = true
 	}
 }
 
-func (r *receipts) forget(match func(queue string) bool) {
+func (r *receiptTracker) forgetQueues(match func(queue string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.valid, func(in queueKey, _ bool) bool { return match(in.queue) })
-	maps.DeleteFunc(r.last, func(in queueKey, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(r.validHandles, func(in queueKey, _ bool) bool { return match(in.queue) })
+	maps.DeleteFunc(r.newestHandleByMessage, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
 // acceptRepeatedDeletes rewrites the emulator's response to a delete request. It replaces an error with a success
 // wherever real SQS would report success.
-func (r *receipts) acceptRepeatedDeletes(c *call, response *reply) (err error) {
-	if !bytes.Contains(response.body, []byte(invalidReceipt)) {
+func (r *receiptTracker) acceptRepeatedDeletes(c *apiCall, response *httpResponse) (err error) {
+	if !bytes.Contains(response.body, []byte(invalidReceiptErrorCode)) {
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	isValid := func(id string) bool {
-		return slices.ContainsFunc(c.entries(), func(i requestEntry) bool { return i.ID == id && r.valid[queueKey{c.queue(), i.ReceiptHandle}] })
+		return slices.ContainsFunc(c.entries(), func(i requestEntry) bool {
+			return i.ID == id && r.validHandles[queueKey{c.queueName(), i.ReceiptHandle}]
+		})
 	}
 	switch {
-	case c.batch && isJSON(response.body):
-		response.body, err = markSucceeded(response.body, isValid)
-	case c.batch:
+	case c.isBatch && isJSON(response.body):
+		response.body, err = markEntriesSucceeded(response.body, isValid)
+	case c.isBatch:
 		response.body = failedEntryPattern.ReplaceAllFunc(response.body, func(entry []byte) []byte {
 			if id := string(failedEntryPattern.FindSubmatch(entry)[1]); isValid(html.UnescapeString(id)) {
 				return []byte("<DeleteMessageBatchResultEntry><Id>" + id + "</Id></DeleteMessageBatchResultEntry>")
@@ -73,13 +75,13 @@ func (r *receipts) acceptRepeatedDeletes(c *call, response *reply) (err error) {
 			return entry
 		})
 	case isValid(c.ID):
-		*response = *successReply(actionDelete, isJSON(response.body))
+		*response = *emptySuccessResponse(actionDelete, isJSON(response.body))
 	}
 	return err
 }
 
-// markSucceeded moves the valid entries of a JSON batch response from Failed to Successful.
-func markSucceeded(body []byte, isValid func(id string) bool) ([]byte, error) {
+// markEntriesSucceeded moves the valid entries of a JSON batch response from Failed to Successful.
+func markEntriesSucceeded(body []byte, isValid func(id string) bool) ([]byte, error) {
 	return editJSON(body, func(decoded map[string]any) {
 		failed, _ := decoded["Failed"].([]any)
 		decoded["Failed"] = slices.DeleteFunc(failed, func(e any) bool {

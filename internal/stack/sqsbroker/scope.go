@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	scopeAttribute = "DeduplicationScope"
-	groupScope     = "messageGroup"
-	// maxDeduplicationID is the length of the longest deduplication id that SQS accepts.
-	maxDeduplicationID = 128
+	deduplicationScopeAttribute = "DeduplicationScope"
+	scopeMessageGroup           = "messageGroup"
+	// maxDeduplicationIDLength is the length of the longest deduplication id that SQS accepts.
+	maxDeduplicationIDLength = 128
 )
 
 // scopedIDPattern matches a deduplication id that the gateway has generated.
@@ -26,68 +26,68 @@ var scopedIDPattern = regexp.MustCompile(`scoped-[0-9a-f]+`)
 // deduplicates across the whole queue, and would drop events that SQS keeps. So the gateway replaces each id with
 // a hash of the group and the id, and restores the original id for receivers. The zero value is ready to use.
 type deduplicationScopes struct {
-	mu      sync.Mutex
-	byGroup map[string]bool
-	ids     map[queueKey]string // the client's id for each generated id
+	mu                   sync.Mutex
+	isGroupScopedByQueue map[string]bool
+	originalIDByScopedID map[queueKey]string // the client's id for each generated id
 }
 
-// set records the scope of a queue. An empty scope changes nothing.
-func (s *deduplicationScopes) set(queue, scope string) {
+// setQueueScope records the scope of a queue. An empty scope changes nothing.
+func (s *deduplicationScopes) setQueueScope(queue, scope string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.byGroup == nil {
-		s.byGroup, s.ids = map[string]bool{}, map[queueKey]string{}
+	if s.isGroupScopedByQueue == nil {
+		s.isGroupScopedByQueue, s.originalIDByScopedID = map[string]bool{}, map[queueKey]string{}
 	}
 	if scope != "" && isFIFO(queue) {
-		s.byGroup[queue] = scope == groupScope
+		s.isGroupScopedByQueue[queue] = scope == scopeMessageGroup
 	}
 }
 
-func (s *deduplicationScopes) forget(match func(queue string) bool) {
+func (s *deduplicationScopes) forgetQueues(match func(queue string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.byGroup, func(queue string, _ bool) bool { return match(queue) })
-	maps.DeleteFunc(s.ids, func(in queueKey, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(s.isGroupScopedByQueue, func(queue string, _ bool) bool { return match(queue) })
+	maps.DeleteFunc(s.originalIDByScopedID, func(in queueKey, _ string) bool { return match(in.queue) })
 }
 
-// withoutScope removes the attributes DeduplicationScope and FifoThroughputLimit from a SetQueueAttributes request
+// removeScopeAttributes removes the attributes DeduplicationScope and FifoThroughputLimit from a SetQueueAttributes request
 // for a FIFO queue. The emulator refuses both attributes.
-func withoutScope(c *call, body []byte) []byte {
-	if !isFIFO(c.queue()) {
+func removeScopeAttributes(c *apiCall, body []byte) []byte {
+	if !isFIFO(c.queueName()) {
 		return body
 	}
-	rest := c.attributes()
-	delete(rest, scopeAttribute)
+	rest := c.queueAttributes()
+	delete(rest, deduplicationScopeAttribute)
 	delete(rest, "FifoThroughputLimit")
-	return withAttributes(body, rest)
+	return replaceQueueAttributes(body, rest)
 }
 
 // addGroupToIDs replaces each deduplication id in a send request with a hash of the message group and the id. It
 // does so only if the queue deduplicates within each group.
-func (s *deduplicationScopes) scopeIDs(queue string, body []byte) []byte {
+func (s *deduplicationScopes) addGroupToIDs(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.byGroup[queue] {
+	if !s.isGroupScopedByQueue[queue] {
 		return body
 	}
 	return withDeduplicationIDs(body, func(field func(string) string) string {
 		// For a message without an id, SQS uses the hash of the content.
 		clientID := cmp.Or(field("MessageDeduplicationId"), fmt.Sprintf("%x", sha256.Sum256([]byte(field("MessageBody")))))
-		if len(clientID) > maxDeduplicationID || strings.ContainsFunc(clientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		if len(clientID) > maxDeduplicationIDLength || strings.ContainsFunc(clientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return clientID // the emulator must refuse this invalid id
 		}
 		scopedID := fmt.Sprintf("scoped-%x", sha256.Sum256([]byte(field("MessageGroupId")+" "+clientID)))
-		s.ids[queueKey{queue, scopedID}] = clientID
+		s.originalIDByScopedID[queueKey{queue, scopedID}] = clientID
 		return scopedID
 	})
 }
 
-// restoreIDs puts the senders' deduplication ids back into received messages.
-func (s *deduplicationScopes) restoreIDs(queue string, body []byte) []byte {
+// restoreOriginalIDs puts the senders' deduplication ids back into received messages.
+func (s *deduplicationScopes) restoreOriginalIDs(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return scopedIDPattern.ReplaceAllFunc(body, func(scopedID []byte) []byte {
-		switch clientID, known := s.ids[queueKey{queue, string(scopedID)}]; {
+		switch clientID, known := s.originalIDByScopedID[queueKey{queue, string(scopedID)}]; {
 		case !known:
 			return scopedID
 		case isJSON(body):

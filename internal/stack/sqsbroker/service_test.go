@@ -39,7 +39,7 @@ func testDeletedTwice(t *testing.T, s *SQS) {
 		_, err := c.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: queue, MessageBody: &name, MessageGroupId: group})
 		must(t, err)
 		earlier := *take(t, c, queue, 1)[0].ReceiptHandle
-		must(t, s.client.makeVisible(t.Context(), *queue, earlier, 0))
+		must(t, s.client.makeMessageVisible(t.Context(), *queue, earlier, 0))
 		newest := *take(t, c, queue, 1)[0].ReceiptHandle
 		for handle, want := range map[string]bool{newest: true, earlier: group == nil, "made#up": false} {
 			for range 2 {
@@ -58,7 +58,7 @@ func testDeletedTwice(t *testing.T, s *SQS) {
 				"Action=DeleteMessageBatch&DeleteMessageBatchRequestEntry.1.Id=a&DeleteMessageBatchRequestEntry.1.": "<DeleteMessageBatchResultEntry><Id>a<",
 			} {
 				got := post(t, s, name, form+"ReceiptHandle="+url.QueryEscape(handle))
-				if strings.Contains(got, succeeded) != want || strings.Contains(got, invalidReceipt) == want {
+				if strings.Contains(got, succeeded) != want || strings.Contains(got, invalidReceiptErrorCode) == want {
 					t.Errorf("%s, %s: %s", name, handle, got)
 				}
 			}
@@ -69,7 +69,7 @@ func testDeletedTwice(t *testing.T, s *SQS) {
 // One deduplication id in several groups makes repeats, unless the group is the queue's scope.
 func testScope(t *testing.T, s *SQS) {
 	const name, id = "scope.fifo", `<"1">`
-	byGroup := map[string]string{scopeAttribute: groupScope, "FifoThroughputLimit": "perMessageGroupId"}
+	byGroup := map[string]string{deduplicationScopeAttribute: scopeMessageGroup, "FifoThroughputLimit": "perMessageGroupId"}
 	for _, how := range []string{"made", "made again", "set", "left alone"} {
 		t.Run(how, func(t *testing.T) {
 			topic, want := name, "a b d"
@@ -85,7 +85,7 @@ func testScope(t *testing.T, s *SQS) {
 			case "left alone":
 				want = "a"
 			default:
-				_, err = c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String(name), Attributes: map[string]string{"FifoQueue": "true", scopeAttribute: groupScope}})
+				_, err = c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String(name), Attributes: map[string]string{"FifoQueue": "true", deduplicationScopeAttribute: scopeMessageGroup}})
 			}
 			must(t, err)
 			queue := urlOf(t, c, name)

@@ -46,9 +46,9 @@ type SQS struct {
 	client  *client
 	gateway *gateway
 
-	mu         sync.Mutex
-	streams    []*Stream // the streams that exist now
-	precreated map[string]*precreatedQueue
+	mu                    sync.Mutex
+	streams               []*Stream // the streams that exist now
+	precreatedQueueByName map[string]*precreatedQueue
 }
 
 // Start starts the emulator or connects to an external one, and opens the gateway. Cancelling the context after
@@ -60,9 +60,9 @@ type SQS struct {
 // The URL of an external emulator is sqs://host:port or http://host:port. That emulator must accept any
 // credentials. Clients reach it through the gateway too.
 func Start(ctx context.Context, o server.Options) (*SQS, error) {
-	s := &SQS{Base: broker.NewBase(brokers.SQS, o), precreated: map[string]*precreatedQueue{}}
+	s := &SQS{Base: broker.NewBase(brokers.SQS, o), precreatedQueueByName: map[string]*precreatedQueue{}}
 	var emulatorAddr string
-	var emulator *child
+	var emulator *childProcess
 	if o.URL == "" {
 		in, err := javaServer().Install(ctx, o)
 		if err != nil {
@@ -80,11 +80,11 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 		emulatorAddr = s.HostPort(u)
 	}
 	s.client = newClient(emulatorAddr)
-	s.gateway = newGateway(s.client, s.observe, s.rewriteCreate)
+	s.gateway = newGateway(s.client, s.recordCall, s.rewriteCreateQueue)
 	if emulator != nil {
 		s.Managed = managedService{emulator, s.gateway}
 	}
-	if _, err := s.client.queues(ctx); err != nil {
+	if _, err := s.client.listQueueURLs(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", emulatorAddr, err), s.Close())
 	}
 	if err := s.gateway.open(ctx); err != nil {
@@ -94,26 +94,26 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	return s, nil
 }
 
-// observe passes a forwarded call to the ledgers of the streams that it concerns.
-func (s *SQS) observe(c *call, a *answer, err error) {
+// recordCall passes a forwarded call to the ledgers of the streams that it concerns.
+func (s *SQS) recordCall(c *apiCall, a *parsedResponse, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, stream := range s.streams {
-		if stream.includes(c.queue()) {
-			stream.ledger.observe(c, a, err)
+		if stream.includesQueue(c.queueName()) {
+			stream.ledger.recordCall(c, a, err)
 		}
 	}
 }
 
-// register adds a stream, with the queues that the harness created for it.
-func (s *SQS) register(stream *Stream, created map[string]*precreatedQueue) {
+// registerStream adds a stream, with the queues that the harness created for it.
+func (s *SQS) registerStream(stream *Stream, created map[string]*precreatedQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.Copy(s.precreated, created)
+	maps.Copy(s.precreatedQueueByName, created)
 	s.streams = append(s.streams, stream)
-	s.gateway.forget(stream.Matches) // earlier queues may have had the same names
+	s.gateway.forgetQueues(stream.Matches) // earlier queues may have had the same names
 	for name := range created {
-		s.gateway.scopes.set(name, stream.scope)
+		s.gateway.deduplicationScopes.setQueueScope(name, stream.deduplicationScope)
 	}
 }
 
@@ -123,12 +123,12 @@ func (s *SQS) isRegistered(stream *Stream) bool {
 	return slices.Contains(s.streams, stream)
 }
 
-func (s *SQS) unregister(stream *Stream) {
+func (s *SQS) unregisterStream(stream *Stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
-	s.gateway.forget(stream.includes)
-	maps.DeleteFunc(s.precreated, func(name string, _ *precreatedQueue) bool { return stream.Matches(name) })
+	s.gateway.forgetQueues(stream.includesQueue)
+	maps.DeleteFunc(s.precreatedQueueByName, func(name string, _ *precreatedQueue) bool { return stream.Matches(name) })
 }
 
 // Codec implements [broker.Broker].
@@ -137,9 +137,9 @@ func (s *SQS) Codec() func() frame.Conversation {
 }
 
 // URL returns the endpoint for clients: http://host:port.
-func (s *SQS) URL() string { return endpoint(s.gateway.addr) }
+func (s *SQS) URL() string { return endpointURL(s.gateway.addr) }
 
-func endpoint(addr string) string { return "http://" + addr }
+func endpointURL(addr string) string { return "http://" + addr }
 
 // UnproxiedConnections implements [broker.Broker]. It looks at the gateway's port and at the emulator's.
 func (s *SQS) UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([]string, error) {

@@ -22,25 +22,25 @@ import (
 // a FIFO queue. A name that contains * covers every matching queue, including queues that are created later.
 type Stream struct {
 	broker.Names
-	broker        *SQS
-	namedByLayout bool
-	scope         string // the deduplication scope of the FIFO queues that the harness creates
-	preexisting   map[string]bool
-	release       func()
-	ledger        ledger
-	cache         stateCache
+	broker              *SQS
+	hasQueuesFromLayout bool
+	deduplicationScope  string // the deduplication scope of the FIFO queues that the harness creates
+	preexistingQueues   map[string]bool
+	cancelCleanup       func()
+	ledger              ledger
+	queueStateCache     queueStateCache
 }
 
 // NewStream creates the layout's queues, or one queue with a generated name. On a managed emulator it first
 // deletes existing queues with those names, because a client of the previous trial may have recreated them.
 func (s *SQS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	stream := &Stream{broker: s, Names: l.Topics, namedByLayout: len(l.Topics) > 0, scope: l.DeduplicationScope, preexisting: map[string]bool{}, release: func() {}}
-	if !stream.namedByLayout {
-		name, release, err := s.ReserveStream(endpoint(s.client.addr))
+	stream := &Stream{broker: s, Names: l.Topics, hasQueuesFromLayout: len(l.Topics) > 0, deduplicationScope: l.DeduplicationScope, preexistingQueues: map[string]bool{}, cancelCleanup: func() {}}
+	if !stream.hasQueuesFromLayout {
+		name, release, err := s.ReserveStream(endpointURL(s.client.addr))
 		if err != nil {
 			return nil, err
 		}
-		stream.Names, stream.release = []string{name}, release
+		stream.Names, stream.cancelCleanup = []string{name}, release
 	}
 	if err := stream.create(ctx); err != nil {
 		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(stream.Names, ", "), err)
@@ -49,46 +49,46 @@ func (s *SQS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, er
 }
 
 func (s *Stream) create(ctx context.Context) error {
-	existing, err := s.broker.client.queues(ctx)
+	existing, err := s.broker.client.listQueueURLs(ctx)
 	if err != nil {
 		return err
 	}
 	for name, address := range existing {
 		switch {
-		case !s.namedByLayout || !s.Matches(name):
-			s.preexisting[name] = true
+		case !s.hasQueuesFromLayout || !s.Matches(name):
+			s.preexistingQueues[name] = true
 		case !s.broker.IsManaged():
 			return fmt.Errorf("the queue %s already exists on the broker that was given by URL", name)
 		default:
-			if err := s.broker.client.delete(ctx, address); err != nil {
+			if err := s.broker.client.deleteQueue(ctx, address); err != nil {
 				return err
 			}
 		}
 	}
 	created := map[string]*precreatedQueue{}
 	for _, name := range s.Literals() {
-		address, err := s.broker.client.create(ctx, name)
+		address, err := s.broker.client.createQueue(ctx, name)
 		if err != nil {
 			return err
 		}
-		created[name] = &precreatedQueue{address: address}
+		created[name] = &precreatedQueue{url: address}
 	}
-	s.broker.register(s, created)
+	s.broker.registerStream(s, created)
 	return nil
 }
 
-// includes reports whether a queue is part of the stream.
-func (s *Stream) includes(queue string) bool {
-	return s.Matches(queue) || !s.namedByLayout && (s.broker.IsManaged() && !s.preexisting[queue] || isNamedAfter(queue, s.Name()))
+// includesQueue reports whether a queue is part of the stream.
+func (s *Stream) includesQueue(queue string) bool {
+	return s.Matches(queue) || !s.hasQueuesFromLayout && (s.broker.IsManaged() && !s.preexistingQueues[queue] || hasQueueNamePrefix(queue, s.Name()))
 }
 
-// isNamedAfter reports whether a queue's name begins with base and an underscore.
-func isNamedAfter(queue, base string) bool { return strings.HasPrefix(queue, base+"_") }
+// hasQueueNamePrefix reports whether a queue's name begins with base and an underscore.
+func hasQueueNamePrefix(queue, base string) bool { return strings.HasPrefix(queue, base+"_") }
 
 // currentQueues returns the URLs of the stream's existing queues by name.
 func (s *Stream) currentQueues(ctx context.Context) (map[string]string, error) {
-	existing, err := s.broker.client.queues(ctx)
-	maps.DeleteFunc(existing, func(name, _ string) bool { return !s.includes(name) })
+	existing, err := s.broker.client.listQueueURLs(ctx)
+	maps.DeleteFunc(existing, func(name, _ string) bool { return !s.includesQueue(name) })
 	return existing, err
 }
 
@@ -96,7 +96,7 @@ func (s *Stream) currentQueues(ctx context.Context) (map[string]string, error) {
 // access key and secret key. The URL does not contain these credentials, because SQS clients do not read
 // credentials from a URL.
 func (s *Stream) Address(addr string) broker.Address {
-	return broker.Address{URL: endpoint(cmp.Or(addr, s.broker.gateway.addr)), User: accessKey, Password: secretKey}
+	return broker.Address{URL: endpointURL(cmp.Or(addr, s.broker.gateway.addr)), User: accessKey, Password: secretKey}
 }
 
 // Log returns the messages that the queues accepted, in the emulator's order. Each message appears once, however
@@ -109,8 +109,8 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	l := &s.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.broken != nil {
-		return broker.Log{}, fmt.Errorf("read the log of %s: %w", s.Name(), l.broken)
+	if l.fatalErr != nil {
+		return broker.Log{}, fmt.Errorf("read the log of %s: %w", s.Name(), l.fatalErr)
 	}
 	last := uint64(len(l.messages))
 	first := min(max(from, 1)-1, last)
@@ -122,20 +122,20 @@ func (s *Stream) Drop(ctx context.Context) error {
 	if !s.broker.isRegistered(s) {
 		return nil
 	}
-	if err := s.broker.client.deleteMatching(ctx, s.includes); err != nil {
+	if err := s.broker.client.deleteMatchingQueues(ctx, s.includesQueue); err != nil {
 		return fmt.Errorf("drop the queues of %s: %w", s.Name(), err)
 	}
-	s.broker.unregister(s)
-	s.release()
+	s.broker.unregisterStream(s)
+	s.cancelCleanup()
 	return nil
 }
 
 // Drop deletes a queue that a killed harness has left on an external server, and the queues
 // that were named after it.
 func Drop(ctx context.Context, queue server.Resource) error {
-	c := newClient(strings.TrimPrefix(queue.URL, endpoint("")))
+	c := newClient(strings.TrimPrefix(queue.URL, endpointURL("")))
 	defer c.close()
-	if err := c.deleteMatching(ctx, func(name string) bool { return name == queue.Name || isNamedAfter(name, queue.Name) }); err != nil {
+	if err := c.deleteMatchingQueues(ctx, func(name string) bool { return name == queue.Name || hasQueueNamePrefix(name, queue.Name) }); err != nil {
 		return fmt.Errorf("drop the queue %s: %w", queue.Name, err)
 	}
 	return nil
