@@ -1,5 +1,5 @@
-// Package builtin lists the targets that come with the harness. A reference must pass. A mutant must violate the
-// property that is listed for it.
+// Package builtin lists the targets that come with the harness. A reference is a correct outbox, and must pass. A
+// mutant is an outbox with one deliberate bug, and must violate the property that is listed for it.
 package builtin
 
 import (
@@ -12,21 +12,21 @@ import (
 type Builtin struct {
 	// Name is the name that users and scenario files use, such as save-then-send.
 	Name string
-	// NeutralName is a neutral name, which is also the name in Target. So the code that runs and judges a target cannot
-	// know which target it is.
+	// NeutralName is a name such as outbox-17, which does not reveal the target's bug. Target has this name too,
+	// so the code that runs and checks a target cannot know which result is expected.
 	NeutralName string
 	Target      targets.Target
-	// Expected is the property that a mutant must violate. It is empty for a reference.
+	// ExpectedViolation is the property that a mutant must violate. The field is empty for a reference.
 	Expected string
-	// Family is the name of the reference that this target is based on.
+	// ReferenceName is the name of the reference that this target is based on.
 	Family string
-	// Brokers lists the kinds of broker that the target applies to. Nil means all kinds.
+	// Brokers is the list of broker kinds that the target can run on. Nil means all kinds.
 	Brokers []string
-	// About describes the target in one line. For a mutant it describes the bug.
+	// Description is a one-line summary of the target. For a mutant, the summary describes the bug.
 	About string
 }
 
-// On reports whether the target applies to a kind of broker.
+// SupportsBroker reports whether the target can run on a kind of broker.
 func (b Builtin) On(broker string) bool {
 	return b.Brokers == nil || slices.Contains(b.Brokers, broker)
 }
@@ -52,8 +52,9 @@ func All() []Builtin {
 	return all
 }
 
-// Roles returns the targets with only their names and their Go functions. A child process that plays one role
-// needs no manifest, and parsing all manifests would take longer than its start.
+// Roles returns the built-in targets with only their names and Go functions filled in. The manifests are left out,
+// because a child process that runs one role does not need them. Parsing all manifests would more than double the
+// startup time of such a process.
 func Roles() []targets.Target {
 	var list []targets.Target
 	for _, e := range entries() {

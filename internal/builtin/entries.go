@@ -29,7 +29,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The names of the properties.
+// These are the names of the properties that the mutants violate.
 const (
 	noLostEvent  = "no-lost-event"
 	noGhostEvent = "no-ghost-event"
@@ -40,27 +40,30 @@ const (
 	positionNeverPassesDelivery = "position-never-passes-delivery"
 )
 
-// entry describes a [Builtin]. For a mutant, role and run replace one role of the reference.
+// targetEntry describes a [Builtin]. For a mutant, mutatedRoleFunc replaces the reference's function for
+// mutatedRole.
 type entry struct {
 	name, code, expected, about string
 	reference                   reference // the reference that the target is based on
 	role                        string
 	run                         targets.RoleFunc
-	// brokers lists the kinds of broker that the target applies to. Nil means all kinds.
+	// brokerKinds is the list of brokers that the target can run on. Nil means all kinds.
 	brokers []string
-	// unclaimed is a claim of the reference that the mutant violates even without a fault. The mutant drops that
-	// claim. Otherwise the run would stop there and never reach the expected violation.
+	// droppedClaim is a property that the reference claims, but that the mutant violates even without a fault. The
+	// mutant does not claim this property. Otherwise the run would stop at that violation and never reach the
+	// expected violation.
 	unclaimed string
 }
 
-// reference builds a whole target, or only its roles.
+// reference holds the two constructors of a reference outbox: one for the whole target, and one for only its
+// roles.
 type reference struct {
 	target func() targets.Target
 	roles  func() map[string]targets.RoleFunc
 }
 
-// entries lists the mutants by what goes wrong: lost events, ghost events, duplicates. Change data capture comes
-// last. The codes are arbitrary.
+// targetEntries returns all built-in targets. The mutants are grouped by their symptom: lost events, ghost events
+// and duplicates. The change data capture targets come last. The numbers in the neutral names have no meaning.
 func entries() []entry {
 	onPolling := reference{polling.Target, polling.Roles}
 	onCDC := reference{cdc.Target, cdc.Roles}

@@ -19,19 +19,21 @@ type Leftover struct {
 	// Kind is container, network or image.
 	Kind string
 	Name string
-	// Run is the run's name, from [Options].
+	// RunID identifies the run that created the resource. See [Options].
 	Run string
-	// Kept says why Clean did not remove it. It is empty if Clean did.
+	// KeepReason says why Clean did not remove the resource. KeepReason is empty if the resource was removed.
 	Kept string
 }
 
-// removeRetryInterval is the pause between two searches for what is left of a run.
+// removeRetryInterval is the pause between two attempts to remove a run's remaining containers, networks and
+// images.
 const removeRetryInterval = 50 * time.Millisecond
 
-// UndoRemove is the guard's name for removing everything that a run has created.
+// CleanupKind is the name under which [CleanUpRun] is registered with the guard process.
 const UndoRemove = "remove-containers"
 
-// Undo is the guard's function for [UndoRemove].
+// CleanUpRun removes all containers, networks and images of a run. The guard process calls CleanUpRun if the
+// harness is killed.
 func Undo(ctx context.Context, run string) error {
 	e, err := findEngine(ctx)
 	if err != nil {
@@ -40,8 +42,9 @@ func Undo(ctx context.Context, run string) error {
 	return errors.Join(e.removeRun(ctx, run), e.client.Close())
 }
 
-// Clean lists everything that runs have created, and removes it if the run's process is dead. It keeps what
-// belongs to a living run or to a run on another machine. The error is a [*MissingError] if no engine answers.
+// Clean lists the containers, networks and images of all runs, and removes those whose harness process is dead.
+// Clean keeps the resources of runs that are still alive, and of runs on other machines. The error is a
+// [*MissingError] if no engine answers.
 func Clean(ctx context.Context) ([]Leftover, error) {
 	e, err := Connect(ctx, Options{})
 	if err != nil {
@@ -69,8 +72,8 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 	return list, errors.Join(errs...)
 }
 
-// removeRun removes everything that a run has created. It searches again until nothing is left, because the engine
-// may still be creating the last thing that was requested.
+// removeRun removes all containers, networks and images of a run. removeRun repeats the search until nothing is
+// left, because the engine may still be creating a resource that the run requested.
 func (e *Engine) removeRun(ctx context.Context, run string) error {
 	const maxAttempts = 5
 	ctx, cancel := context.WithTimeout(ctx, maxAttempts*requestTimeout)
@@ -91,8 +94,8 @@ func (e *Engine) removeRun(ctx context.Context, run string) error {
 	}
 }
 
-// removeAll removes the containers in parallel, because each takes a while. Then it removes their networks and
-// images.
+// removeAll removes the containers first, then the networks, and then the images. The containers are removed in
+// parallel, because each removal is slow.
 func (e *Engine) removeAll(ctx context.Context, all []resource) error {
 	errs := make([]error, len(all))
 	for _, kind := range []string{kindContainer, kindNetwork} {
@@ -105,7 +108,7 @@ func (e *Engine) removeAll(ctx context.Context, all []resource) error {
 		removing.Wait()
 	}
 	for i, t := range all {
-		if t.kind == kindImage { // images go one at a time, because some are built on others
+		if t.kind == kindImage { // images are removed one at a time, because some images are built on others
 			errs[i] = e.remove(ctx, t)
 		}
 	}
@@ -189,9 +192,10 @@ func (e *Engine) remove(ctx context.Context, t resource) (err error) {
 	case kindNetwork:
 		_, err = e.client.NetworkRemove(ctx, t.id, client.NetworkRemoveOptions{})
 	case kindImage:
-		// The parent images either have the run's labels and are removed separately, or do not belong to the run.
+		// Parent images are not removed here. A parent image that belongs to the run has the run's labels, and is
+		// removed by a separate call.
 		_, err = e.client.ImageRemove(ctx, t.id, client.ImageRemoveOptions{Force: true})
-		if err != nil { // when two processes remove an image at once, the error is not "not found"
+		if err != nil { // if another process removes the image at the same time, the engine returns an error other than "not found"
 			if _, inspectErr := e.client.ImageInspect(ctx, t.id); errdefs.IsNotFound(inspectErr) {
 				return nil
 			}

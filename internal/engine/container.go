@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// maxPortAttempts limits how often Start chooses new ports because another program took one first.
+	// maxPortAttempts is the maximum number of times that Start chooses ports. Start chooses again if another
+	// program takes a port before the container does.
 	maxPortAttempts = 8
 	// killTimeout limits the wait for a killed container to exit.
 	killTimeout = 30 * time.Second
@@ -38,8 +39,8 @@ type Container struct {
 	execution *execution
 }
 
-// Start creates a container and starts it. The context limits only the start. The container runs until it exits,
-// is killed, or the engine is closed.
+// Start creates a container and starts it. Canceling ctx aborts the start, but does not stop a running container.
+// The container runs until it exits, is killed, or the engine is closed.
 func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	image, err := e.ensureImage(ctx, s.Image)
 	if err != nil {
@@ -61,8 +62,8 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 	}
 }
 
-// StartRole is [Engine.Start] for a role of a manifest. It publishes no port on this machine. The role's files may
-// be in folders that the image does not have.
+// StartRole is like [Engine.Start], but starts a target's app, relay or consumer. StartRole publishes no port on
+// this machine. Spec.Files may name folders that do not exist in the image.
 func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
 	image, err := e.ensureImage(ctx, s.Image)
 	if err != nil {
@@ -90,7 +91,7 @@ func (c *Container) createAndStart(ctx context.Context, image string) error {
 	return c.start(ctx)
 }
 
-// start begins a new execution of the container.
+// start starts the existing container, and attaches to its input and output.
 func (c *Container) start(ctx context.Context) error {
 	l, err := c.engine.attach(ctx, c.id, c.spec)
 	if err != nil {
@@ -177,8 +178,9 @@ func (c *Container) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Restart kills the container if it is running, and starts it with the same files and ports. Done, State, Tail,
-// Stdin and ReadLine then refer to the new execution. The context limits only the start.
+// Restart kills the container if it is running, and starts it again with the same files and ports. Afterwards,
+// Done, State, Tail, Stdin and ReadLine refer to the restarted container. Canceling ctx aborts the start, but does
+// not stop a running container.
 func (c *Container) Restart(ctx context.Context) error {
 	c.starting.Lock()
 	defer c.starting.Unlock()
@@ -191,7 +193,7 @@ func (c *Container) Restart(ctx context.Context) error {
 	return nil
 }
 
-// Done is closed when the container has exited and its output has been read.
+// Done returns a channel that is closed when the container has exited and its output has been read.
 func (c *Container) Done() <-chan struct{} { return c.current().done }
 
 // State returns the container's current state, with its exit status. The state is final once Done is closed.
@@ -200,7 +202,7 @@ func (c *Container) State() proc.State { return c.current().state() }
 // Tail returns the end of the container's output so far, with secrets masked.
 func (c *Container) Tail() string { return c.current().output.tail() }
 
-// Stdin returns the container's standard input, or nil unless Spec.Stdin is set.
+// Stdin returns a writer for the container's standard input, or nil if Spec.PipeStdin is false.
 func (c *Container) Stdin() io.WriteCloser {
 	l := c.current()
 	if !c.spec.Stdin {
@@ -209,8 +211,8 @@ func (c *Container) Stdin() io.WriteCloser {
 	return stdin{l}
 }
 
-// ReadLine waits for the next line of standard output, if Spec.Stdout is set. It returns io.EOF when the container
-// has exited and all lines are read.
+// ReadLine waits for the next line of standard output. ReadLine works only if Spec.PipeStdout is set. The error is
+// io.EOF when the container has exited and all lines have been read.
 func (c *Container) ReadLine(ctx context.Context) (proc.Line, error) {
 	return c.current().output.next(ctx)
 }

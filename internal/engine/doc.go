@@ -1,7 +1,7 @@
 // Package engine runs containers for a job: its servers and, if the manifest asks for
 // it, its roles. No other package imports testcontainers-go or the engine's client.
 //
-//	e, err := engine.Connect(ctx, engine.Options{Run: "k3x9", Guard: guard})
+//	e, err := engine.Connect(ctx, engine.Options{RunID: "k3x9", Guard: guard})
 //	...
 //	c, err := e.Start(ctx, engine.Spec{Name: "postgres", Image: "postgres:16", Ports: map[int]int{5432: 0}})
 //	...
@@ -10,12 +10,12 @@
 //	err = c.Restart(ctx)           // the same container, data and ports
 //	err = e.Close()                // removes everything that the run created
 //
-// A [Container] is used like a [proc.Process]: methods with the same name do the same.
+// A [Container] is used like a [proc.Process], and methods with the same name behave in the same way.
 //
 // # Cleanup
 //
 // Everything that a run creates has labels that name the run and its process.
-// [Engine.Close] removes everything with the run's label. If the harness is killed, the
-// guard does that through [Undo]. If the guard is killed too, [Clean] later removes what
-// belongs to dead processes, and leaves the containers of living runs alone.
+// [Engine.Close] removes everything with the run's label. If the harness is killed, a separate guard process
+// removes these resources by calling [CleanUpRun]. If the guard process is killed too, [Clean] can remove the
+// resources later. Clean does not touch the containers of runs that are still alive.
 package engine

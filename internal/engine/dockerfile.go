@@ -16,7 +16,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// buildRequest is an image build whose Dockerfile is replaced on its way to the engine.
+// buildRequest is a request to build an image. The request sends a modified Dockerfile to the engine instead of
+// the original one.
 type buildRequest struct {
 	*testcontainers.ContainerRequest
 	text string // the replacement Dockerfile
@@ -31,8 +32,8 @@ func (b buildRequest) BuildOptions() (client.ImageBuildOptions, error) {
 	return o, err
 }
 
-// replaceInTar returns a copy of a tar archive in which one file has a new text. The original archive is closed
-// when it has been read, or when the copy is closed.
+// replaceInTar returns a copy of a tar archive in which the content of one file is replaced by text. The original
+// archive is closed when it has been read, or when the copy is closed.
 func replaceInTar(archive io.Reader, name, text string) io.ReadCloser {
 	from, to := io.Pipe()
 	go func() {
@@ -56,7 +57,7 @@ func copyTarReplacing(to *tar.Writer, from *tar.Reader, name, text string) error
 		}
 		var content io.Reader = from
 		if path.Clean(entry.Name) == name {
-			// The original entry may have been a link.
+			// The original Dockerfile may have been a link, so the entry is changed to a regular file.
 			entry.Typeflag, entry.Linkname, entry.Size = tar.TypeReg, "", int64(len(text))
 			content = strings.NewReader(text)
 		}
@@ -86,7 +87,7 @@ func withLabels(dockerfile string, labels map[string]string) string {
 		all = append(all, lines[i])
 		line := strings.TrimSpace(strings.TrimPrefix(lines[i], "\ufeff"))
 		if line == "" || line[0] == '#' {
-			continue // blank lines and comments may stand inside an instruction
+			continue // blank lines and comments may appear in the middle of a multi-line instruction
 		}
 		if instruction == "" {
 			instruction = strings.ToUpper(strings.Fields(line)[0])

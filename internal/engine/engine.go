@@ -20,33 +20,36 @@ import (
 
 // The values of Options.Pull say when an image is pulled from its registry.
 const (
-	PullMissing = "missing" // only if the engine does not have it; the default
+	PullMissing = "missing" // pull only if the engine does not have the image; this is the default
 	PullAlways  = "always"
 	PullNever   = "never"
 )
 
 const (
-	// connectTimeout limits the whole search for an engine.
+	// connectTimeout is the total time allowed for finding a container engine and connecting to it.
 	connectTimeout = 30 * time.Second
-	// requestTimeout limits one request to the engine, except a start or a pull.
+	// requestTimeout is the timeout for one request to the engine. Starting a container and pulling an image do
+	// not use this timeout.
 	requestTimeout = 30 * time.Second
-	// ryukVariable tells testcontainers not to start its cleanup container. See findEngine.
+	// ryukDisabledEnvVar is the environment variable that tells testcontainers not to start Ryuk, its cleanup
+	// container. See findEngine.
 	ryukVariable = "TESTCONTAINERS_RYUK_DISABLED"
 )
 
-// Options say how an engine is used.
+// Options holds the settings for [Connect].
 type Options struct {
-	// Run is the run's name in the labels and names of everything that it creates. It consists of lower-case
-	// letters and digits.
+	// RunID appears in the labels and names of all containers, networks and images of the run. RunID consists of
+	// lower-case letters and digits.
 	Run string
-	// Registry, for example registry.example.com/mirror, is put before each image name that has no registry. If it
-	// is empty, names stay unchanged.
+	// Registry is a prefix, such as registry.example.com/mirror, for each image name that has no registry. If
+	// Registry is empty, image names stay unchanged.
 	Registry string
-	// Pull is one of the Pull constants. Empty means PullMissing.
+	// PullPolicy is PullMissing, PullAlways or PullNever. An empty value means PullMissing.
 	Pull string
-	// Guard removes everything if the harness is killed. If it is nil, only [Clean] can do that.
+	// Guard is the process that removes the run's containers, networks and images if the harness is killed. If
+	// Guard is nil, these resources stay until [Clean] removes them.
 	Guard *proc.Guard
-	// Log receives messages about pulls and builds. If it is nil, they are discarded.
+	// Log receives messages about pulls and builds. If Log is nil, the messages are discarded.
 	Log *slog.Logger
 }
 
@@ -59,26 +62,27 @@ type Engine struct {
 	bind     netip.Addr // the address on which ports are published
 	version  string
 	process  string // identifies this process in the labels
-	release  func() // cancels the guard's task to remove everything
+	release  func() // cancels the cleanup task that is registered with the guard process
 	serial   atomic.Int64
 
-	pulling sync.Mutex // images are pulled one at a time, because all jobs want the same ones
+	pulling sync.Mutex // images are pulled one at a time, because all jobs need the same images
 	pulled  map[string]bool
 
 	closeOnce sync.Once
 	closeErr  error
 }
 
-// The library would log each container to standard error, where the run shows its progress.
+// init turns off the logging of testcontainers. The library would otherwise log each container to standard error,
+// where the run shows its progress.
 func init() { log.SetDefault(log.NewNoopLogger()) }
 
 // MissingError means that no container engine answers.
 type MissingError struct {
-	// Tried says which places were tried and why each failed.
+	// Cause says where Connect looked for an engine, and why connecting failed.
 	Tried error
 }
 
-// Error ends with advice on how to fix the problem.
+// Error returns a message that ends with advice on how to fix the problem.
 func (e *MissingError) Error() string {
 	return "no container engine answers at " + e.Tried.Error() +
 		"; start Docker, or another engine with its API, and have DOCKER_HOST name its socket where it is not a usual one (unix:///run/user/1000/docker.sock)"
@@ -89,8 +93,9 @@ func (e *MissingError) Unwrap() error { return e.Tried }
 // Log returns the logger for reporting slow operations.
 func (e *Engine) Log() *slog.Logger { return e.options.Log }
 
-// Connect finds the engine as testcontainers does (DOCKER_HOST, then the usual sockets) and checks that it
-// answers. The error is a [*MissingError] if none does. The caller closes the engine.
+// Connect finds the container engine and checks that the engine answers. Like testcontainers, Connect tries
+// DOCKER_HOST first and then the usual sockets. The error is a [*MissingError] if no engine answers. The caller
+// must close the returned Engine.
 func Connect(ctx context.Context, o Options) (*Engine, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -112,10 +117,12 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 	return e, nil
 }
 
-// findEngine connects to the engine without setting up a run.
+// findEngine connects to the container engine. Unlike Connect, findEngine sets no options and registers no cleanup
+// task.
 func findEngine(ctx context.Context) (*Engine, error) {
-	// The guard removes what a run leaves behind. The library's own cleanup needs one more image and a container
-	// with access to the engine's socket. So it is off unless the user sets the variable.
+	// Ryuk, the cleanup container of testcontainers, is turned off unless the user has set this variable. The
+	// harness's guard process already removes what a run leaves behind. Ryuk would need one more image, and access
+	// to the engine's socket.
 	if _, isSet := os.LookupEnv(ryukVariable); !isSet {
 		if err := os.Setenv(ryukVariable, "true"); err != nil {
 			return nil, err
@@ -123,8 +130,8 @@ func findEngine(ctx context.Context) (*Engine, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	// The library remembers where this call found the engine. NewDockerProvider would search too, but takes no
-	// context.
+	// This call searches for the engine with a timeout, and testcontainers caches the result. NewDockerProvider
+	// could do the same search, but it takes no context and so has no timeout.
 	first, err := testcontainers.NewDockerClientWithOpts(ctx)
 	if err != nil {
 		return nil, err
@@ -175,7 +182,7 @@ func (e *Engine) Close() error {
 	return e.closeErr
 }
 
-// requestContext returns a context that limits one request to the engine.
+// requestContext returns a context with the timeout for one request to the engine.
 func requestContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), requestTimeout)
 }

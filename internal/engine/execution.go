@@ -29,8 +29,8 @@ type execution struct {
 	currentState proc.State
 }
 
-// attach begins to watch a container before it starts, so that neither its first output nor a quick exit is
-// missed.
+// attach starts to read a container's output and to wait for its exit. Call attach before the container starts, so
+// that no early output or early exit is missed.
 func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, error) {
 	out, err := newOutput(s)
 	if err != nil {
@@ -47,7 +47,7 @@ func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, err
 	read := make(chan struct{})
 	go func() {
 		stdout, stderr := out.writers()
-		// The only error here means that the other end closed the connection.
+		// StdCopy fails only when the engine closes the connection, so the error is ignored.
 		_, _ = stdcopy.StdCopy(stdout, stderr, l.conn.Reader)
 		stdout.Flush()
 		stderr.Flush()
@@ -86,8 +86,8 @@ func (l *execution) setState(state proc.State) {
 	l.currentState = state
 }
 
-// stateOf converts an exit status. A status above 128 counts as death by a signal, because a container reports
-// that in no other way.
+// stateOf converts a container's exit status to a proc.State. A status above 128 is treated as death by a signal,
+// because the engine has no other way to report a signal.
 func stateOf(answer container.WaitResponse) proc.State {
 	const signalBase, maxSignal = 128, 64
 	code := int(answer.StatusCode)
@@ -113,7 +113,7 @@ func (l *execution) abandon() {
 	<-l.done
 }
 
-// stdin is the standard input of an execution.
+// stdinWriter writes to the standard input of a running container.
 type stdin struct{ l *execution }
 
 func (s stdin) Write(p []byte) (int, error) { return s.l.conn.Conn.Write(p) }

@@ -12,8 +12,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// WriteFiles writes files into the container, which need not be running. The keys are absolute paths inside it.
-// The engine creates missing folders.
+// WriteFiles writes files into the container, even if the container is not running. The keys of the map are
+// absolute paths inside the container. The engine creates missing folders.
 func (c *Container) WriteFiles(ctx context.Context, files map[string]File) error {
 	if len(files) == 0 {
 		return nil
@@ -39,7 +39,7 @@ func (c *Container) WriteFiles(ctx context.Context, files map[string]File) error
 	return nil
 }
 
-// WriteFile is WriteFiles for one file.
+// WriteFile is like WriteFiles, but writes one file.
 func (c *Container) WriteFile(ctx context.Context, path string, f File) error {
 	return c.WriteFiles(ctx, map[string]File{path: f})
 }

@@ -17,19 +17,19 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// Dockerfile says what to build an image from.
+// Dockerfile describes how to build an image.
 type Dockerfile struct {
-	// Dir is the build context. A .dockerignore file in it applies.
+	// Dir is the folder of the build context. The build respects a .dockerignore file in that folder.
 	Dir string
-	// File is the Dockerfile's path in Dir. Empty means Dockerfile.
+	// File is the path of the Dockerfile, relative to Dir. The default is "Dockerfile".
 	File string
 	// Args are the build's arguments.
 	Args map[string]string
 }
 
 // Build builds an image and returns its name for [Spec]. Closing the Engine removes the image and its layers,
-// which would otherwise remain as unnamed images. So no build can use the cache of an earlier run. An error
-// includes the end of the build's output.
+// which would otherwise remain as unnamed images. As a result, a build cannot use the build cache of an earlier
+// run. If the build fails, the error includes the last lines of the build's output.
 func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err error) {
 	text, err := os.ReadFile(filepath.Join(d.Dir, cmp.Or(d.File, "Dockerfile")))
 	if err != nil {
@@ -38,7 +38,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	buildLog := &bytes.Buffer{}
 	request := buildRequest{text: withLabels(string(text), e.labels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
-		KeepImage: true, // the library must not remove it; the run's own cleanup does
+		KeepImage: true, // testcontainers must not remove the image, because Engine.Close removes it
 	}}}
 	for name, value := range d.Args {
 		request.BuildArgs[name] = &value
@@ -90,10 +90,11 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 	return name, nil
 }
 
-// pull tries only once, as docker pull does. The library would retry for a quarter of an hour.
+// pull downloads an image and does not retry, like the command docker pull. The pull function of testcontainers
+// would retry for 15 minutes.
 func (e *Engine) pull(ctx context.Context, name string) error {
 	var options client.ImagePullOptions
-	// Use the credentials from docker login, if there are any. Most images need none.
+	// Use the credentials from docker login, if there are any. Most images need no credentials.
 	if _, login, err := testcontainers.DockerImageAuth(ctx, name); err == nil {
 		if options.RegistryAuth, err = authconfig.Encode(login); err != nil {
 			return fmt.Errorf("use the login for its registry: %w", err)

@@ -14,7 +14,7 @@ const (
 	processLabel = "org.outboxtest.process"
 )
 
-// labels returns the labels for a resource of this run.
+// resourceLabels returns the labels that are put on each container, network and image of this run.
 func (e *Engine) labels() map[string]string {
 	return map[string]string{runLabel: e.options.Run, machineLabel: hostname(), processLabel: e.process}
 }
@@ -25,7 +25,8 @@ func processIdentity() string {
 	return fmt.Sprintf("%d %s", pid, startTime(pid))
 }
 
-// hostname names this machine, or the container that the harness runs in. A process id is meaningful only there.
+// hostname returns the name of the machine or container in which the harness runs. The labels include this name,
+// because a process id is valid only on its own host.
 func hostname() string {
 	name, err := os.Hostname()
 	if err != nil {

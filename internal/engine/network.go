@@ -7,20 +7,21 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Network is a network of the run. Its containers reach each other by Spec.Name.
+// Network is a container network that the run has created. The containers in the network reach each other with
+// Spec.Name as the host name.
 type Network struct {
 	// Name is the network's name in the engine.
 	Name string
-	// Gateway is this machine's address in the network. Containers can reach a program that listens there. If the
-	// engine runs in a virtual machine (Docker Desktop), the address belongs to that virtual machine, and the
-	// harness cannot listen on it.
+	// GatewayIP is this machine's IP address in the network. Containers can reach a program that listens on this
+	// address. If the engine runs in a virtual machine, as with Docker Desktop, the address belongs to that
+	// virtual machine. The harness then cannot listen on the address.
 	Gateway string
 
 	engine *Engine
 	id     string
 }
 
-// Network creates a network.
+// CreateNetwork creates a bridge network for the run's containers.
 func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	n := &Network{engine: e, Name: e.uniqueName("network")}
 	created, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.labels()})
@@ -43,20 +44,21 @@ func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	return n, nil
 }
 
-// Remove removes the network, whose containers must be gone. It is safe to call Remove again.
+// Remove removes the network. All containers in the network must have been removed first. It is safe to call
+// Remove again.
 func (n *Network) Remove() error {
 	ctx, cancel := requestContext()
 	defer cancel()
 	return n.engine.remove(ctx, resource{kind: kindNetwork, id: n.id, name: n.Name})
 }
 
-// uniqueName returns a name that nothing else has in this engine.
+// uniqueName returns a name that no other container, network or image in this engine has.
 func (e *Engine) uniqueName(what string) string {
 	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.serial.Add(1), what)
 }
 
-// IP returns the container's address in its network, or in the engine's default network. The address can change
-// with each start, and a container that has exited has none.
+// IP returns the container's IP address in Spec.Network, or in the engine's default network if Spec.Network is
+// nil. The address can change with each start. A container that has exited has no address.
 func (c *Container) IP(ctx context.Context) (string, error) {
 	response, err := c.engine.client.ContainerInspect(ctx, c.id, client.ContainerInspectOptions{})
 	if err != nil {

@@ -15,20 +15,20 @@ import (
 // maxWaitingLines is how many lines may wait unread before the container's writes block.
 const maxWaitingLines = 4096
 
-// output collects the output of one execution, line by line.
+// outputCollector collects a container's output line by line, from one start to the next exit.
 type output struct {
 	redactor *strings.Replacer // masks secrets
 	watch    func(string)
-	lines    chan proc.Line // nil unless Spec.Stdout is set
+	lines    chan proc.Line // nil unless Spec.PipeStdout is set
 	exited   chan struct{}  // closed when the container has exited
 
 	mu         sync.Mutex
-	file       *os.File // nil without a log
-	headRoom   int64    // how many more bytes go straight to the file
+	file       *os.File // nil if Spec.LogPath is empty
+	headRoom   int64    // how many more bytes may be written directly to the file
 	halfSize   int64
-	recent     []recentLine // the latest lines, at most halfSize bytes
-	recentSize int64        // the size of recent, in bytes
-	lost       int64        // bytes that are neither in the file nor in recent
+	recent     []recentLine // the latest lines, with a total size of at most halfLogBytes
+	recentSize int64        // the total size of recentLines
+	lost       int64        // the number of bytes that are neither in the file nor in recentLines
 	err        error
 }
 
@@ -151,10 +151,11 @@ func (o *output) next(ctx context.Context) (proc.Line, error) {
 	}
 }
 
-// markExited unblocks a writer that waits for a reader.
+// markExited records that the container has exited. This unblocks enqueue if the queue of lines is full.
 func (o *output) markExited() { close(o.exited) }
 
-// close writes the end of the log. No output may follow.
+// close writes the buffered last lines to the log file, and closes the file. No more output may be written after
+// close.
 func (o *output) close() error {
 	if o.lines != nil {
 		close(o.lines)

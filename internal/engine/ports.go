@@ -19,7 +19,8 @@ func bindAddress(host string) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// assignPorts replaces each host port that is 0 with a free port, and reports whether there was any.
+// assignPorts replaces each host port that is 0 with a free port. The result chose is true if at least one port
+// was replaced.
 func assignPorts(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	ports = maps.Clone(asked)
 	var unassigned []int
@@ -38,7 +39,8 @@ func assignPorts(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	return ports, true, err
 }
 
-// isPortTaken recognizes a port conflict by the error's text, because the engine has no code for it.
+// isPortTaken reports whether err is a port conflict. The check uses the error's text, because the engine has no
+// error code for a port conflict.
 func isPortTaken(err error) bool {
 	for _, text := range []string{"port is already allocated", "address already in use", "ports are not available"} {
 		if strings.Contains(err.Error(), text) {

@@ -14,41 +14,48 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// Spec says what to start. Fields that [proc.Spec] also has mean the same here.
+// Spec describes a container to start. A field that also exists in [proc.Spec] has the same meaning in both types.
 type Spec struct {
-	// Name is for people: relay.0, postgres. In a [Network] it is also the container's host name.
+	// Name identifies the container in messages, for example "relay.0" or "postgres". In a [Network], Name is also
+	// the container's host name.
 	Name string
-	// Image names an image that is pulled according to [Options], or one that [Engine.Build] returned.
+	// Image is the name of the container's image. The image is pulled according to [Options], unless
+	// [Engine.Build] built it.
 	Image string
-	// Entrypoint and Command replace those of the image, unless they are nil.
+	// Entrypoint and Command override the image's entrypoint and command. A nil value keeps the image's default.
 	Entrypoint, Command []string
 	// Env is added to the image's environment, as NAME=value.
 	Env []string
-	// Dir is the working directory and User the user inside the container. Empty means the image's default.
+	// Dir is the working directory inside the container, and User is the user that the container runs as. An empty
+	// value keeps the image's default.
 	Dir, User string
-	// Ports maps each published TCP port in the container to a port on this machine. A value of 0 asks for a free
-	// port. Ports stay the same over restarts. If a port is taken, the error wraps [ErrPortTaken].
+	// Ports is a map from a TCP port in the container to the port on this machine at which it is published. A
+	// value of 0 asks for any free port. The ports stay the same when the container restarts. If a port is taken,
+	// Start returns an error that wraps [ErrPortTaken].
 	Ports map[int]int
 	// Network is the network that the container joins. Nil means the engine's default network.
 	Network *Network
-	// Hosts maps extra host names to their addresses.
+	// ExtraHosts is a map from additional host names to their IP addresses.
 	Hosts map[string]string
-	// Mounts maps paths in the container to folders and files on this machine. An engine on another machine cannot
-	// mount them.
+	// Mounts is a map from a path in the container to a folder or file on this machine. Mounts do not work if the
+	// engine runs on another machine.
 	Mounts map[string]string
 	// Files are written into the container before its first start. The keys are paths in the container.
 	Files map[string]File
 
-	// Log is the file that the output is appended to, except standard output if Stdout is set. If Log is empty,
-	// only [Container.Tail] has the output. MaxLog limits the log of one execution, in bytes: the first and the
-	// last half of that size are kept. Zero means [proc.DefaultMaxLog].
+	// LogPath is the file to which the container's output is appended. Standard output is not logged if PipeStdout
+	// is set. If LogPath is empty, the output is available only from [Container.Tail].
+	//
+	// MaxLogBytes is the most output that is logged for each start of the container. Longer output loses its
+	// middle part. Zero means [proc.DefaultMaxLogBytes].
 	Log    string
 	MaxLog int64
-	// Secrets are replaced by *** in the log, in Tail and for Watch.
+	// Secrets are replaced by *** in the log, in Tail, and in the lines that OnLine receives.
 	Secrets []string
-	// Stdin and Stdout give the caller the standard input and output.
+	// PipeStdin lets the caller write to the container's standard input. PipeStdout lets the caller read the
+	// container's standard output.
 	Stdin, Stdout bool
-	// Watch, if set, is called with each line of output as it arrives, one call at a time.
+	// OnLine, if set, is called with each line of output as it arrives. The calls never run concurrently.
 	Watch func(line string)
 }
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// startTime returns when a process started, which distinguishes it from other processes with the same pid. The
-// result is empty if the process does not exist.
+// startTime returns when a process started. The start time distinguishes the process from other processes that
+// have had the same pid. The result is empty if the process does not exist.
 func startTime(pid int) string {
 	command := exec.Command("ps", "-o", "lstart=", "-p", strconv.Itoa(pid))
 	command.Env = append(os.Environ(), "LC_ALL=C", "TZ=UTC")

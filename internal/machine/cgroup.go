@@ -5,8 +5,8 @@ import (
 	"io/fs"
 )
 
-// applyCgroupLimits restricts a sample to the container's control group, of version 2 or 1. Cached files count as
-// used memory, so any error leads to fewer systems.
+// applyCgroupLimits corrects a sample with the CPU usage and the memory limit of the container's cgroup (version 1
+// or 2). Cached files count as used memory, so the estimate of the free memory is too low rather than too high.
 func (r *sample) applyCgroupLimits(group fs.FS) {
 	number := func(file, format string) (n uint64, ok bool) {
 		text, err := fs.ReadFile(group, file)

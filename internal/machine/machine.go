@@ -13,26 +13,26 @@ import (
 )
 
 const (
-	// minSampleInterval is the shortest time between two samples. The kernel counts processor time in hundredths
-	// of a second.
+	// minSampleInterval is the shortest time between two samples. A shorter interval would be imprecise, because
+	// the kernel counts CPU time in hundredths of a second.
 	minSampleInterval = 150 * time.Millisecond
-	// maxSampleAge is the age after which a sample says nothing about the present.
+	// maxSampleAge is the age after which a sample is too old to be used.
 	maxSampleAge = 2 * time.Second
-	// minIdleShare is the share of a processor that must be idle for one more system.
+	// minIdleCPUFraction is the fraction of one CPU that must be idle before one more system under test may start.
 	minIdleShare = 0.15
-	// bytesPerSystem is the free memory and disk space that one more system needs. A broker and three roles on
-	// Java fit into it.
+	// bytesPerSystem is the free memory, and also the free disk space, that one more system under test needs. This
+	// size is enough for a broker and three Java processes.
 	bytesPerSystem = 2 << 30
 )
 
-// sample is the state of the machine at one moment.
+// loadSample is one measurement of the machine's CPU time and free space.
 type sample struct {
 	at time.Time
-	// idle is the total idle time of all processors. used is the processor time that the harness's control group
-	// has consumed. Both are in seconds.
+	// idleCPUSeconds is the total idle time of all CPUs. usedCPUSeconds is the CPU time that the harness's cgroup
+	// has consumed.
 	idle, used float64
-	// processors is the number of processors that this process may use. free is the free memory or the free disk
-	// space in bytes, whichever is less.
+	// cpuCount is the number of CPUs that this process may use. freeBytes is the free memory or the free disk
+	// space, whichever is less.
 	processors int
 	free       uint64
 }
@@ -46,11 +46,11 @@ type Gauge struct {
 	capacity int
 }
 
-// NewGauge returns a gauge for systems that keep their files in dir.
+// NewLoadGauge returns a gauge that measures the CPUs, the memory, and the disk that contains dir.
 func NewGauge(dir string) *Gauge { return &Gauge{takeSample: func() sample { return takeSample(dir) }} }
 
-// TryReserve reports whether there is capacity for one more system. That capacity then counts as used until the
-// next sample.
+// TryReserve reports whether the machine has capacity for one more system under test. If so, that capacity counts
+// as used until the gauge takes its next sample.
 func (g *Gauge) TryReserve() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -62,8 +62,8 @@ func (g *Gauge) TryReserve() bool {
 	return g.capacity >= 0
 }
 
-// spareCapacity returns how many more systems would have fitted between two samples. A container with a quota has
-// no capacity beyond that quota, however idle its host is.
+// spareCapacity returns how many more systems under test the machine could have run between two samples. Inside a
+// container, the container's CPU quota limits the result, even if the host is idle.
 func spareCapacity(from, to sample) int {
 	elapsed := to.at.Sub(from.at)
 	if elapsed > maxSampleAge {
@@ -73,7 +73,8 @@ func spareCapacity(from, to sample) int {
 	return min(int(idle+1-minIdleShare), int(to.free/bytesPerSystem))
 }
 
-// takeSample reports no capacity if the system does not provide the numbers.
+// takeSample measures the machine's load. If the operating system does not provide the numbers, the sample shows
+// no free capacity.
 func takeSample(dir string) sample {
 	r := sample{at: time.Now(), processors: runtime.GOMAXPROCS(0)}
 	times, errTimes := cpu.Times(false)

@@ -1,4 +1,4 @@
-// Package parallel runs functions side by side, and waits for all of them.
+// Package parallel runs functions concurrently, and waits for all of them.
 package parallel
 
 import (
@@ -8,18 +8,19 @@ import (
 	"sync"
 )
 
-// ErrStop ends [While] or [Times] early. They then return nil.
+// ErrStop is the error that a callback returns to end [While] or [Times] early. While and Times then return nil.
 var ErrStop = errors.New("stop")
 
-// Pool lends workers, which are numbered from 0.
+// Pool is a set of workers that callers acquire and release. The workers are numbered from 0.
 type Pool interface {
 	// Acquire waits for a worker. It returns false when the context has ended.
 	Acquire(ctx context.Context) (worker int, ok bool)
 	Release(worker int)
 }
 
-// While calls do for i = 0, 1, 2 and so on as long as more(i) is true, each time on the next free
-// worker. It returns when all calls have ended. The first error cancels the other calls, and is returned.
+// While calls the function do for i = 0, 1, 2 and so on, as long as more(i) is true. Each call runs on the next
+// free worker. While returns when all calls have ended. If a call fails, While cancels the other calls and returns
+// the first error.
 func While(ctx context.Context, p Pool, more func(i int) bool, do func(ctx context.Context, worker, i int) error) error {
 	var calls sync.WaitGroup
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -43,12 +44,13 @@ func While(ctx context.Context, p Pool, more func(i int) bool, do func(ctx conte
 	return nil
 }
 
-// Times is [While] for n calls.
+// Times is like [While], but makes n calls.
 func Times(ctx context.Context, p Pool, n int, do func(ctx context.Context, worker, i int) error) error {
 	return While(ctx, p, func(i int) bool { return i < n }, do)
 }
 
-// All starts n calls at once and cancels none of them. It returns the error with the lowest index.
+// All runs n calls concurrently and waits for all of them, even if one fails. If several calls fail, All returns
+// the error of the call with the lowest index.
 func All(n int, do func(i int) error) error {
 	errs := make([]error, n)
 	var calls sync.WaitGroup
@@ -68,10 +70,11 @@ func FixedPool(n int) Pool {
 	return idle
 }
 
-// fixedPool holds the idle workers.
+// fixedPool is a channel that contains the numbers of the idle workers.
 type fixedPool chan int
 
-// Acquire does not need to watch the context while it waits, because every busy worker does.
+// Acquire waits for an idle worker. Acquire does not watch ctx while it waits, because every busy worker stops and
+// is released when ctx ends.
 func (p fixedPool) Acquire(ctx context.Context) (int, bool) {
 	worker := <-p
 	return worker, ctx.Err() == nil

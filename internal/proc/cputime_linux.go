@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Starved returns the longest time that any thread of the process or of its descendants has been runnable and
-// waiting for a processor. It returns 0 if the system does not report that.
+// Starved returns the longest time that a single thread has waited for a CPU while it was ready to run. Starved
+// checks all threads of the process and of its descendants. The result is 0 if the operating system does not
+// report this time.
 func (p *Process) Starved() time.Duration {
 	longest := time.Duration(0)
 	var r procReader
@@ -22,8 +23,8 @@ func (p *Process) Starved() time.Duration {
 	return longest
 }
 
-// threads yields the /proc folder of each thread of the process and of its descendants. It lists the threads of a
-// process only when it reaches that process.
+// threadDirs yields the /proc folder of each thread of the process and of its descendants. The threads of each
+// process are listed only when the iteration reaches that process.
 func (p *Process) threads(yield func(folder string) bool) {
 	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
 		tasks := "/proc/" + strconv.Itoa(member.pid) + "/task"
@@ -35,8 +36,9 @@ func (p *Process) threads(yield func(folder string) bool) {
 	}
 }
 
-// parseSchedstat parses a line of schedstat (see Documentation/scheduler/sched-stats.rst in Linux). The fields are
-// nanoseconds on a processor, nanoseconds spent waiting for one, and the number of time slices.
+// parseSchedstat parses the content of a thread's schedstat file (see Documentation/scheduler/sched-stats.rst in
+// Linux). The file has three fields: the nanoseconds on a CPU, the nanoseconds spent waiting for a CPU, and the
+// number of time slices.
 func parseSchedstat(line []byte) (ran, waited time.Duration) {
 	fields := bytes.Fields(line)
 	if len(fields) < 2 {
@@ -53,9 +55,9 @@ func parseSchedstat(line []byte) (ran, waited time.Duration) {
 	return time.Duration(runNanos), time.Duration(waitNanos)
 }
 
-// Toil returns the total time that the threads of the process and of its descendants have been running or
-// waiting for a processor. It returns false if the system does not report that. It also returns false while a
-// thread waits for a disk, because the length of that wait is unknown.
+// Toil returns the time spent running or waiting for a CPU, summed over all threads of the process and of its
+// descendants. Toil returns false if the operating system does not report these times. Toil also returns false
+// while a thread waits for a disk, because the length of that wait is unknown.
 func (p *Process) Toil() (time.Duration, bool) {
 	total := time.Duration(0)
 	var r procReader
@@ -66,7 +68,8 @@ func (p *Process) Toil() (time.Duration, bool) {
 		}
 		ran, waited := parseSchedstat(line)
 		total += ran + waited
-		// The state follows the name, which is in parentheses and may contain more of them.
+		// In the stat file, the thread's state comes after the last ")", because the thread's name may contain
+		// parentheses. State D means that the thread waits for a disk.
 		if line, err = r.read(thread + "/stat"); err != nil || bytes.HasPrefix(line[bytes.LastIndexByte(line, ')')+1:], []byte(" D")) {
 			return 0, false
 		}

@@ -15,12 +15,12 @@ import (
 	"time"
 )
 
-// guardStartTimeout limits the start of the guard.
+// guardStartTimeout is how long the harness waits for the guard process to become ready.
 const guardStartTimeout = 20 * time.Second
 
-// guardCommand is one line from the harness to its guard.
+// guardCommand is one JSON line that the harness sends to the guard process.
 type guardCommand struct {
-	Do   string `json:"do"` // begin, group, forget, undo, release
+	Do   string `json:"do"` // one of "begin", "group", "forget", "undo" and "release"
 	PID  int    `json:"pid,omitempty"`
 	Born uint64 `json:"born,omitempty"`
 	ID   int    `json:"id,omitempty"`
@@ -28,22 +28,23 @@ type guardCommand struct {
 	Arg  string `json:"arg,omitempty"`
 }
 
-// guardReply is one line from the guard to the harness.
+// guardReply is one JSON line that the guard process sends to the harness.
 type guardReply struct {
 	Ready bool     `json:"ready,omitempty"`
 	Kinds []string `json:"kinds,omitempty"`
 	Error string   `json:"error,omitempty"`
 }
 
-// Guard is a process that outlives the harness. However the harness ends, the guard then kills the processes that
-// were started with it and undoes what was registered with it.
+// Guard is a separate process that cleans up after the harness exits or is killed. The guard process kills all
+// processes that have this Guard in their [Spec], and then runs the registered cleanup tasks.
 type Guard struct {
 	token string
 	kinds []string
 	cmd   *exec.Cmd
-	died  chan struct{} // closed if the guard exits unexpectedly
-	ended chan struct{} // closed when the guard exits for any reason
-	// record is the file that Clean reads if the guard is killed together with the harness. It may be nil.
+	died  chan struct{} // closed if the guard process exits unexpectedly
+	ended chan struct{} // closed when the guard process exits for any reason
+	// recordFile is the file that Clean reads if the guard process is killed together with the harness. recordFile
+	// is nil if the file could not be created.
 	record *os.File
 
 	mu         sync.Mutex
@@ -53,9 +54,10 @@ type Guard struct {
 	problems   []error
 }
 
-// StartGuard starts the harness's own binary as the guard. The variables in env are added to the environment, and
-// must make that process call [GuardMain] with standard input and output. The context limits only the start. Close
-// ends the guard.
+// StartGuard starts the harness's own binary as the guard process. The variables in env are added to the new
+// process's environment. These variables must make the binary call [GuardMain] with its standard input and output.
+// Canceling ctx aborts the start, but does not stop a running guard process. Call [Guard.Close] to stop the guard
+// process.
 func StartGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	g, err := startGuard(ctx, exe, env)
 	if err != nil {
@@ -66,7 +68,8 @@ func StartGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 
 func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	if os.Getenv(guardVariable) != "" {
-		// Without this check, a main function that ignores its role would start guards endlessly.
+		// Without this check, a main function that does not call GuardMain would start one guard process after
+		// another, forever.
 		return nil, errors.New("this process was itself started as a guard, and its main function went on: " +
 			"call the guard's main function first, in a test binary from TestMain")
 	}
@@ -83,11 +86,12 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 		died: make(chan struct{}), ended: make(chan struct{}),
 	}
 	g.cmd.Stdin, g.cmd.Stdout, g.cmd.Stderr = in, out, os.Stderr
-	// The guard gets no tokens, so that another run's guard never kills it.
+	// The guard process does not inherit OUTBOXTEST_RUN or OUTBOXTEST_PROCESS, so that the cleanup of another run
+	// never kills it.
 	g.cmd.Env = append(append(slices.DeleteFunc(os.Environ(), isToken), guardVariable+"=1"), env...)
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if g.record = newRecord(g.token); g.record != nil {
-		g.cmd.ExtraFiles = []*os.File{g.record} // the guard inherits the file's lock
+		g.cmd.ExtraFiles = []*os.File{g.record} // the guard process inherits the file's lock
 	}
 	err = g.cmd.Start()
 	_, _ = in.Close(), out.Close()
@@ -114,7 +118,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 	return g, nil
 }
 
-// monitor reads the guard's replies and waits for its exit.
+// monitor reads the replies of the guard process, and waits until that process exits.
 func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 	in := bufio.NewScanner(answers)
 	in.Buffer(nil, MaxLine)
@@ -126,7 +130,7 @@ func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 		case first && (err != nil || !a.Ready):
 			ready <- fmt.Errorf("it said %.80q instead of being ready: "+
 				"its environment must lead to the guard's main function, in a test binary by a TestMain", in.Text())
-			// The process is some other program, and would not exit when the pipe closes.
+			// The started program is not a guard process, so closing the pipe would not make it exit.
 			_ = g.cmd.Process.Kill()
 		case first:
 			g.kinds = a.Kinds
@@ -155,7 +159,7 @@ func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 	close(g.ended)
 }
 
-// abandon kills a guard that failed to start.
+// killAfterFailedStart kills a guard process that did not become ready.
 func (g *Guard) abandon() {
 	g.closePipe()
 	_ = g.cmd.Process.Kill()
@@ -163,15 +167,15 @@ func (g *Guard) abandon() {
 	g.removeRecord()
 }
 
-// removeRecord removes the run's record. It is safe to call it again.
+// removeRecordFile deletes the run's record file. A second call is harmless.
 func (g *Guard) removeRecord() {
 	if g.record != nil {
-		_ = os.Remove(g.record.Name()) // the guard may have removed it already
+		_ = os.Remove(g.record.Name()) // the guard process may have deleted the file already
 		_ = g.record.Close()
 	}
 }
 
-// closePipe tells the guard to clean up and exit. It is safe to call it again.
+// closePipe tells the guard process to clean up and exit. A second call is harmless.
 func (g *Guard) closePipe() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -179,7 +183,7 @@ func (g *Guard) closePipe() {
 	_ = g.pipe.Close()
 }
 
-// send writes one command to the guard. The guard can still read it after the harness has died.
+// send writes one command to the guard process. The command stays readable in the pipe even if the harness dies.
 func (g *Guard) send(o guardCommand) error {
 	line, err := json.Marshal(o)
 	if err != nil {
@@ -205,13 +209,15 @@ func (g *Guard) register(pid int, started uint64) error {
 }
 
 func (g *Guard) forget(pid int) {
-	// The error is ignored: a guard that is gone or closing will not act on the group later.
+	// The error is ignored, because a guard process that has exited or is exiting will not kill this process group
+	// later.
 	_ = g.send(guardCommand{Do: "forget", PID: pid})
 }
 
-// Undo registers a cleanup task that the guard runs when the harness ends. The kind names a function in the
-// guard's table. The arg is that function's argument, and may contain secrets. Call Undo before creating the
-// resource. Call release once the resource is gone; calling it again does nothing.
+// RegisterCleanup registers a cleanup task that the guard process runs when the harness exits. The parameter kind
+// selects one of the cleanup functions that [GuardMain] received. The parameter arg is passed to that function,
+// and may contain secrets. Register the task before you create the resource that the task removes. If you remove
+// the resource yourself, call release to cancel the task. A second call of release does nothing.
 func (g *Guard) Undo(kind, arg string) (release func(), err error) {
 	if !slices.Contains(g.kinds, kind) {
 		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.kinds)
@@ -226,15 +232,17 @@ func (g *Guard) Undo(kind, arg string) (release func(), err error) {
 	return sync.OnceFunc(func() { _ = g.send(guardCommand{Do: "release", ID: id}) }), nil
 }
 
-// Token returns this run's random token. Every process started with this guard has it in its environment, as
-// OUTBOXTEST_RUN=token.
+// Token returns the random id of this run. Every process that is started with this Guard has the id in the
+// environment variable OUTBOXTEST_RUN.
 func (g *Guard) Token() string { return g.token }
 
-// Done is closed if the guard exits unexpectedly. After that, nothing cleans up if the harness gets a kill -9.
+// Done returns a channel that is closed if the guard process exits unexpectedly. Without the guard process,
+// nothing cleans up if the harness is killed with SIGKILL.
 func (g *Guard) Done() <-chan struct{} { return g.died }
 
-// Close makes the guard kill and undo whatever is still registered, and waits for it to exit. It returns the
-// errors of that cleanup. A second call returns the same result.
+// Close tells the guard process to kill the remaining processes and to run the remaining cleanup tasks. Close
+// waits until the guard process has exited, and returns the errors of the cleanup. A second call returns the same
+// result.
 func (g *Guard) Close() error {
 	g.closePipe()
 	<-g.ended

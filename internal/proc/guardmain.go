@@ -16,16 +16,18 @@ import (
 	"time"
 )
 
-// undoTimeout limits one cleanup task.
+// cleanupTaskTimeout is the timeout for one cleanup task.
 const undoTimeout = 30 * time.Second
 
-// Undoer cleans up one kind of resource. The argument may contain secrets, but the error must not.
+// CleanupFunc is a function that removes one kind of resource. The argument may contain secrets, so the returned
+// error must not quote those secrets.
 type Undoer func(ctx context.Context, arg string) error
 
-// GuardMain is the guard's main function. It reads commands until in ends. Then it kills the registered processes,
-// runs the registered cleanup tasks in reverse order, and returns their errors. It reports errors on out and also
-// to the default logger, because the harness may be dead. It ignores the signals that a terminal sends to all
-// processes: only the end of in stops the guard.
+// GuardMain is the main function of the guard process, which cleans up after the harness. GuardMain reads the
+// harness's commands until the end of the input. Then it kills the registered processes, runs the registered
+// cleanup tasks in reverse order, and returns their errors. Each error is written to out and is also logged,
+// because the harness may be dead and unable to read out. GuardMain ignores terminal signals such as SIGINT, so
+// only the end of the input stops the guard process.
 func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	w := &guardState{groups: map[int]uint64{}, since: startTime(os.Getpid()), undo: undo, replies: json.NewEncoder(out)}
@@ -48,13 +50,13 @@ func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
 	}
 	w.killAll()
 	w.undoAll()
-	if len(w.problems) == 0 { // otherwise the record stays, so that Clean can try again
+	if len(w.problems) == 0 { // after an error the record file stays, so that Clean can retry the cleanup
 		_ = os.Remove(recordPath(w.token))
 	}
 	return errors.Join(w.problems...)
 }
 
-// guardState holds what the guard must clean up.
+// guardState holds the process groups that the guard process must kill, and the cleanup tasks that it must run.
 type guardState struct {
 	token    string
 	groups   map[int]uint64
@@ -94,16 +96,18 @@ func (w *guardState) apply(line []byte) error {
 	return nil
 }
 
-// killAll kills the registered groups, their descendants, and every process that has the run's token.
+// killAll kills the registered process groups, their descendants, and every process that has the run's token in
+// its environment.
 func (w *guardState) killAll() {
 	for group, started := range w.groups {
-		// The leader was reaped, and its pid now belongs to another process.
+		// If the start time differs, the group's leader has exited and another process has reused its pid.
 		if now := startTime(group); now != 0 && now != started {
 			delete(w.groups, group)
 		}
 	}
-	// Unlike Process.Kill, this does not stop the groups first. The kernel sends SIGHUP to a stopped group whose
-	// parent is dying, and the group would be gone before its descendants are listed.
+	// Unlike Process.Kill, killAll does not send SIGSTOP to the process groups first. The kernel sends SIGHUP to a
+	// stopped group when the group's parent dies. That signal would kill the group before its descendants are
+	// listed.
 	family := descendants(slices.Collect(maps.Keys(w.groups))...)
 	for group := range w.groups {
 		_ = syscall.Kill(-group, syscall.SIGKILL) // it is fine if the group is already gone

@@ -20,19 +20,18 @@ func awaitExit(pid int) bool {
 	return err == nil
 }
 
-// status holds the needed fields of /proc/PID/stat.
+// procStat holds the fields of /proc/PID/stat that this package needs.
 type status struct {
 	identity
 	parent, group int
 	dead          bool
-	// noEnvironment is set while the process has no environment: in the middle of an exec, or in the middle of its
-	// exit.
+	// hasNoEnvironment is true in the middle of an exec or an exit, when the process briefly has no environment.
 	noEnvironment bool
 }
 
-// parseStatus parses a line of /proc/PID/stat (see proc(5)). The name in parentheses may itself contain spaces and
-// parentheses. The fields after it include state (3), ppid (4), pgrp (5), flags (9), num_threads (20), starttime
-// (22) and env_end (51).
+// parseProcStat parses the content of /proc/PID/stat (see proc(5)). The process name is in parentheses, and may
+// itself contain spaces and parentheses. The fields after the name include state (3), ppid (4), pgrp (5), flags
+// (9), num_threads (20), starttime (22) and env_end (51).
 func parseStatus(pid int, line []byte) (status, bool) {
 	end := bytes.LastIndexByte(line, ')')
 	if end < 0 {
@@ -53,7 +52,8 @@ func parseStatus(pid int, line []byte) (status, bool) {
 		return n
 	}
 	s := status{identity: identity{pid: pid, started: number(22)}, parent: int(number(4)), group: int(number(5))}
-	// The state is also Z if the main thread has exited and other threads are still running.
+	// State Z (zombie) alone does not prove that the process is dead. Linux also reports Z if the main thread has
+	// exited while other threads still run.
 	s.dead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
 	s.noEnvironment = number(51) == 0 && number(9)&kernelThread == 0
@@ -107,12 +107,13 @@ func (r *procReader) status(pid int) (status, bool) {
 	return parseStatus(pid, line)
 }
 
-// hasMarker reports whether the process was started with the marker in its environment. The result unsure means
-// that this cannot be decided right now.
+// hasEnvMarker reports whether the process was started with marker (NAME=value) in its environment. The result
+// unsure is true if the process has no environment at the moment, for example during an exec.
 func (r *procReader) hasMarker(pid int, marker string) (yes, unsure bool) {
-	const maxReads = 3 // an empty environment is read again, because it may have appeared between two reads
+	const maxReads = 3 // an empty environment is read again, because the process may have just finished an exec
 	for range maxReads {
-		// For a process without its own memory, some kernels return an error and others an empty file.
+		// If a process has no memory of its own, some kernels fail this read and other kernels return an empty
+		// file.
 		env, err := r.read("/proc/" + strconv.Itoa(pid) + "/environ")
 		if errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EPERM) {
 			return false, false // the process belongs to another user
@@ -143,7 +144,7 @@ func (r *procReader) livingProcesses(minPID int) []status {
 	self := os.Getpid()
 	var all []status
 	pids := listPIDs("/proc", minPID)
-	if minPID > 0 && !slices.Contains(pids, minPID) { // this /proc may use other directory offsets
+	if minPID > 0 && !slices.Contains(pids, minPID) { // the seek skipped too many entries, so read all of /proc
 		pids = listPIDs("/proc", 0)
 	}
 	for _, pid := range pids {
@@ -157,8 +158,9 @@ func (r *procReader) livingProcesses(minPID int) []status {
 	return all
 }
 
-// listPIDs lists the numbered entries in a folder of /proc, starting at a directory offset. A process's offset is
-// slightly above its pid, so seeking skips the older servers of all jobs at no cost.
+// listPIDs returns the numeric names in a folder of /proc, starting at the directory offset from. In /proc, the
+// directory offset of a process is slightly above its pid. A seek to a pid therefore skips the older processes,
+// such as the servers of all jobs.
 func listPIDs(folder string, from int) []int {
 	dir, err := os.Open(folder)
 	if err != nil {
@@ -176,7 +178,8 @@ func listPIDs(folder string, from int) []int {
 	return numbers
 }
 
-// findMarked returns the start time of each process that has the entry in its environment, by pid.
+// findByEnvMarker finds the processes that have entry (NAME=value) in their environment. The result is a map from
+// pid to start time.
 func findMarked(entry string) (map[int]uint64, error) {
 	var r procReader
 	found := map[int]uint64{}
@@ -194,7 +197,7 @@ func startTime(pid int) uint64 {
 	return s.started
 }
 
-// descendants lists the children of a process, their children, and so on.
+// descendants returns the children of the given processes, the children of those children, and so on.
 func descendants(of ...int) []identity {
 	var r procReader
 	children := map[int][]identity{}
@@ -211,8 +214,8 @@ func descendants(of ...int) []identity {
 	return family
 }
 
-// noEnvironmentTimeout limits the wait for processes that currently have no environment. The full time passes only
-// if a process hangs in that state.
+// noEnvironmentTimeout is how long killMatching waits for a process that has no environment because it is in an
+// exec or an exit. The timeout expires only if the process hangs there.
 const noEnvironmentTimeout = time.Second
 
 // killMatching kills the selected processes until a scan finds none alive. It returns the pids that are still
@@ -229,8 +232,8 @@ func killMatching(h selector) []int {
 		for _, target := range matches {
 			r.kill(target)
 			left = append(left, target.pid)
-			// A dying process loses its environment before it is dead, so it is tracked by its identity from now
-			// on.
+			// A dying process loses its environment before it is dead. Later scans therefore recognize the process
+			// by its pid and start time.
 			if !slices.Contains(h.descendants, target) {
 				h.descendants = append(slices.Clip(h.descendants), target)
 			}
@@ -238,19 +241,20 @@ func killMatching(h selector) []int {
 		if time.Since(began) > killAllTimeout {
 			return left
 		}
-		time.Sleep(pause) // give the kernel time to end them
+		time.Sleep(pause) // give the killed processes time to exit
 	}
 }
 
-// findMatching scans the processes once. The result unsure means that some process cannot be classified yet.
+// findMatching scans /proc once and returns the selected processes. The result unsure is true if the environment
+// of some process cannot be read yet.
 func (r *procReader) findMatching(h selector) (matches []identity, unsure bool) {
 	for _, s := range r.livingProcesses(h.minPID) {
 		_, grouped := h.groups[s.group]
 		switch {
 		case grouped:
 		case slices.Contains(h.descendants, s.identity):
-			// A guard among the descendants belongs to a harness that is itself under test. It must survive to do
-			// its own cleanup.
+			// A descendant can be the guard process of another harness, when a test runs that harness as a child.
+			// That guard process must survive, so that it can clean up after its own harness.
 			if guard, _ := r.hasMarker(s.pid, guardVariable+"=1"); guard {
 				continue
 			}
@@ -268,8 +272,8 @@ func (r *procReader) findMatching(h selector) (matches []identity, unsure bool) 
 	return matches, unsure
 }
 
-// kill sends SIGKILL to exactly the process that the scan saw. Go uses a pidfd where the kernel supports it, so a
-// pid that is reused between the check and the signal harms no other process.
+// kill sends SIGKILL to the target process, but never to a later process that has reused the pid. Where the kernel
+// supports it, Go sends the signal through a pidfd, which cannot refer to another process.
 func (r *procReader) kill(target identity) {
 	held, err := os.FindProcess(target.pid)
 	if err != nil {

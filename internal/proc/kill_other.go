@@ -12,24 +12,25 @@ import (
 // awaitExit returns false, because this system cannot wait for a child without reaping it.
 func awaitExit(int) bool { return false }
 
-// startTime is not known without /proc.
+// startTime returns 0, because this system has no /proc.
 func startTime(int) uint64 { return 0 }
 
-// forkCount is not known without /proc.
+// forkCount returns 0, because this system has no /proc.
 func forkCount() int { return 0 }
 
-// pidsStillAscending is not known without /proc.
+// pidsStillAscending returns false, because this system has no /proc.
 func pidsStillAscending(int, int) bool { return false }
 
-// findMarked cannot work without /proc.
+// findByEnvMarker returns an error, because this system has no /proc.
 func findMarked(string) (map[int]uint64, error) {
 	return nil, fmt.Errorf("find the processes of a dead run: %w on this system", errors.ErrUnsupported)
 }
 
-// descendants are not known without /proc.
+// descendants returns nil, because this system has no /proc.
 func descendants(...int) []identity { return nil }
 
-// killMatching kills only the groups. Markers and descendants cannot be found without /proc.
+// killMatching kills only the selected process groups. Without /proc, it cannot find processes by their
+// environment or by their parent.
 func killMatching(h selector) []int {
 	var left []int
 	for group := range h.groups {
@@ -52,8 +53,8 @@ func killGroup(group int) []int {
 	}
 }
 
-// Starved is not known without /proc.
+// Starved returns 0, because this system has no /proc.
 func (p *Process) Starved() time.Duration { return 0 }
 
-// Toil is not known without /proc.
+// Toil returns false, because this system has no /proc.
 func (p *Process) Toil() (time.Duration, bool) { return 0, false }

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// These limits say how much output may wait unread before the process's writes block.
+// When the unread output of a process reaches one of these limits, the process blocks on its next write.
 const (
 	maxWaitingLines = 4096
 	maxWaitingBytes = 1 << 20
@@ -17,13 +17,13 @@ const (
 type Line struct {
 	// Text is the line without its line ending.
 	Text string
-	// Cut means that the line was longer than MaxLine, and Text is only its beginning.
+	// IsTruncated is true if the line was longer than MaxLineBytes. Text is then only the beginning of the line.
 	Cut bool
 }
 
-// ReadLine waits for the next line of standard output, if [Spec.Stdout] is set. Lines can still be read after the
-// process has exited. After the last line the error is io.EOF. If the context ends first, its error is returned.
-// While about a mebibyte is unread, the process blocks on its next write, as with any pipe.
+// ReadLine waits for the next line of standard output. ReadLine works only if [Spec.PipeStdout] is set. Lines can
+// still be read after the process has exited. After the last line the error is io.EOF. If ctx ends before a line
+// arrives, ReadLine returns ctx.Err(). If about 1 MiB of output is unread, the process blocks on its next write.
 func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 	if p.lines == nil {
 		return Line{}, errors.New("read a line of " + p.name + ": its Spec did not ask for Stdout")
@@ -31,29 +31,30 @@ func (p *Process) ReadLine(ctx context.Context) (Line, error) {
 	return p.lines.next(ctx)
 }
 
-// lineQueue passes lines from the goroutine that reads the pipe to the caller. Its size is limited while the
-// process lives. After the exit the limit is lifted, so that the goroutine always finishes. At most one pipe
-// buffer is left to read by then.
+// lineQueue passes lines from the goroutine that reads the process's standard output to the caller of ReadLine.
+// The queue has a size limit while the process is alive. After the process exits, the limit is removed, so that
+// the goroutine can always finish. The queue then grows by at most the size of the pipe's buffer.
 type lineQueue struct {
 	mu        sync.Mutex
 	waiting   []Line
 	bytes     int
-	unlimited bool // the size limit is lifted
+	unlimited bool // true after the process has exited
 	closed    bool
-	changed   chan struct{} // closed and replaced on every change
+	changed   chan struct{} // closed and replaced by a new channel whenever the queue changes
 }
 
 func newLineQueue() *lineQueue {
 	return &lineQueue{changed: make(chan struct{})}
 }
 
-// signal wakes all waiters. The caller holds the lock.
+// wakeWaiters wakes all goroutines that wait for a change of the queue. The caller must hold q.mu.
 func (q *lineQueue) signal() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }
 
-// fill reads lines until the pipe ends. It calls watch, if set, with each line.
+// fillFrom adds the lines of r to the queue until r ends. If watch is not nil, fillFrom also calls watch with each
+// line.
 func (q *lineQueue) fill(r io.Reader, watch func(string)) {
 	lines := &Splitter{OnLine: func(line Line) {
 		if watch != nil {

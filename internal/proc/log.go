@@ -8,20 +8,21 @@ import (
 	"sync"
 )
 
-// boundedLog keeps the first and the last part of an output. The first part goes to the file at once, so that it
-// survives if the harness is killed. The last part is kept in a ring buffer and written on Close.
+// boundedLog is a log file of limited size, which keeps the beginning (head) and the end (tail) of a process's
+// output. The head is written to the file immediately, so that it survives if the harness is killed. The tail
+// stays in a ring buffer until Close writes it to the file.
 type boundedLog struct {
 	mu       sync.Mutex
 	file     *os.File // if nil, only the tail is kept
 	redact   redactor
-	headRoom int64 // how many more bytes go straight to the file
+	headRoom int64 // how many more bytes may be written directly to the file
 	midline  bool  // the file does not end with a newline
 	ring     []byte
 	tailSize int
 	start    int // the index of the oldest byte, once the ring is full
 	lost     int64
 	err      error
-	recent   []byte // the end of what went to the file, for Tail
+	recent   []byte // the last bytes that were written to the file; Tail needs them
 }
 
 func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
@@ -109,7 +110,7 @@ func (l *boundedLog) Close() error {
 	}
 	end := l.tail()
 	if l.lost > 0 {
-		// Start at the beginning of a line, unless the whole end is a single line.
+		// Drop the incomplete first line of the tail, unless the tail has no other line.
 		if i := bytes.IndexByte(end, '\n'); i >= 0 && i < len(end)-1 {
 			l.lost += int64(i + 1)
 			end = end[i+1:]

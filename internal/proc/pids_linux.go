@@ -19,8 +19,8 @@ func forkCount() int {
 	return n
 }
 
-// pidsStillAscending reports whether every process younger than this one has a higher pid. forksBefore is the
-// result of [forkCount] from before the process started.
+// pidsStillAscending reports whether all processes that started after the given process have a higher pid.
+// forksBefore is the value that [forkCount] returned before the given process started.
 func pidsStillAscending(pid, forksBefore int) bool {
 	var r procReader
 	text, _ := r.read("/proc/loadavg") // the last field is the most recently assigned pid

@@ -5,13 +5,13 @@ import (
 	"os"
 )
 
-// pipes holds the pipes between the harness and one process. They are plain pipes and not those of exec.Cmd, for
-// two reasons. Reading can continue after the process was reaped. And a deadline can end the reading if an escaped
-// descendant still holds the other end.
+// pipes holds the pipes between the harness and one process. The pipes come from os.Pipe and not from exec.Cmd,
+// for two reasons. First, the harness can still read the output after Cmd.Wait has returned. Second, the harness
+// can set a read deadline, in case a surviving descendant keeps a pipe open.
 type pipes struct {
-	output, lines         *os.File // the harness reads these
-	input                 *os.File // the harness writes this
-	stdin, stdout, stderr *os.File // the process's ends
+	output, lines         *os.File // the harness reads from these pipe ends
+	input                 *os.File // the harness writes to this pipe end
+	stdin, stdout, stderr *os.File // the child process uses these pipe ends
 }
 
 // connectPipes creates the pipes that the spec asks for and attaches them to the command.

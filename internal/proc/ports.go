@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// FreePorts returns n loopback ports that were free a moment ago. They are below the range that systems use for
-// outgoing connections. So no such connection takes a port while its server is starting or is dead.
+// FreePorts returns n loopback ports that were free a moment ago. The ports are below the ephemeral port range. An
+// outgoing connection therefore cannot take a server's port while that server is starting or is down.
 func FreePorts(n int) (free []int, err error) {
 	const lowest, highest, tries = 15000, 30000, 1000
 	var held []net.Listener

@@ -17,8 +17,8 @@ import (
 const (
 	// killTimeout is how long Kill waits before it reports that the process is stuck in the kernel.
 	killTimeout = 20 * time.Second
-	// drainTimeout limits reading the output after all known writers are dead. The full time passes only if a
-	// descendant has escaped.
+	// outputDrainTimeout is how long the harness keeps reading the output after the process and its known
+	// descendants are dead. The timeout expires only if an unknown descendant keeps the pipe open.
 	drainTimeout = 500 * time.Millisecond
 )
 
@@ -30,7 +30,8 @@ type State struct {
 	Code int
 	// Signal names the signal that ended the process, for example "killed". It is empty after a normal exit.
 	Signal string
-	// Err is an error of the harness in watching the process. It does not describe how the process ended.
+	// Err is an error that the harness had while it monitored the process, such as a failed write to the log. Err
+	// does not describe how the process ended.
 	Err error
 }
 
@@ -54,7 +55,7 @@ type Process struct {
 	token       string
 	pid         int
 	started     uint64 // start time in kernel ticks, or zero if unknown
-	forksBefore int    // the machine's fork count before the start
+	forksBefore int    // the result of forkCount just before the process started
 	guard       *Guard
 	tree        bool
 	cmd         *exec.Cmd
@@ -65,13 +66,13 @@ type Process struct {
 	done        chan struct{}
 
 	mu          sync.Mutex
-	ended       bool // the leader is dead, so its pid must not be signaled any more
+	ended       bool // once true, no signal may be sent, because the pid may be reused
 	descendants []identity
 	state       State
 }
 
-// Start starts a process in a new process group. The context limits only the start. The process runs until it
-// exits or is killed, so the caller must wait on Done or call Kill.
+// Start starts a process in a new process group. Canceling ctx aborts the start, but does not stop a running
+// process. The caller must either wait on [Process.Done] or call [Process.Kill].
 func Start(ctx context.Context, s Spec) (*Process, error) {
 	p, err := start(ctx, s)
 	if err != nil {
@@ -124,8 +125,8 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	return p, nil
 }
 
-// monitor waits for the leader to exit and kills the remaining descendants. Only then does it reap the leader,
-// because until then the kernel cannot reuse the leader's pid.
+// monitor waits until the process exits, and then kills the remaining descendants. monitor reaps the process last,
+// so that the kernel cannot reuse the pid while the descendants are being killed.
 func (p *Process) monitor(pipes *pipes) {
 	var readers sync.WaitGroup
 	readers.Go(func() { p.copyToLog(pipes.output) })
@@ -143,7 +144,7 @@ func (p *Process) monitor(pipes *pipes) {
 	}
 	_ = syscall.Kill(-p.pid, syscall.SIGKILL)
 	h := selector{groups: map[int]uint64{p.pid: p.started}, marker: processVariable + "=" + p.token, since: p.started, descendants: family}
-	if pidsStillAscending(p.pid, p.forksBefore) { // lower pids need not be scanned
+	if pidsStillAscending(p.pid, p.forksBefore) { // no descendant has a lower pid, so the scan can skip lower pids
 		h.minPID = p.pid
 	}
 	killMatching(h)
@@ -174,14 +175,14 @@ func (p *Process) monitor(pipes *pipes) {
 	close(p.done)
 }
 
-// copyToLog reads an output into the log until it ends.
+// copyToLog copies the process's output to the log until the output ends.
 func (p *Process) copyToLog(output io.Reader) {
 	if p.watch == nil {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
 	w := &Splitter{OnLine: func(line Line) { p.watch(line.Text) }}
-	// The log is written first, so a line that Watch has seen is already in the log.
+	// The log is written first, so each line is already in the log when Spec.OnLine receives it.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
 	w.Flush()
 }
@@ -203,7 +204,7 @@ func (p *Process) Name() string { return p.name }
 // Pid returns the process id, which is also the id of its group.
 func (p *Process) Pid() int { return p.pid }
 
-// Done is closed when the process has ended, the rest of its group is dead, and its output is in the log.
+// Done returns a channel that is closed when the whole process group is dead and all output is in the log.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
 // State returns the current state of the process. The state is final once Done is closed.
@@ -213,23 +214,24 @@ func (p *Process) State() State {
 	return p.state
 }
 
-// Tail returns the end of the output so far, with secrets masked. It is at most half of [Spec.MaxLog] long.
+// Tail returns the end of the output so far, with secrets masked. The result has at most half of
+// [Spec.MaxLogBytes] bytes.
 func (p *Process) Tail() string { return p.log.Tail() }
 
-// Kill sends SIGKILL to the group. It waits until the process, its group and its other descendants are dead, and
-// the process is reaped. It does nothing if the process is already dead. An error means that the process did not
-// die in time.
+// Kill sends SIGKILL to the process group. Kill returns when the whole group and all other descendants are dead,
+// and the process is reaped. Kill does nothing if the process is already dead. An error means that the process did
+// not die in time.
 func (p *Process) Kill() error {
 	p.mu.Lock()
 	var signalErr error
 	if !p.ended {
 		if p.tree && p.descendants == nil {
-			// A stopped process cannot fork while its descendants are listed.
+			// SIGSTOP prevents the process from forking while its descendants are being listed.
 			_ = syscall.Kill(-p.pid, syscall.SIGSTOP)
 			p.descendants = descendants(p.pid)
 		}
-		// The leader is not reaped yet, so the group id still belongs to it. An error here proves nothing: some
-		// systems refuse to signal a group that contains only a zombie.
+		// The process is not reaped yet, so no other process group can have its id. An error does not mean that
+		// the kill failed, because some systems refuse to signal a group that contains only a zombie.
 		signalErr = syscall.Kill(-p.pid, syscall.SIGKILL)
 	}
 	p.mu.Unlock()
@@ -256,8 +258,8 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Stdin returns the process's standard input, or nil unless [Spec.Stdin] is set. Closing it sends end-of-file to
-// the process. It is also closed when the process ends.
+// Stdin returns a writer for the process's standard input, or nil if [Spec.PipeStdin] is false. Closing the writer
+// sends end-of-file to the process. The writer is closed automatically when the process ends.
 func (p *Process) Stdin() io.WriteCloser {
 	if p.stdin == nil {
 		return nil

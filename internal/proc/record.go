@@ -15,28 +15,30 @@ import (
 	"syscall"
 )
 
-// recordPrefix begins the names of the record files in the temporary folder.
+// recordFilePrefix is the prefix of the name of each run's record file in the temporary folder.
 const recordPrefix = ".outboxtest-run-"
 
-// Leftover describes what one run has on this machine.
+// Leftover describes the files and processes of one run that still exist on this machine.
 type Leftover struct {
 	// Paths lists the top-level files and folders that the run created.
 	Paths []string
-	// Running means that some of the run's processes were still alive.
+	// HadProcesses is true if some of the run's processes were still alive.
 	Running bool
-	// Kept says why Clean did not remove the paths. It is empty if Clean did.
+	// KeepReason says why Clean did not remove the paths. KeepReason is empty if the paths were removed.
 	Kept string
 }
 
-// recordPath returns the file in which a run records what Clean needs if the guard is killed too.
+// recordFilePath returns the path of a run's record file. Clean uses that file to clean up if both the harness and
+// its guard process were killed.
 func recordPath(token string) string { return filepath.Join(os.TempDir(), recordPrefix+token) }
 
-// newRecord creates a run's record and locks it. The guard inherits the file, so the lock is held until both
-// processes are dead. newRecord returns nil on failure, because only Clean needs the record.
+// createRecordFile creates a run's record file and locks it. The guard process inherits the file, so the lock is
+// held until both the harness and the guard process are dead. On failure the result is nil and the run continues,
+// because only Clean needs the file.
 func newRecord(token string) *os.File {
 	f, err := os.OpenFile(recordPath(token), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err == nil {
-		// Flock may have to wait for a concurrent Clean, which leaves an empty record alone.
+		// Flock may block while a concurrent Clean holds the lock. Clean does not delete an empty record file.
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err == nil {
 			return f
 		}
@@ -46,16 +48,17 @@ func newRecord(token string) *os.File {
 	return nil
 }
 
-// belongsInRecord reports whether a command is written to the record. Only cleanup tasks for local paths are,
-// because other arguments may contain secrets. Processes need no entry: they are found by the run's token.
+// belongsInRecordFile reports whether a command must also be written to the run's record file. A cleanup task is
+// recorded only if its argument is a local path, because other arguments may contain secrets. Processes are not
+// recorded, because Clean finds them by the run's token in their environment.
 func (o guardCommand) belongsInRecord() bool {
 	return o.Do == "begin" || o.Do == "release" || o.Do == "undo" && filepath.IsAbs(o.Arg)
 }
 
-// Clean does the guard's work for this user's runs that were killed together with their guard. It kills the
-// processes that have such a run's token, with their descendants, and removes what the run created on this
-// machine. It also lists living runs, but does not touch them. The error says what could not be inspected or
-// removed. The list is complete even then.
+// Clean cleans up after this user's runs in which both the harness and the guard process were killed. Clean kills
+// the remaining processes of those runs, including descendants, and removes the files that those runs created. The
+// returned list also includes the runs that are still alive, but Clean does not touch them. The error says what
+// could not be inspected or removed. The list is complete even if there is an error.
 func Clean(undo map[string]Undoer) ([]Leftover, error) {
 	entries, err := os.ReadDir(os.TempDir())
 	if err != nil {
@@ -92,7 +95,7 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 		return left, err
 	}
 	if !info.Mode().IsRegular() || !ownedByUser(info) {
-		return left, nil // root can open the records of other users
+		return left, nil // skip the record files of other users, which root is able to open
 	}
 	lockErr := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	text, err := io.ReadAll(f)
@@ -108,7 +111,7 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 	case lockErr != nil:
 		left.Kept = "its run is alive"
 		return left, nil
-	case w.token == "": // the run is just creating its record
+	case w.token == "": // the run has only just created its record file
 		return left, nil
 	}
 	if w.groups, err = findMarked(runVariable + "=" + w.token); err != nil && len(left.Paths) > 0 {
@@ -126,7 +129,8 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 }
 
 // keepOwnedPaths drops the cleanup tasks whose paths no longer belong to this user, and returns the remaining
-// top-level paths. In a shared folder, another user may have taken over a freed name, with everything below it.
+// top-level paths. In a shared folder such as /tmp, another user may have created a new folder with the same name
+// as a deleted one.
 func (w *guardState) keepOwnedPaths() (owned []string) {
 	var others []string
 	w.tasks = slices.DeleteFunc(w.tasks, func(task guardCommand) bool {

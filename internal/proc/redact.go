@@ -7,8 +7,8 @@ import (
 
 const mask = "***"
 
-// redactor masks secrets in a stream, even if a secret is split across two writes. It holds back bytes that may be
-// the beginning of a secret.
+// redactor is a filter that masks secrets in a stream, even if a secret is split across two writes. The filter
+// holds back bytes that may be the beginning of a secret.
 type redactor struct {
 	secrets [][]byte
 	held    []byte
@@ -26,7 +26,8 @@ func newRedactor(secrets []string) redactor {
 	return r
 }
 
-// push adds p and returns the bytes that are now safe to show. The result is valid until the next call.
+// push adds p to the stream, and returns the masked bytes that are now safe to show. The result is valid until the
+// next call.
 func (r *redactor) push(p []byte) []byte {
 	if len(r.secrets) == 0 {
 		return p
@@ -45,8 +46,8 @@ func (r *redactor) flush() []byte {
 	return out
 }
 
-// replace masks the secrets that begin before end. The rest is the input after end, or after the last masked
-// secret if that reaches further.
+// maskSecrets masks the secrets that begin before the index end. The result rest is the unprocessed input. That
+// input starts at the index end, or later if a masked secret extends past that index.
 func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 	for {
 		at, length := -1, 0
@@ -64,7 +65,7 @@ func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 	}
 }
 
-// partialSecretStart returns the start of the longest suffix that could grow into a secret.
+// partialSecretStart returns the index of the longest suffix of the input that is also the beginning of a secret.
 func (r *redactor) partialSecretStart(in []byte) int {
 	earliest := len(in)
 	for _, s := range r.secrets {

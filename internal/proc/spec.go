@@ -10,13 +10,14 @@ import (
 	"strings"
 )
 
-// DefaultMaxLog is the size of a log when [Spec.MaxLog] is zero, in bytes.
+// DefaultMaxLogBytes is the size limit of a log when [Spec.MaxLogBytes] is zero.
 const DefaultMaxLog = 1 << 20
 
-// MaxLine is the longest line [Process.ReadLine] returns whole, in bytes.
+// MaxLineBytes is the length above which [Process.ReadLine] truncates a line.
 const MaxLine = 1 << 20
 
-// The harness recognizes its processes and its guard by these environment variables.
+// The harness uses these environment variables to recognize the processes that it has started, including the guard
+// process.
 const (
 	runVariable     = "OUTBOXTEST_RUN"
 	processVariable = "OUTBOXTEST_PROCESS"
@@ -28,44 +29,47 @@ type Credential struct {
 	UID, GID uint32
 }
 
-// Spec says what to start.
+// Spec describes a process to start.
 type Spec struct {
-	// Name is for people: relay.0, postgres.
+	// Name identifies the process in messages, for example "relay.0" or "postgres".
 	Name string
-	// Argv is the program and its arguments. A program name without a slash is looked up in the PATH of Env. A
-	// relative path starts at Dir.
+	// Argv is the program and its arguments. A program name without a slash is looked up in the PATH variable of
+	// Env. A relative program path is resolved from Dir.
 	Argv []string
-	// Dir is the working directory. Empty means that of the harness.
+	// Dir is the working directory. If Dir is empty, the process uses the harness's working directory.
 	Dir string
-	// Env is the whole environment, as NAME=value. Nil means that of the harness. Start adds the tokens that
-	// identify the process.
+	// Env is the whole environment, as NAME=value entries. If Env is nil, the process inherits the harness's
+	// environment. Start adds the variables OUTBOXTEST_RUN and OUTBOXTEST_PROCESS, which identify the process.
 	Env []string
-	// Log is the file that standard error is appended to, and standard output too unless Stdout is set. If Log is
-	// empty, only [Process.Tail] has the output. The output is always read, so a flood never blocks the process.
+	// LogPath is the file to which standard error is appended. Standard output goes to the same file, unless
+	// PipeStdout is set. If LogPath is empty, the output is available only from [Process.Tail]. The harness always
+	// reads the logged output, so a process that logs a lot never blocks.
 	Log string
-	// MaxLog limits how many bytes of this process's output go to the file. The first and the last half of that
-	// size are kept, and a line between them says how much was left out. Zero means DefaultMaxLog.
+	// MaxLogBytes is the most output that is written to the log file. Longer output loses its middle part, and a
+	// line in the file says how many bytes are missing. Zero means DefaultMaxLogBytes.
 	MaxLog int64
 	// Secrets are replaced by *** in the log and in Tail.
 	Secrets []string
-	// Stdin gives the caller the standard input, through [Process.Stdin]. Otherwise the input is empty.
+	// PipeStdin lets the caller write to the standard input through [Process.Stdin]. If PipeStdin is false, the
+	// standard input is empty.
 	Stdin bool
-	// Stdout gives the caller the standard output, see [Process.ReadLine].
+	// PipeStdout lets the caller read the standard output through [Process.ReadLine].
 	Stdout bool
-	// Watch, if set, is called with each line of standard output and standard error as it arrives. The line has no
-	// line ending, is cut to MaxLine bytes, and still contains secrets. Two goroutines may call Watch
-	// concurrently, and the process's output waits until Watch returns.
+	// OnLine, if set, is called with each line of standard output and standard error as it arrives. The line has
+	// no line ending, and is truncated to MaxLineBytes. Secrets in the line are not masked. Two goroutines may
+	// call OnLine concurrently. No further output is read from a stream until the call returns.
 	Watch func(line string)
-	// User runs the process as another user. Nil means the current user.
+	// User is the user that the process runs as. Nil means the current user.
 	User *Credential
-	// Guard kills the process if the harness dies. If it is nil, the process survives.
+	// Guard is the guard process that kills this process if the harness dies. If Guard is nil, this process
+	// survives the harness.
 	Guard *Guard
-	// Tree makes Kill list the descendants before it kills. Set it for programs whose children start a new session
-	// and wipe their environment. It costs a scan of /proc before the kill.
+	// KillsTree makes Kill list the process's descendants first, and kill them too. Set KillsTree for programs
+	// whose children call setsid and clear their environment. Listing the descendants costs one scan of /proc.
 	Tree bool
 }
 
-// findProgram finds the program, with an error that a user can act on.
+// findProgram returns the path of the program to start. An error tells the user what to fix.
 func (s Spec) findProgram(env []string) (string, error) {
 	if len(s.Argv) == 0 || s.Argv[0] == "" {
 		return "", errors.New("no command given")
@@ -106,7 +110,8 @@ func (s Spec) findProgram(env []string) (string, error) {
 	return "", fmt.Errorf("%s is not on the PATH: install it, or give its path", program)
 }
 
-// environment returns Env with this process's tokens, which replace any inherited tokens.
+// environment returns Env with OUTBOXTEST_RUN and OUTBOXTEST_PROCESS set for this process. Inherited values of
+// these variables are removed.
 func (s Spec) environment(token string) []string {
 	env := s.Env
 	if env == nil {

@@ -2,7 +2,7 @@ package proc
 
 import "bytes"
 
-// Splitter is a writer that splits its input into lines, each cut to [MaxLine] bytes.
+// LineSplitter is a writer that splits its input into lines. Each line is truncated to [MaxLineBytes].
 type Splitter struct {
 	// OnLine is called with each line.
 	OnLine func(Line)
@@ -11,7 +11,7 @@ type Splitter struct {
 	cut     bool
 }
 
-// Write never fails, so that it cannot stop the reading of an output.
+// Write never fails, so an io.Copy into the splitter always reads its source to the end.
 func (s *Splitter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
 		part, ended := bytes.CutSuffix(part, []byte{'\n'})
@@ -26,7 +26,7 @@ func (s *Splitter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Flush emits the last line if it has no line ending.
+// Flush passes the last line to OnLine if that line has no line ending.
 func (s *Splitter) Flush() {
 	if len(s.current) > 0 {
 		s.emit()

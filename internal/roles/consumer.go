@@ -16,8 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// These are the name of the built-in consumer and the tables in which it records its effects. The tables have
-// their own schema in the trial's database.
+// These constants describe the built-in consumer: its name, the query that lists its effects, and the SQL that
+// creates its tables. The tables have their own schema in the trial's database.
 const (
 	ConsumerName    = "outboxtest"
 	ConsumerApplied = `SELECT event_id, consumer, count(*) FROM outboxtest_consumer.effects GROUP BY 1, 2`
@@ -33,8 +33,8 @@ type ConsumerSettings struct {
 	Queues []string `json:"queues,omitempty"`
 }
 
-// RunConsumer runs the built-in consumer, for a target that has none. The consumer deduplicates: it records (event
-// id, consumer) in the same transaction as the effect.
+// RunConsumer runs the built-in consumer, which is used when a target has no consumer of its own. To detect
+// duplicates, the consumer records the event id and its own name in the same transaction as the effect.
 func RunConsumer(ctx context.Context) error {
 	s, err := readSettings[ConsumerSettings]()
 	if err != nil {
@@ -61,7 +61,8 @@ type consumer struct {
 	reader *manifest.EventReader
 }
 
-// apply applies all events of a message in one transaction. After an error the message must be delivered again.
+// apply writes the effects of all events of a message in one transaction. After an error the message must be
+// delivered again.
 func (c *consumer) apply(ctx context.Context, m broker.Message) error {
 	err := c.write(ctx, manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
 	if err != nil {
@@ -72,7 +73,7 @@ func (c *consumer) apply(ctx context.Context, m broker.Message) error {
 }
 
 func (c *consumer) write(ctx context.Context, m manifest.Message) error {
-	// An unreadable event cannot be applied. The checker reports it later.
+	// Events that cannot be parsed are skipped here. The checker reports those events later.
 	events := slices.DeleteFunc(
 		c.reader.Events(m),
 		func(e manifest.EventReading) bool { return e.Err != nil || e.ID == "" })

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// database is a role's single connection to PostgreSQL. It connects when a transaction needs it.
+// lazyConn is a role's single connection to PostgreSQL. The connection is opened when a transaction needs it.
 type database struct {
 	url  string
 	conn *pgx.Conn

@@ -1,6 +1,6 @@
-// Package roles supports the child processes in which the harness's own binary runs as a role. It has the names
-// that tell such a process which role it is. It also implements the two built-in roles: the app that runs a
-// manifest's SQL, and the deduplicating consumer.
+// Package roles supports the child processes in which the harness's own binary runs as a role, such as the app.
+// The package defines the environment variables that tell a child process which role to run. The package also
+// implements two built-in roles: an app that runs a manifest's SQL, and a consumer that skips duplicates.
 package roles
 
 import (
@@ -12,32 +12,34 @@ import (
 // Variable is the environment variable that tells the harness's binary which role to run.
 const Variable = "OUTBOXTEST_ROLE"
 
-// SkipProcessList is an environment entry that stops gopsutil from listing all processes of the machine before
-// main begins. testcontainers-go triggers that, and only the harness itself needs that library. The listing took
-// more than half of a role's start.
+// SkipProcessListEnv is an environment entry that makes a role's process start faster. Without this entry,
+// testcontainers-go makes gopsutil list all processes of the machine before main begins. That listing took more
+// than half of a role's startup time, although no role uses testcontainers-go.
 const (
 	SkipProcessList   = processesVariable + "=" + os.DevNull
 	processesVariable = "HOST_PROC"
 )
 
-// RestoreProcessList undoes [SkipProcessList], so that the role's own code is not affected.
+// RestoreProcessList removes [SkipProcessListEnv] from the environment, so that the entry does not affect the
+// role's own code.
 func RestoreProcessList() {
 	if os.Getenv(processesVariable) == os.DevNull {
 		_ = os.Unsetenv(processesVariable)
 	}
 }
 
-// SettingsVariable holds a role's settings, as JSON.
+// SettingsEnvVar is the environment variable that holds a role's settings as JSON.
 const SettingsVariable = "OUTBOXTEST_SETTINGS"
 
-// The names of the built-in roles.
+// These are the values of [RoleEnvVar] that select the harness's own roles.
 const (
 	Guard    = "harness/guard"
 	SQLApp   = "harness/sql-app"
 	Consumer = "harness/consumer"
 )
 
-// TargetRole returns the name of a target's role that is a Go function.
+// TargetRole returns the value of [RoleEnvVar] that selects a target's role, for a role that is written as a Go
+// function.
 func TargetRole(target, role string) string { return "target/" + target + "/" + role }
 
 // readSettings reads the role's settings from the environment.

@@ -10,13 +10,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
-// SQLSettings are the statements that write one order.
+// SQLSettings holds the SQL statements that the built-in app runs for each order.
 type SQLSettings struct {
 	Statements []string `json:"statements"`
 }
 
-// RunSQLApp runs the built-in app. For each order it runs the manifest's statements in one transaction, which it
-// rolls back for an abort. It speaks the stdio protocol and exits when its input ends.
+// RunSQLApp runs the built-in app. For each order, the app runs the manifest's SQL statements in one transaction.
+// For an "abort" request, the app rolls that transaction back. The app reads its requests from standard input (see
+// docs/stdio.md), and exits when the input ends.
 func RunSQLApp(ctx context.Context) error {
 	s, err := readSettings[SQLSettings]()
 	if err != nil {

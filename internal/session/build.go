@@ -12,14 +12,14 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// builds remembers the builds of a session that have succeeded.
+// buildCache remembers which builds have succeeded in a session.
 type builds struct {
 	mu        sync.Mutex
-	succeeded map[string]bool // by folder and commands
+	succeeded map[string]bool // the key is the target's folder followed by its build commands
 }
 
-// Build runs the target's build commands once in a session, so that a run and its replays use the
-// same build. The function progress may be nil.
+// Build runs the target's build commands, unless they have already succeeded in this session. A run and its
+// replays therefore use the same build. The function progress may be nil.
 func (s *Session) Build(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {
 	if len(target.Build) == 0 {
 		return nil

@@ -15,7 +15,8 @@ type LazyEngine struct {
 	engine *engine.Engine
 }
 
-// Connect returns the engine. The first successful call looks for it.
+// Connect returns the connection to the container engine. The first successful call opens the connection, and
+// later calls reuse it.
 func (l *LazyEngine) Connect(ctx context.Context) (*engine.Engine, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -29,7 +30,7 @@ func (l *LazyEngine) Connect(ctx context.Context) (*engine.Engine, error) {
 	return l.engine, nil
 }
 
-// close removes everything that the session has created on the engine. It may be called again.
+// close removes all containers, networks and images that the session has created. A second call is harmless.
 func (l *LazyEngine) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

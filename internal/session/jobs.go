@@ -15,7 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// NewRun makes one job on each stack for a target that is already built. The run's duration counts from start.
+// NewRun prepares a run for a target that is already built. The run gets one job for each of the session's
+// PostgreSQL and broker pairs. The run's duration is measured from start.
 func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
 	if err := s.UseBrokerOf(ctx, target); err != nil {
 		return nil, err
@@ -46,7 +47,8 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	})
 }
 
-// UseBrokerOf gives each stack a broker of the kind that the target needs. A running broker of that kind stays.
+// UseBrokerOf starts the kind of broker that the target needs, once for each job. A broker of that kind that is
+// already running is reused.
 func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error {
 	_, kind := s.Options.brokerSource()
 	kind = cmp.Or(kind, target.Broker.Kind)

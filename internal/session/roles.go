@@ -11,20 +11,21 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// RoleCommand returns the command that starts our own binary again as a role.
+// RoleCommand returns the command that starts the harness's own binary as a child process that runs the given
+// role.
 func (s *Session) RoleCommand(role string) (argv, env []string) {
 	// With the default GOGC, just loading the harness's packages would trigger a garbage collection at each start.
 	env = []string{roles.Variable + "=" + role, roles.SkipProcessList, "GOGC=400"}
 	if role == roles.Consumer || role == roles.SQLApp || stack.IsBrokerRole(role) {
-		// Dozens of these processes run at once and do little, so more threads would only look for work.
-		// The target's own roles keep all their threads.
+		// Dozens of these processes run at the same time and are mostly idle, so additional threads would only
+		// waste CPU time. The target's own roles keep the default GOMAXPROCS.
 		env = append(env, "GOMAXPROCS=1")
 	}
 	return []string{s.Options.Exe}, env
 }
 
-// PlayRole is the main function of a process that [Session.RoleCommand] has started. The role is
-// one of the harness's own, or a Go function of one of the targets.
+// RunRole is the main function of a child process that was started with the command from [Session.RoleCommand].
+// The role is either built into the harness, or is a Go function of one of the listed targets.
 func PlayRole(ctx context.Context, role string, list []targets.Target) error {
 	roles.RestoreProcessList()
 	if played, err := stack.BrokerMain(ctx, role); played {

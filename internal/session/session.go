@@ -1,6 +1,6 @@
-// Package session owns what outlives a single run: the servers, the guard process, the container
-// engine and the finished builds. It makes the jobs of a run on those servers, and ends everything
-// that it has started.
+// Package session manages the resources that several runs share: the servers, the guard process, the container
+// engine and the finished builds. A session creates the jobs of each run on those servers. Closing a session stops
+// everything that the session has started.
 package session
 
 import (
@@ -26,20 +26,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// Options say which servers a session starts. harness.Options documents most of them.
+// Options describes which servers a session starts. Most fields are documented in harness.Options.
 type Options struct {
-	// Jobs is the number of stacks. If Adaptive is true, a run may start more.
+	// Jobs is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
+	// a run may start more jobs when the machine has spare capacity.
 	Jobs     int
 	Adaptive bool
-	// Stack has the settings that all stacks share. The session fills in the rest.
+	// Stack holds the server settings that are the same for all jobs. The session fills in the settings that
+	// differ between jobs.
 	Stack                  stack.Options
 	Broker, Registry, Pull string
-	// Exe is the binary that plays the harness's own roles. If it is empty, the running binary is used.
+	// Exe is the binary that is started for the harness's own roles. If Exe is empty, the running binary is used.
 	Exe string
 }
 
-// brokerSource splits Options.Broker into where the broker comes from and which kind it must be.
-// The kind is empty if the manifest decides.
+// brokerSourceAndKind splits Options.Broker into the broker's source, such as a container, and the broker's kind,
+// such as Kafka. The kind is empty if the manifest decides it.
 func (o Options) brokerSource() (source, kind string) {
 	if slices.Contains(brokers.Kinds(), o.Broker) {
 		return stack.Auto, o.Broker
@@ -53,7 +55,7 @@ func (o Options) brokerSource() (source, kind string) {
 // IsURL reports whether an option names a running server by its URL.
 func IsURL(option string) bool { return strings.Contains(option, "://") }
 
-// Session is a set of stacks, each with one PostgreSQL and one broker.
+// Session holds the servers that runs use: one PostgreSQL server and one broker for each job.
 type Session struct {
 	Options Options
 	Stacks  []*stack.Stack
@@ -63,17 +65,19 @@ type Session struct {
 	Dir    string
 	Engine *LazyEngine
 
-	// startStack starts one more stack. With an empty brokerKind, the options decide.
+	// startStack starts the PostgreSQL server and the broker for one more job. If brokerKind is empty,
+	// Options.Broker decides the kind of broker.
 	startStack func(ctx context.Context, brokerKind string) (*stack.Stack, error)
-	// hasCapacity reserves the machine's capacity for one more job. It is nil if the number of jobs is fixed.
+	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
+	// The function is nil if the number of jobs is fixed.
 	hasCapacity func() bool
 	ports       *trial.Ports
 	containers  *trial.Containers
 	builds      *builds
-	isPart      bool // another session owns everything that this one uses
+	isPart      bool // true for a result of Split, whose servers belong to the original session
 }
 
-// Open starts the guard and one stack for each job.
+// Open starts the guard process that cleans up after a kill, and the servers of each job.
 func Open(ctx context.Context, o Options) (s *Session, err error) {
 	if o.Exe == "" {
 		if o.Exe, err = os.Executable(); err != nil {
@@ -119,7 +123,8 @@ func (s *Session) startStacks(ctx context.Context) error {
 		o.DeferBroker = o.Broker == stack.Container && o.Kind == ""
 		return stack.Start(ctx, o)
 	}
-	// On other systems, containers run in a virtual machine that the gauge cannot see, and only a few servers get shared memory.
+	// Jobs are added only on Linux. On other systems, containers run in a virtual machine whose load the harness
+	// cannot measure. Those systems also have shared memory for only a few servers.
 	if s.Options.Adaptive && runtime.GOOS == "linux" {
 		s.hasCapacity = machine.NewGauge(s.Dir).TryReserve
 	}
@@ -132,7 +137,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 
 func randomID() string { return strings.ToLower(rand.Text()[:8]) }
 
-// Close removes what the session has created and ends what it has started. It may be called again.
+// Close stops the session's servers and processes, and removes the session's files. A second call is harmless.
 func (s *Session) Close() error {
 	if s.isPart {
 		return nil
@@ -155,8 +160,9 @@ func (s *Session) Close() error {
 	return errors.Join(errs...)
 }
 
-// Split divides the stacks among n sessions, or among fewer if there are fewer stacks. Each part has
-// a folder of its own. Closing a part does nothing.
+// Split divides the session's jobs and their servers among n smaller sessions. If there are fewer than n jobs,
+// Split returns one session for each job. Each returned session has its own folder. Closing a returned session
+// does nothing.
 func (s *Session) Split(n int) ([]*Session, error) {
 	n = min(n, len(s.Stacks))
 	parts := make([]*Session, n)

@@ -1,7 +1,6 @@
-// Package testbinary makes the binary of the tests that run once more, for the processes
-// that they start by the hundred: the harness plays its roles and servers with its own
-// binary, and the race detector more than doubles what such a process costs. What the
-// tests look at for races is the harness, which runs in the tests' own process.
+// Package testbinary builds a copy of the running test binary without the race detector. Tests start their own
+// binary hundreds of times, as roles and as servers. The race detector would more than double the cost of each of
+// these child processes. The harness itself runs in the test process, so it is still checked for races.
 package testbinary
 
 import (
@@ -12,13 +11,14 @@ import (
 	"runtime/debug"
 )
 
-// WithoutRace returns the path of the running test binary, or where that has the race
-// detector, of one without it. It is built in dir, which the caller removes, from the
-// package in the working directory, where go test has its tests begin. The error is that
-// of the go command, with what it said.
+// WithoutRace returns the path of a test binary that has no race detector. If the running binary has no race
+// detector, WithoutRace returns the path of the running binary. Otherwise WithoutRace compiles the tests of the
+// package in the working directory, and puts the new binary in dir. The caller must remove dir. If the build
+// fails, the error includes the output of the go command.
 func WithoutRace(dir string) (path string, err error) {
 	path = filepath.Join(dir, "plain.test")
-	// To vet it would analyse every dependency, and nobody debugs this binary.
+	// Vet is turned off, because it would analyze every dependency. Debug information is left out, because nobody
+	// debugs this binary.
 	build := []string{"test", "-c", "-vet=off", "-ldflags=-w", "-o", path}
 	race := false
 	if info, ok := debug.ReadBuildInfo(); ok {

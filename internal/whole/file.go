@@ -11,12 +11,12 @@ import (
 	"os"
 )
 
-// partialSuffix ends the name of a file that is still being written.
+// partialSuffix is added to a file's name while the file is being written.
 const partialSuffix = ".part"
 
-// File writes a file under a temporary name in the same folder, and then renames it to path. After an error, the
-// old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the same
-// path are not supported.
+// WriteFile writes a file under a temporary name in the same folder, and then renames it to path. After an error,
+// the old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the
+// same path are not supported.
 func File(path string, write func(io.Writer) error) error {
 	err := writeBuffered(path+partialSuffix, write)
 	if err == nil {
@@ -28,7 +28,7 @@ func File(path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// Bytes is [File] for content that is already in memory.
+// WriteBytes is like [WriteFile], for content that is already in memory.
 func Bytes(path string, content []byte) error {
 	return File(path, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -48,7 +48,7 @@ func writeBuffered(path string, write func(io.Writer) error) error {
 	return cmp.Or(err, f.Close())
 }
 
-// Folder copies a folder to path, by way of a temporary name as [File] does.
+// CopyFolder copies a folder to a temporary name, and then renames the copy to path.
 func Folder(path, from string) error {
 	if from == "" {
 		return &Error{path, errors.New("the folder to copy no longer exists")}
@@ -85,7 +85,8 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("%s: %v", e.Path, e.Reason) }
 func (e *Error) Unwrap() error { return e.Reason }
 
-// pathError returns an [*Error] without the temporary name, which means nothing to a user.
+// pathError wraps err in an [*Error] for path. The temporary file name is removed from the message, because that
+// name would confuse a user.
 func pathError(path string, err error) error {
 	var at *fs.PathError
 	var link *os.LinkError

@@ -17,13 +17,13 @@ import (
 
 const retryPause = 20 * time.Millisecond
 
-// Relay publishes the rows that are inserted into the outbox, until ctx ends. It keeps running when it loses
-// PostgreSQL or the broker.
+// Relay publishes the rows that are inserted into the outbox, until ctx ends. The relay keeps running when it
+// loses its connection to PostgreSQL or to the broker.
 func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
-	// A round ends only when a connection fails, so it always counts as work.
+	// streamChanges returns only after a failure, so this step never reports that the relay is idle.
 	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
 }
 
@@ -32,8 +32,8 @@ type relay struct {
 	broker parts.Broker
 }
 
-// streamChanges prepares the slot and streams from it until an error occurs. The stream has its own connection,
-// and conn is for ordinary queries.
+// streamChanges prepares the slot and streams from it until an error occurs. The stream opens its own connection.
+// The parameter conn is used only for ordinary queries.
 func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 	slot, err := r.prepareSlot(ctx, conn)
 	if err != nil {
@@ -60,7 +60,7 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 			}
 		}
 		if len(rows) == 0 {
-			continue // the position is not confirmed unless the outbox had rows
+			continue // the WAL position is not confirmed unless the outbox had rows
 		}
 		// The broker has the whole transaction, so PostgreSQL may now discard it.
 		if err := s.Confirm(ctx); err != nil {
@@ -69,8 +69,8 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 	}
 }
 
-// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which confirm no
-// new position.
+// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which do not
+// advance the confirmed WAL position.
 func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
 	for {
 		err := r.broker.Publish(ctx, e.ID, e.Payload)
@@ -89,9 +89,9 @@ func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) e
 	}
 }
 
-// prepareSlot returns a slot that misses no row. A new slot sees only later changes, so the existing rows are
-// published from the table. If the relay dies before that backfill is done, the next relay starts again with a new
-// slot.
+// prepareSlot finds or creates the replication slot, and makes sure that no row is missed. A new slot sees only
+// later changes, so the relay first publishes the rows that are already in the table. If the relay dies before
+// that backfill is done, the next relay starts again with a new slot.
 func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
 	slot, err := capture.FindSlot(ctx, conn)
 	switch {
@@ -100,7 +100,7 @@ func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, 
 	case slot.Exists && slot.Backfilled:
 		return slot, nil
 	case slot.Backfilled:
-		// Someone dropped the slot, and its pending events with it. A new slot would hide that loss.
+		// Someone dropped the slot, so its unpublished events are lost. A new slot would hide that loss.
 		return slot, fmt.Errorf("the slot %s is gone: delete its row of relay_slots to publish the whole table again", slot.Name)
 	}
 	if err := slot.Recreate(ctx, conn); err != nil {

@@ -1,6 +1,6 @@
 // Package effectoutsidetransaction is the polling outbox with one bug: the consumer commits its deduplication
-// record before it writes the effect. If it crashes between the two steps, the event counts as applied but has no
-// effect.
+// record before it writes the effect. If it crashes between the two steps, the redelivered event is skipped as a
+// duplicate, and its effect is never written.
 package effectoutsidetransaction
 
 import (

@@ -13,7 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
+// Relay publishes the rows of the outbox until ctx ends. The relay keeps running when it loses its connection to
+// PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
@@ -25,12 +26,12 @@ type relay struct {
 	lastID       int64
 }
 
-// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
-// other relay publishes them at the same time.
+// poll publishes one batch of outbox rows, and reports whether it published any. The rows stay locked until they
+// are marked as published, so no other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
-	stopPublishingAt := time.Now().Add(parts.BatchTimeout / 2) // leaves time to mark and commit
+	stopPublishingAt := time.Now().Add(parts.BatchTimeout / 2) // leaves time to mark the rows and commit
 
 	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err
@@ -41,7 +42,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 
-	if r.lastID == 0 { // after a restart, continue behind the last published row
+	if r.lastID == 0 { // after a restart, continue after the last published row
 		const selectLastID = `SELECT coalesce(max(id), 0) FROM outbox WHERE published_at IS NOT NULL`
 		if err := tx.QueryRow(ctx, selectLastID).Scan(&r.lastID); err != nil {
 			return false, fmt.Errorf("find the last id: %w", err)

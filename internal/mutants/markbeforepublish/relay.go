@@ -12,7 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
+// Relay publishes the rows of the outbox until ctx ends. The relay keeps running when it loses its connection to
+// PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)

@@ -12,7 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
+// Relay publishes the rows of the outbox until ctx ends. The relay keeps running when it loses its connection to
+// PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
@@ -23,12 +24,12 @@ type relay struct {
 	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
-// other relay publishes them at the same time.
+// poll publishes one batch of outbox rows, and reports whether it published any. The rows stay locked until they
+// are marked as published, so no other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
-	stopPublishingAt := time.Now().Add(parts.BatchTimeout / 2) // leaves time to mark and commit
+	stopPublishingAt := time.Now().Add(parts.BatchTimeout / 2) // leaves time to mark the rows and commit
 
 	if err := r.housekeeping.RunDueJobs(ctx, conn); err != nil {
 		return false, err

@@ -29,8 +29,8 @@ func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, 
 	return true, msg.Ack()
 }
 
-// apply records the event and writes its effect in one transaction. A duplicate finds the record and changes
-// nothing.
+// apply records the event id and writes the event's effect in one transaction. If the id is already recorded, the
+// event is a duplicate and nothing is written.
 func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()

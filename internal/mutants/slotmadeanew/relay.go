@@ -15,13 +15,13 @@ import (
 
 const retryPause = 20 * time.Millisecond
 
-// Relay publishes the rows that are inserted into the outbox, until ctx ends. It keeps running when it loses
-// PostgreSQL or the broker.
+// Relay publishes the rows that are inserted into the outbox, until ctx ends. The relay keeps running when it
+// loses its connection to PostgreSQL or to the broker.
 func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
-	// A round ends only when a connection fails, so it always counts as work.
+	// streamChanges returns only after a failure, so this step never reports that the relay is idle.
 	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
 }
 
@@ -30,8 +30,8 @@ type relay struct {
 	broker parts.Broker
 }
 
-// streamChanges prepares the slot and streams from it until an error occurs. The stream has its own connection,
-// and conn is for ordinary queries.
+// streamChanges prepares the slot and streams from it until an error occurs. The stream opens its own connection.
+// The parameter conn is used only for ordinary queries.
 func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 	slot, err := r.prepareSlot(ctx, conn)
 	if err != nil {
@@ -57,16 +57,17 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 				return err
 			}
 		}
-		// The broker has the whole transaction, so PostgreSQL may now discard it. The relay also confirms when
-		// there were no rows. Otherwise an idle outbox would keep the WAL of all busy tables.
+		// The broker has the whole transaction, so PostgreSQL may now discard it. The relay confirms the WAL
+		// position even if there were no rows. Otherwise PostgreSQL would keep the WAL of all other tables while
+		// the outbox is idle.
 		if err := s.Confirm(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which confirm no
-// new position.
+// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which do not
+// advance the confirmed WAL position.
 func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
 	for {
 		err := r.broker.Publish(ctx, e.ID, e.Payload)

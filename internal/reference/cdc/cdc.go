@@ -1,6 +1,7 @@
-// Package cdc holds two references that publish by change data capture. The relay reads a table's inserts from a
-// logical replication slot. It confirms a position only after the broker has acknowledged every event before that
-// position. One reference reads an outbox table, and the other reads the orders table itself.
+// Package cdc holds two correct outboxes (references) that publish by change data capture. The relay reads a
+// table's inserts from a logical replication slot. The relay confirms a WAL position only after the broker has
+// acknowledged every event before that position. One reference reads an outbox table, and the other reads the
+// orders table itself.
 package cdc
 
 import (

@@ -5,8 +5,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// BatchesTarget returns the reference whose relay publishes several events at once. With SQS they share one
-// request. With RabbitMQ they are sent before the first confirm arrives.
+// BatchesTarget returns the reference whose relay publishes several events at once. With SQS, the events of a
+// batch share one request. With RabbitMQ, the relay sends the whole batch before it waits for the first publisher
+// confirm.
 func BatchesTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-batches", BatchesRoles()

@@ -21,8 +21,9 @@ func InOrderTarget() targets.Target {
 	return t
 }
 
-// numberAtCommit gives each outbox row a new id at its commit, one transaction at a time. The id from the insert
-// does not show the commit order: when two transactions overlap, the lower id may commit later.
+// renumberAtCommitSQL creates a trigger that gives each outbox row a new id when its transaction commits. A lock
+// lets only one transaction at a time take new ids, so the new ids are in commit order. The original ids are not
+// in commit order, because a transaction with a lower id may commit later.
 const numberAtCommit = `
 CREATE FUNCTION number_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
     PERFORM pg_advisory_xact_lock(TG_RELID::bigint);
@@ -50,8 +51,8 @@ func InOrderRelay(ctx context.Context) error {
 	})
 }
 
-// waitForLockedRows returns when no unpublished row is locked. With a single relay, no other process locks a row
-// after that.
+// waitForLockedRows returns when no unpublished row is locked. This target has only one relay, so no other process
+// can lock a row after the wait.
 func waitForLockedRows(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 )
 
 // OwnQueueTarget returns the reference whose only consumer creates its own queue, or its own NATS stream. Until
-// then the broker rejects every event, and the relay keeps the event for the next poll.
+// that queue or stream exists, the broker rejects every event. The relay keeps a rejected event for the next poll.
 func OwnQueueTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-own-queue", OwnQueueRoles()

@@ -20,8 +20,8 @@ var manifestText []byte
 //go:embed schema.sql
 var files embed.FS
 
-// Target returns the manifest of this folder, with its three roles as Go functions. It panics if the embedded
-// manifest is invalid, which a test rules out.
+// Target returns the polling outbox: the manifest in this folder, and the three roles as Go functions. Target
+// panics if the embedded manifest is invalid. A test checks that the manifest is valid.
 func Target() targets.Target {
 	t, err := targets.Parse("manifest.yaml", manifestText, files, Roles())
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// The server decodes the WAL with slotPlugin, and sends the changes to the tables in publication.
+// PostgreSQL decodes the WAL with the plugin slotPlugin. PostgreSQL sends only the changes of the tables that
+// belong to the publication publicationName.
 const (
 	slotPlugin  = "pgoutput"
 	publication = "events"
@@ -19,16 +20,16 @@ const (
 
 const reportInterval = 10 * time.Second
 
-// Slot is the state of a database's replication slot at the time of [FindSlot]. Slot names are shared by all
-// databases of a server.
+// Slot is the state of a database's replication slot at the time when [FindSlot] was called. A slot's name must be
+// unique across all databases of a server.
 type Slot struct {
 	Name string
-	// Exists is true if the slot exists. Backfilled is true if the rows that are older than the slot have been
-	// published.
+	// Exists is true if the slot exists. IsBackfilled is true if the relay has published the rows that were
+	// inserted before the slot was created.
 	Exists, Backfilled bool
 }
 
-// FindSlot looks for the slot of the database.
+// FindSlot returns the state of the relay's replication slot in the connected database.
 func FindSlot(ctx context.Context, conn *pgx.Conn) (s Slot, err error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
@@ -67,8 +68,8 @@ func (s Slot) MarkBackfilled(ctx context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// Reporter returns a function that a relay calls in each round. From time to time the function logs the slot's
-// lag, and how much WAL the server keeps for the slot.
+// LagReporter returns a function that a relay calls in each iteration of its loop. Once per lagReportInterval, the
+// function logs the slot's lag and how much WAL the server keeps for the slot.
 func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
 	due := time.Tick(reportInterval)
 	return func(ctx context.Context, conn *pgx.Conn) error {

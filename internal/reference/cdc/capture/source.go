@@ -12,16 +12,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Source is a table whose inserts are events.
+// Source describes a table in which each inserted row is an event.
 type Source struct {
-	// Columns are the columns that Event needs.
+	// Columns are the columns that EventFromRow needs.
 	Columns []string
 	Table   string
 	// Event builds the event from a row's columns. The same row always gives the same event.
 	Event func(row map[string]string) parts.Event
 }
 
-// Outbox returns the source for a separate table of events.
+// OutboxSource returns the Source for the outbox table.
 func Outbox() Source {
 	return Source{Columns: []string{"event_id", "payload"}, Table: "outbox", Event: func(row map[string]string) parts.Event {
 		return parts.Event{ID: row["event_id"], Payload: []byte(row["payload"])}
@@ -39,8 +39,8 @@ func Orders() Source {
 	}}
 }
 
-// PublishAll publishes every row of the table. Rows that are newer than the slot also arrive through the slot,
-// with the same event ids.
+// PublishAll publishes every row of the table. A row that was inserted after the replication slot was created also
+// arrives through the slot. That row is then published twice, with the same event id.
 func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*parts.BatchTimeout)
 	defer cancel()

@@ -14,26 +14,26 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// keepaliveInterval is how often an idle client sends its status. It is far below wal_sender_timeout, which is one
-// minute by default.
+// keepaliveInterval is how often an idle client sends its status to PostgreSQL. The interval is far below
+// wal_sender_timeout, which is one minute by default.
 const keepaliveInterval = 100 * time.Millisecond
 
-// silenceTimeout is how long the server may stay silent before the connection counts as dead. A connection can die
-// without an error.
+// silenceTimeout is how long the server may stay silent before the connection counts as dead. The timeout is
+// needed because a connection can die without reporting an error.
 const silenceTimeout = 2 * time.Second
 
-// Stream reads whole transactions from a slot, on its own connection. PostgreSQL's documentation describes the
-// messages in "Logical Streaming Replication Protocol" and "Streaming Replication Protocol".
+// Stream reads whole transactions from a replication slot, on its own connection. PostgreSQL's documentation
+// describes the messages in "Logical Streaming Replication Protocol" and "Streaming Replication Protocol".
 type Stream struct {
 	conn      *pgconn.PgConn
 	relations map[uint32]*pglogrepl.RelationMessage
-	// delivered is the end of the last transaction that Next returned. confirmed is the position up to which the
-	// server may discard the WAL.
+	// deliveredLSN is the WAL position at the end of the last transaction that Next returned. confirmedLSN is the
+	// position up to which the server may discard the WAL.
 	delivered, confirmed        pglogrepl.LSN
 	nextKeepalive, lastReceived time.Time
 }
 
-// Open starts streaming at the slot's last confirmed position. The caller must close the stream.
+// OpenStream starts streaming at the slot's last confirmed WAL position. The caller must close the stream.
 func Open(ctx context.Context, slot string) (*Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
@@ -48,7 +48,7 @@ func Open(ctx context.Context, slot string) (*Stream, error) {
 		return nil, fmt.Errorf("connect for replication: %w", err)
 	}
 	s := &Stream{conn: conn, relations: map[uint32]*pglogrepl.RelationMessage{}, nextKeepalive: time.Now().Add(keepaliveInterval), lastReceived: time.Now()}
-	// Position 0 means the slot's confirmed position.
+	// With a start position of 0, PostgreSQL resumes at the last WAL position that was confirmed for the slot.
 	err = pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
 		PluginArgs: []string{"proto_version '1'", "publication_names '" + publication + "'"},
 	})
@@ -85,8 +85,8 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 			}
 		case pglogrepl.PrimaryKeepaliveMessage:
 			if !inTransaction {
-				// The server has sent everything up to this position. The caller has published all of that, or it
-				// would not have called Next again.
+				// The server has sent all transactions up to the WAL position in this keepalive. The caller has
+				// already published those transactions, because it calls Next only after publishing.
 				s.delivered = max(s.delivered, m.ServerWALEnd)
 				return nil, nil
 			}
@@ -178,7 +178,8 @@ func (s *Stream) Confirm(ctx context.Context) error {
 	return s.sendStatus(ctx)
 }
 
-// KeepAlive sends the client's status if a keepalive is due. It confirms no new position.
+// KeepAlive sends the client's status if a keepalive is due. KeepAlive does not advance the confirmed WAL
+// position.
 func (s *Stream) KeepAlive(ctx context.Context) error {
 	if time.Now().Before(s.nextKeepalive) {
 		return nil
@@ -186,7 +187,8 @@ func (s *Stream) KeepAlive(ctx context.Context) error {
 	return s.sendStatus(ctx)
 }
 
-// sendStatus sends the confirmed position, and never a later one.
+// sendStatus reports the confirmed WAL position to the server. A position that is only received, and not yet
+// confirmed, is never reported.
 func (s *Stream) sendStatus(ctx context.Context) error {
 	s.nextKeepalive = time.Now().Add(keepaliveInterval)
 	err := pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{

@@ -1,7 +1,7 @@
-// Package batches is the relay of the polling outbox that publishes several events at once. SQS takes them in one
-// SendMessageBatch request, which succeeds even if some or all events are refused. RabbitMQ confirms each event
-// separately, in any order or never. An event that the broker did not confirm stays in the outbox for the next
-// poll.
+// Package batches is the relay of the polling outbox that publishes several events at once. SQS takes the events
+// in one SendMessageBatch request, which succeeds even if some or all events are refused. RabbitMQ confirms each
+// event separately, in any order or never. An event that the broker did not confirm stays in the outbox for the
+// next poll.
 package batches
 
 import (
@@ -14,7 +14,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// Relay publishes the rows of the outbox until ctx ends. It keeps running when it loses PostgreSQL or the broker.
+// Relay publishes the rows of the outbox until ctx ends. The relay keeps running when it loses its connection to
+// PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
 	return parts.Relay(ctx, &r.broker, r.poll)
@@ -25,8 +26,8 @@ type relay struct {
 	housekeeping parts.Housekeeping
 }
 
-// poll publishes one batch, and reports whether there was one. The rows stay locked until they are marked, so no
-// other relay publishes them at the same time.
+// poll publishes one batch of outbox rows, and reports whether it published any. The rows stay locked until they
+// are marked as published, so no other relay publishes them at the same time.
 func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// ackTimeout is how long a publish waits for the broker's acknowledgement. longAckTimeout is for Kafka, whose
-// client first looks up the topic, and for SQS.
+// ackTimeout is how long a publish waits for the broker's acknowledgement. Kafka and SQS use longAckTimeout
+// instead. Kafka's client needs the extra time to look up the topic.
 const (
 	ackTimeout     = 250 * time.Millisecond
 	longAckTimeout = 3 * ackTimeout
@@ -19,14 +19,15 @@ const (
 // ErrUnroutable means that no RabbitMQ queue or NATS stream received an event, so the event is not stored.
 var ErrUnroutable = errors.New("no queue or stream received the event")
 
-// Broker publishes to the trial's topic. The broker's URL decides which client it uses. It connects on first use,
-// and reconnects by itself. The zero value is ready to use.
+// Broker is a client that publishes events to the trial's topic. The scheme of the broker's URL selects NATS,
+// RabbitMQ, Kafka or SQS. The client connects on first use, and reconnects by itself. The zero value is ready to
+// use.
 type Broker struct {
-	// WithoutKeys publishes to Kafka without keys, so events go to any partition.
+	// WithoutKeys makes the client publish to Kafka without keys, so events go to any partition.
 	WithoutKeys bool
-	// WithoutAcks publishes to Kafka with acks=0.
+	// WithoutAcks makes the client publish to Kafka with acks=0.
 	WithoutAcks bool
-	// Buffered lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
+	// IsBuffered lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
 	Buffered bool
 
 	mu        sync.Mutex
@@ -39,13 +40,13 @@ type publisher interface {
 	publish(ctx context.Context, eventID string, data []byte) error
 	// publishTimeout is how long publish may take.
 	publishTimeout() time.Duration
-	// send sends the event without waiting for an acknowledgement.
+	// sendWithoutAck sends the event and does not wait for an acknowledgement.
 	send(eventID string, data []byte) error
 	close()
 }
 
-// Open starts to connect, so that the first event does not have to wait. It fails only for a missing or invalid
-// address, and not if the broker is down.
+// Open starts to connect to the broker, so that the first event does not have to wait for a connection. Open fails
+// only if the broker's address is missing or invalid. A broker that is down causes no error.
 func (b *Broker) Open() error {
 	_, err := b.open()
 	return err

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// EventIDHeader carries the event's id. It is deliberately not Nats-Msg-Id. With that header NATS would drop
-// duplicates, and the consumer's own deduplication would not be tested.
+// EventIDHeader is the message header that carries the event's id. The header Nats-Msg-Id is deliberately not
+// used. With Nats-Msg-Id, NATS would drop duplicates, and the consumer's own deduplication would not be tested.
 const EventIDHeader = "Event-Id"
 
 // Event announces an order to other services.
@@ -34,7 +34,7 @@ func NewEvent(order, customer string) Event {
 // newID returns a random UUID (RFC 9562, version 4).
 func newID() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails, says crypto/rand
+	_, _ = rand.Read(b[:]) // crypto/rand documents that Read never fails
 	b[6] = b[6]&0x0f | 0x40
 	b[8] = b[8]&0x3f | 0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])

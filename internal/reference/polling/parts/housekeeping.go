@@ -16,9 +16,9 @@ const (
 	warnAfterAge = 5 * time.Second
 )
 
-// Housekeeping does a relay's periodic jobs. It logs the age of the oldest unpublished row, and deletes rows that
-// were published more than an hour ago. Each job first runs one interval after the first call, so a short-lived
-// relay runs neither. The zero value is ready to use.
+// Housekeeping does a relay's two periodic jobs. One job logs the age of the oldest unpublished row. The other job
+// deletes rows that were published more than an hour ago. Each job waits for one full interval before its first
+// run, so a short-lived relay runs neither job. The zero value is ready to use.
 type Housekeeping struct {
 	nextAgeLog, nextCleanup time.Time
 }
@@ -57,8 +57,9 @@ func logOldestRowAge(ctx context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// deleteOldRows runs outside the relay's transaction, so that it does not keep the claimed rows locked for longer.
-// It deletes only published rows, which no relay claims.
+// deleteOldRows deletes the rows that were published more than an hour ago. No relay locks published rows, so the
+// deletion does not wait for a relay. The deletion runs outside the relay's transaction, so it does not delay the
+// release of the relay's row locks.
 func deleteOldRows(ctx context.Context, conn *pgx.Conn) error {
 	const old = `DELETE FROM outbox WHERE published_at < now() - interval '1 hour'`
 	if _, err := conn.Exec(ctx, old); err != nil {

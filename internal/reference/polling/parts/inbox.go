@@ -12,7 +12,8 @@ type Delivery interface {
 	// EventID returns "" if the message has no event id.
 	EventID() string
 	Data() []byte
-	// Number returns the broker's own number for the message. An event that is published twice has two numbers.
+	// BrokerNumber returns the number that the broker has assigned to the message. An event that is published
+	// twice has two numbers.
 	Number() (uint64, error)
 	// Ack tells the broker that the message is processed.
 	Ack() error
@@ -22,9 +23,9 @@ type Delivery interface {
 	Drop() error
 }
 
-// Inbox receives the messages of the trial's topic for one consumer. The broker's URL decides which client it
-// uses. The broker redelivers an unacknowledged message, possibly to another process. An Inbox has its own
-// connection. It subscribes on first use, and again after a connection loss.
+// Inbox receives the messages of the trial's topic for one consumer. The scheme of the broker's URL selects NATS,
+// RabbitMQ, Kafka or SQS. The broker redelivers an unacknowledged message, possibly to another process. An Inbox
+// has its own connection. An Inbox subscribes on first use, and again after a connection loss.
 type Inbox struct {
 	// Name is the consumer's name. The broker tracks the consumer's progress under this name.
 	Name string
@@ -55,8 +56,8 @@ func (i *Inbox) Next(ctx context.Context) (Delivery, error) {
 	return d, nil
 }
 
-// NextOrder is like [Inbox.Next], and also returns the message's order. It drops a message that has no event id or
-// no order, and then returns no message.
+// NextOrder is like [Inbox.Next], and also returns the order that the message announces. If the message has no
+// event id or no order, NextOrder drops the message and returns nil.
 func (i *Inbox) NextOrder(ctx context.Context) (msg Delivery, order string, err error) {
 	if msg, err = i.Next(ctx); err != nil || msg == nil {
 		return nil, "", err

@@ -12,8 +12,8 @@ import (
 
 const (
 	kafkaDialTimeout = 500 * time.Millisecond
-	// kafkaRequestTimeout is added to the timeout in each request. kafkaSessionTimeout is how long the broker
-	// waits for a silent member of a consumer group.
+	// kafkaRequestTimeout is the time that the client waits for a response, in addition to any timeout inside the
+	// request. kafkaSessionTimeout is how long the broker waits for a silent member of a consumer group.
 	kafkaRequestTimeout = time.Second
 	kafkaSessionTimeout = time.Second
 	kafkaRetryBackoff   = 20 * time.Millisecond
@@ -42,12 +42,13 @@ type kafkaClient struct {
 func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	options := append(kafkaOptions(url), kgo.MaxProduceRequestsInflightPerBroker(1), kgo.AllowAutoTopicCreation())
 	if settings.Buffered {
-		// The client refreshes the topic's metadata before a retry. This lets it do so at once.
+		// The client refreshes the topic's metadata before a retry. A low MetadataMinAge allows that refresh
+		// without a long delay.
 		options = append(options, kgo.MetadataMinAge(kafkaRetryBackoff))
 	} else {
 		options = append(options,
-			// An idempotent producer keeps a record until it knows the outcome. A relay that holds row locks
-			// cannot wait that long, and duplicates do no harm.
+			// Idempotent writes are turned off, because an idempotent producer blocks until it knows whether Kafka
+			// stored the record. A relay that holds row locks cannot wait that long, and duplicates do no harm.
 			kgo.DisableIdempotentWrite(),
 			kgo.ProduceRequestTimeout(longAckTimeout),
 			kgo.RecordRetries(0)) // the relay tries again, at its next poll
@@ -61,7 +62,7 @@ func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), kafkaDialTimeout)
 	defer cancel()
-	_ = client.Ping(ctx) // if that fails, the first record tries again
+	_ = client.Ping(ctx) // if the ping fails, the client connects again for the first publish
 	return &kafkaClient{client, topic, !settings.WithoutKeys}, nil
 }
 
@@ -78,7 +79,8 @@ func (c *kafkaClient) publishTimeout() time.Duration { return longAckTimeout }
 
 func (c *kafkaClient) close() { c.client.Close() }
 
-// newRecord uses the customer as the key, so that a customer's events stay in order.
+// newRecord builds the Kafka record for an event. The customer is the record's key, so that a customer's events
+// stay in order.
 func (c *kafkaClient) newRecord(eventID string, data []byte) *kgo.Record {
 	r := &kgo.Record{Topic: c.topic, Value: data, Headers: []kgo.RecordHeader{{Key: EventIDHeader, Value: []byte(eventID)}}}
 	if customer := customerOf(data); c.useKeys && customer != "" {
@@ -90,18 +92,19 @@ func (c *kafkaClient) newRecord(eventID string, data []byte) *kgo.Record {
 // kafkaInbox is a member of a consumer group. It commits each record's offset after the record is processed.
 type kafkaInbox struct {
 	client  *kgo.Client
-	toRetry *kgo.Record // set by Nak
+	toRetry *kgo.Record // the record that Nak has kept for another attempt
 }
 
 func openKafkaInbox(name, url, topic string) (*kafkaInbox, error) {
 	client, err := kgo.NewClient(append(kafkaOptions(url),
 		kgo.ConsumerGroup(name), kgo.ConsumeTopics(topic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), // aborted records are not events
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), // skip the records of aborted transactions
 		kgo.SessionTimeout(kafkaSessionTimeout), kgo.HeartbeatInterval(kafkaSessionTimeout/5), kgo.RebalanceTimeout(kafkaSessionTimeout),
 		kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.DisableAutoCommit(),
-		// A rebalance waits for the current record, so no record of a lost partition is applied.
+		// A rebalance waits until the current record is processed. So this consumer never processes a record of a
+		// partition that has moved to another consumer.
 		kgo.BlockRebalanceOnPoll())...)
 	if err != nil {
 		return nil, fmt.Errorf("make a client of Kafka: %w", err)
@@ -149,7 +152,7 @@ func (d kafkaDelivery) Ack() error {
 	return d.inbox.client.CommitRecords(ctx, d.record)
 }
 
-// Nak keeps the record for the next call, because Kafka cannot redeliver a single record.
+// Nak makes the inbox return the same record again, because Kafka cannot redeliver a single record.
 func (d kafkaDelivery) Nak() error {
 	d.inbox.toRetry = d.record
 	return nil

@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// KafkaTransaction publishes events to the trial's topic in Kafka transactions. A reader of committed records sees
-// all events of a transaction or none. The client is created on first use, and closed after an error. The next
-// client has the same transactional id, so Kafka aborts the transaction that was left open. The zero value is
-// ready to use.
+// KafkaTransaction publishes events to the trial's topic in Kafka transactions. A consumer with the isolation
+// level read_committed sees either all events of a transaction or none. The client is created on first use, and
+// closed after an error. The next client has the same transactional id, so Kafka aborts the transaction that was
+// left open. The zero value is ready to use.
 type KafkaTransaction struct{ client *kafkaClient }
 
 // Publish begins a transaction and publishes the events in it. Consumers do not see them before

@@ -14,11 +14,13 @@ const (
 	maxErrorPause = 100 * time.Millisecond
 )
 
-// Step is one round of a role's work. It reports whether there was any work. If so, the next round starts at once.
+// LoopStep is one iteration of a role's main loop. The step reports whether it found any work. After a step that
+// found work, the next iteration starts immediately.
 type Step func(ctx context.Context, conn *pgx.Conn) (worked bool, err error)
 
-// Loop runs step until ctx ends, and then returns nil. It keeps one PostgreSQL connection open, and replaces that
-// connection when it breaks. After an error or a round without work, it backs off exponentially.
+// Loop calls step repeatedly until ctx ends, and then returns nil. Loop keeps one PostgreSQL connection open, and
+// replaces that connection when it breaks. After a step that failed or found no work, Loop backs off
+// exponentially.
 func Loop(ctx context.Context, step Step) error {
 	var conn *pgx.Conn
 	defer func() {
@@ -57,7 +59,7 @@ func Loop(ctx context.Context, step Step) error {
 	return nil
 }
 
-// pauseAfterError waits for the backoff, and returns the next backoff.
+// pauseAfterError sleeps for the duration backoff, and returns the duration to sleep after the next error.
 func pauseAfterError(ctx context.Context, backoff time.Duration) time.Duration {
 	pause(ctx, backoff)
 	return min(2*backoff, maxErrorPause)

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// redeliverAfter is how long the broker waits for an acknowledgement.
+	// natsAckWait is how long NATS waits for an acknowledgement before it redelivers a message.
 	redeliverAfter   = 300 * time.Millisecond
 	subscribeTimeout = 500 * time.Millisecond
 )

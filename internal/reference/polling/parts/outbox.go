@@ -14,7 +14,8 @@ type Row struct {
 	Payload []byte
 }
 
-// Claim runs a relay's query and returns the rows. The query's columns must match the fields of T.
+// ClaimRows runs the query with which a relay selects rows to publish, and returns those rows. The query's columns
+// must match the fields of T.
 func Claim[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]T, error) {
 	claimed, err := tx.Query(ctx, query, args...)
 	if err != nil {

@@ -11,18 +11,19 @@ import (
 // maxIdleConns is the number of idle connections that a pool keeps.
 const maxIdleConns = 8
 
-// requestTimeout limits one call to [Pool.With].
+// requestTimeout is the timeout for one call to [ConnPool.WithConn].
 const requestTimeout = 2 * time.Second
 
-// Pool hands out any number of connections, and keeps a few idle ones. The zero value is ready to use. It is
-// smaller than pgxpool and starts no goroutine, which matters in a process that lives for only milliseconds.
+// ConnPool is a pool of PostgreSQL connections with no upper limit. The pool keeps a few idle connections. The
+// zero value is ready to use. Unlike pgxpool, this small pool starts no goroutine, which saves time in a process
+// that lives for only milliseconds.
 type Pool struct {
 	mu   sync.Mutex
 	idle []*pgx.Conn
 }
 
-// With runs work on a connection that no other caller uses at the same time. If work leaves the connection broken
-// or inside a transaction, the connection is closed.
+// WithConn calls the function work with a connection that no other caller uses at the same time. If the function
+// leaves the connection broken or inside a transaction, the connection is closed.
 func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -40,15 +41,15 @@ func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) e
 	return err
 }
 
-// Close closes the idle connections. No call to With may still be running.
+// Close closes the idle connections. No call to WithConn may still be running.
 func (p *Pool) Close() {
 	for conn := p.take(); conn != nil; conn = p.take() {
 		discard(conn)
 	}
 }
 
-// take returns the most recently used connection, so that few connections stay in use. It returns nil if none is
-// idle.
+// takeIdle removes the most recently used idle connection from the pool and returns it. This choice keeps the
+// number of active connections small. The result is nil if no connection is idle.
 func (p *Pool) take() *pgx.Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,16 +11,17 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// BatchTimeout is the timeout for each batch of work on PostgreSQL. It also detects a connection that died without an
-// error.
+// BatchTimeout is the timeout for each batch of work on PostgreSQL. The timeout also detects a connection that
+// died without reporting an error.
 const BatchTimeout = time.Second
 
-// idleTransactionTimeout limits how long a transaction may be idle. It frees the rows of a relay that froze with
-// its connection open. It is longer than the longest batch.
+// idleTransactionTimeout is how long PostgreSQL lets a transaction stay idle. The timeout releases the row locks
+// of a relay that froze with its connection open. The value is longer than the longest batch, so a healthy relay
+// never reaches it.
 const idleTransactionTimeout = BatchTimeout + BatchTimeout/2
 
-// connect opens a connection, which the caller must close. Set locksRows if its transactions lock rows that other
-// processes wait for.
+// connect opens a PostgreSQL connection, which the caller must close. Set locksRows if the connection's
+// transactions lock rows that other processes wait for.
 func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
 	url, err := requiredEnv(targets.EnvPostgresURL)
 	if err != nil {
@@ -44,7 +45,7 @@ func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
 
 // isReusable reports whether a connection is open and outside a transaction.
 func isReusable(conn *pgx.Conn) bool {
-	const idle = 'I' // ReadyForQuery's status outside of any transaction
+	const idle = 'I' // the transaction status that PostgreSQL reports outside a transaction
 	return !conn.IsClosed() && conn.PgConn().TxStatus() == idle
 }
 

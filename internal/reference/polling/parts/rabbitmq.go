@@ -12,16 +12,16 @@ import (
 
 const (
 	dialTimeout = 500 * time.Millisecond
-	// heartbeat is the shortest interval that AMQP allows. A connection that misses several heartbeats counts as
-	// dead.
+	// rabbitHeartbeatInterval is the shortest heartbeat interval that AMQP allows. A connection that misses
+	// several heartbeats counts as dead.
 	heartbeat = time.Second
-	// closeTimeout is how long the broker has to confirm that a connection closes.
+	// rabbitCloseTimeout is how long the client waits for RabbitMQ to confirm the closing of a connection.
 	closeTimeout = 50 * time.Millisecond
 	// routingKey is used for every event. The queues are bound to all routing keys.
 	routingKey = "orders"
 )
 
-// maxUnconfirmed is how many events are published before the client waits for a confirm.
+// maxUnconfirmedEvents is how many events are published before the client waits for a publisher confirm.
 const maxUnconfirmed = 10
 
 // rabbitSession is a connection to RabbitMQ with its one channel.
@@ -47,8 +47,8 @@ func dialRabbit(url string) (*rabbitSession, error) {
 
 func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
 
-// rabbitClient publishes on a channel with publisher confirms. After any failure it replaces the session, because
-// the outcome of the session's messages is unknown.
+// rabbitClient publishes on a channel with publisher confirms. After any failure the client opens a new
+// connection, because it cannot know which messages of the old connection were stored.
 type rabbitClient struct {
 	url, exchange string
 
@@ -57,15 +57,16 @@ type rabbitClient struct {
 	returned chan amqp.Return
 }
 
-// openRabbit tries to connect. If that fails, the first publish tries again.
+// openRabbit returns a client and tries to connect it. If connecting fails, the first publish tries again.
 func openRabbit(url, exchange string) *rabbitClient {
 	c := &rabbitClient{url: url, exchange: exchange}
 	_ = c.connect(context.Background())
 	return c
 }
 
-// connect opens a session if there is none. If ctx ends meanwhile, the session is kept for the next round.
-// Otherwise a relay on a slow machine would do nothing but reconnect.
+// connect opens a connection and a channel if the client has none. If ctx ends while connecting, the new
+// connection is still kept for the next publish. Otherwise a relay on a slow machine would do nothing but
+// reconnect.
 func (c *rabbitClient) connect(ctx context.Context) error {
 	if c.session != nil {
 		return ctx.Err()
@@ -78,13 +79,15 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 		s.close()
 		return fmt.Errorf("ask for confirms: %w", err)
 	}
-	// The client library sends a returned message to this channel before it handles the message's confirm.
+	// RabbitMQ returns a message that no queue received. The client library puts such a message on this Go channel
+	// before it reports the message's confirm.
 	c.returned = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmed))
 	c.session = s
 	return ctx.Err()
 }
 
-// publish sets the mandatory flag. Without that flag, RabbitMQ confirms and drops an event that no queue receives.
+// publish sends one event with the mandatory flag, and waits for the confirm. Without that flag, RabbitMQ confirms
+// and drops an event that no queue receives.
 func (c *rabbitClient) publish(ctx context.Context, eventID string, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

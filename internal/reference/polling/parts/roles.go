@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// TakeOrders runs an app. It reads orders from standard input, and calls place for each order with a connection
-// from a [Pool].
+// ServeOrders is the main loop of an app. ServeOrders reads orders from standard input, and calls place for each
+// order with a connection from a [ConnPool].
 func TakeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Request) error) error {
 	var db Pool
 	defer db.Close()
@@ -22,7 +22,7 @@ func TakeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Requ
 	})
 }
 
-// Relay opens the broker, runs [Loop], and closes the broker.
+// RunRelay connects to the broker, calls step in a [Loop] until ctx ends, and then disconnects.
 func Relay(ctx context.Context, broker *Broker, step Step) error {
 	defer broker.Close()
 	if err := broker.Open(); err != nil {
@@ -34,7 +34,7 @@ func Relay(ctx context.Context, broker *Broker, step Step) error {
 // consumerNames returns the names of the two consumers.
 func consumerNames() []string { return []string{"kitchen", "billing"} }
 
-// InboxStep is the [Step] of a consumer.
+// InboxStep is one iteration of a consumer's main loop. See [LoopStep].
 type InboxStep func(ctx context.Context, conn *pgx.Conn, inbox *Inbox) (worked bool, err error)
 
 // Consume runs [Inbox.Loop] for each consumer, in parallel.
@@ -48,7 +48,7 @@ func Consume(ctx context.Context, step InboxStep) error {
 	return nil
 }
 
-// Loop runs [Loop] and then closes the inbox.
+// Loop calls step repeatedly until ctx ends, and then closes the inbox.
 func (i *Inbox) Loop(ctx context.Context, step InboxStep) error {
 	defer i.Close()
 	return Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return step(ctx, conn, i) })

@@ -53,7 +53,8 @@ func (q *sqsQueues) queueURL(ctx context.Context, consumer string) (string, erro
 // message to only one receiver.
 type sqsClient struct{ *sqsQueues }
 
-// openSQS tries to create the queues. If that fails, the first publish tries again.
+// openSQS returns a client and tries to create the queues. If creating a queue fails, the first publish tries
+// again.
 func openSQS(endpoint, topic string) sqsClient {
 	c := sqsClient{newSQSQueues(endpoint, topic)}
 	ctx, cancel := context.WithTimeout(context.Background(), sqsStartTimeout)
@@ -80,8 +81,8 @@ func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) err
 	return nil
 }
 
-// publishAll sends the events in one request for each queue. It returns the ids of the events that a queue refused
-// in a successful request.
+// publishAll sends one batch request to each queue. SQS can refuse single events even if the request succeeds, and
+// publishAll returns the ids of those events.
 func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	entries := make([]types.SendMessageBatchRequestEntry, len(events))
 	for i, e := range events {
@@ -103,7 +104,7 @@ func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []st
 	return refused, nil
 }
 
-// send ignores the response, because SQS cannot send without one.
+// sendWithoutAck publishes the event and ignores the response, because SQS always sends a response.
 func (c sqsClient) send(eventID string, data []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), c.publishTimeout())
 	defer cancel()

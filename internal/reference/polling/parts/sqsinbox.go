@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// sqsCallTimeout limits a call, in addition to the time that the call waits for messages.
+	// sqsCallTimeout is the timeout for one call to SQS. A call that receives messages gets sqsWaitSeconds more.
 	sqsCallTimeout = time.Second
 	// sqsWaitSeconds is how long a call waits for a message. sqsVisibilitySeconds is how long a received message
 	// is hidden from other receivers. SQS allows no shorter times.
@@ -51,7 +51,7 @@ func (i sqsInbox) close() {}
 
 type sqsDelivery struct {
 	client  *sqs.Client
-	queue   string // its URL
+	queue   string
 	message types.Message
 }
 
@@ -62,7 +62,7 @@ func (d sqsDelivery) EventID() string {
 	return aws.ToString(d.message.MessageAttributes[EventIDHeader].StringValue)
 }
 
-// Number is a hash of the SQS message id, which is different for each send.
+// BrokerNumber returns a hash of the SQS message id. SQS assigns a new message id each time an event is sent.
 func (d sqsDelivery) Number() (uint64, error) {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(aws.ToString(d.message.MessageId)))

@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// The operations of the stdio protocol.
+// These are the operations that the harness can request from an app on its standard input.
 const (
 	OpPlace = "place"
 	OpAbort = "abort"
@@ -32,9 +32,9 @@ type answer struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Serve reads requests from in and handles them concurrently. It writes each answer to out as soon as handle
-// returns, so answers can come out of order. It returns after the last answer, when in ends or a line is not a
-// request.
+// Serve reads requests from the input and handles them concurrently. Each answer is written as soon as handle
+// returns, so answers can come out of order. Serve stops reading at the end of the input, or at a line that is not
+// a valid request. Serve then waits for the remaining answers and returns.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context.Context, Request) error) error {
 	var running sync.WaitGroup
 	defer running.Wait()
