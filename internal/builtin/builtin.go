@@ -34,20 +34,20 @@ func (b Builtin) On(broker string) bool {
 // All returns each reference, followed by its mutants. The caller may modify the result.
 func All() []Builtin {
 	var all []Builtin
-	for _, e := range entries() {
-		t := e.reference.target()
+	for _, e := range targetEntries() {
+		t := e.reference.newTarget()
 		family := t.Name
-		t.Name, t.Ref = e.code, e.name
-		if e.role != "" {
-			t.Go[e.role] = e.run
+		t.Name, t.Ref = e.neutralName, e.name
+		if e.mutatedRole != "" {
+			t.Go[e.mutatedRole] = e.mutatedRoleFunc
 			// No mutant's bug needs a second relay, and a second relay could hide the bug.
 			t.Relay.Replicas = 1
-			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.unclaimed })
+			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.droppedClaim })
 		}
-		if e.brokers != nil {
-			t.Broker.Kind = e.brokers[0]
+		if e.brokerKinds != nil {
+			t.Broker.Kind = e.brokerKinds[0]
 		}
-		all = append(all, Builtin{Name: e.name, Brokers: e.brokers, NeutralName: e.code, Target: t, Family: family, Expected: e.expected, About: e.about})
+		all = append(all, Builtin{Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, Family: family, Expected: e.expectedViolation, About: e.description})
 	}
 	return all
 }
@@ -57,11 +57,11 @@ func All() []Builtin {
 // startup time of such a process.
 func Roles() []targets.Target {
 	var list []targets.Target
-	for _, e := range entries() {
-		t := targets.Target{Go: e.reference.roles()}
-		t.Name = e.code
-		if e.role != "" {
-			t.Go[e.role] = e.run
+	for _, e := range targetEntries() {
+		t := targets.Target{Go: e.reference.newRoles()}
+		t.Name = e.neutralName
+		if e.mutatedRole != "" {
+			t.Go[e.mutatedRole] = e.mutatedRoleFunc
 		}
 		list = append(list, t)
 	}

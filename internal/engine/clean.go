@@ -65,7 +65,7 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 				errs = append(errs, err)
 			}
 		}
-		if !t.isParent {
+		if !t.isParentImage {
 			list = append(list, found)
 		}
 	}
@@ -119,7 +119,7 @@ func (e *Engine) removeAll(ctx context.Context, all []resource) error {
 type resource struct {
 	kind, id, name string
 	labels         map[string]string
-	isParent       bool // another image of the run is built on this one
+	isParentImage  bool // another image of the run is built on this one
 }
 
 const (

@@ -29,12 +29,12 @@ const (
 
 // Container is a started container. Its methods are safe for concurrent use.
 type Container struct {
-	engine *Engine
-	spec   Spec
-	id     string
-	ports  map[int]int
+	engine                  *Engine
+	spec                    Spec
+	id                      string
+	hostPortByContainerPort map[int]int
 
-	starting  sync.Mutex // held during Restart and Remove
+	restartMu sync.Mutex // held during Restart and Remove
 	mu        sync.Mutex
 	execution *execution
 }
@@ -51,7 +51,7 @@ func (e *Engine) Start(ctx context.Context, s Spec) (*Container, error) {
 		if err != nil {
 			return nil, fmt.Errorf("start %s in a container: %w", s.Name, err)
 		}
-		c := &Container{engine: e, spec: s, ports: ports}
+		c := &Container{engine: e, spec: s, hostPortByContainerPort: ports}
 		if err = c.createAndStart(ctx, image); err == nil {
 			return c, nil
 		}
@@ -78,7 +78,7 @@ func (e *Engine) StartRole(ctx context.Context, s Spec) (*Container, error) {
 
 // createAndStart creates the container, writes its files and starts it.
 func (c *Container) createAndStart(ctx context.Context, image string) error {
-	created, err := c.engine.provider.CreateContainer(ctx, c.engine.containerRequest(c.spec, image, c.ports))
+	created, err := c.engine.provider.CreateContainer(ctx, c.engine.containerRequest(c.spec, image, c.hostPortByContainerPort))
 	if created != nil {
 		c.id = created.GetContainerID()
 	}
@@ -98,7 +98,7 @@ func (c *Container) start(ctx context.Context) error {
 		return err
 	}
 	if _, err := c.engine.client.ContainerStart(ctx, c.id, client.ContainerStartOptions{}); err != nil {
-		l.abandon()
+		l.detachAfterFailedStart()
 		if isPortTaken(err) {
 			return fmt.Errorf("%w: %w", ErrPortTaken, err)
 		}
@@ -110,7 +110,7 @@ func (c *Container) start(ctx context.Context) error {
 	return nil
 }
 
-func (c *Container) current() *execution {
+func (c *Container) currentExecution() *execution {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.execution
@@ -124,13 +124,13 @@ func (c *Container) ID() string { return c.id }
 
 // Addr returns the host:port at which this machine reaches one of Spec.Ports.
 func (c *Container) Addr(port int) string {
-	return net.JoinHostPort(c.engine.host, strconv.Itoa(c.ports[port]))
+	return net.JoinHostPort(c.engine.host, strconv.Itoa(c.hostPortByContainerPort[port]))
 }
 
 // Kill sends SIGKILL to all processes in the container and waits until it has exited. It does nothing if the
 // container is already dead.
 func (c *Container) Kill() error {
-	l := c.current()
+	l := c.currentExecution()
 	if l.state().Exited {
 		<-l.done
 		return nil
@@ -155,7 +155,7 @@ func isNotRunning(err error) bool { return errdefs.IsNotFound(err) || errdefs.Is
 // Signal sends a signal such as SIGTERM to the container's first process. SIGSTOP pauses the whole container, and
 // SIGCONT resumes it. Signal returns os.ErrProcessDone if the container has exited.
 func (c *Container) Signal(signal syscall.Signal) error {
-	if c.current().state().Exited {
+	if c.currentExecution().state().Exited {
 		return os.ErrProcessDone
 	}
 	ctx, cancel := requestContext()
@@ -169,7 +169,7 @@ func (c *Container) Signal(signal syscall.Signal) error {
 	default:
 		_, err = c.engine.client.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: unix.SignalName(signal)})
 	}
-	if err != nil && c.current().state().Exited {
+	if err != nil && c.currentExecution().state().Exited {
 		return os.ErrProcessDone
 	}
 	if err != nil {
@@ -182,8 +182,8 @@ func (c *Container) Signal(signal syscall.Signal) error {
 // Done, State, Tail, Stdin and ReadLine refer to the restarted container. Canceling ctx aborts the start, but does
 // not stop a running container.
 func (c *Container) Restart(ctx context.Context) error {
-	c.starting.Lock()
-	defer c.starting.Unlock()
+	c.restartMu.Lock()
+	defer c.restartMu.Unlock()
 	if err := c.Kill(); err != nil {
 		return err
 	}
@@ -194,33 +194,33 @@ func (c *Container) Restart(ctx context.Context) error {
 }
 
 // Done returns a channel that is closed when the container has exited and its output has been read.
-func (c *Container) Done() <-chan struct{} { return c.current().done }
+func (c *Container) Done() <-chan struct{} { return c.currentExecution().done }
 
 // State returns the container's current state, with its exit status. The state is final once Done is closed.
-func (c *Container) State() proc.State { return c.current().state() }
+func (c *Container) State() proc.State { return c.currentExecution().state() }
 
 // Tail returns the end of the container's output so far, with secrets masked.
-func (c *Container) Tail() string { return c.current().output.tail() }
+func (c *Container) Tail() string { return c.currentExecution().output.tail() }
 
 // Stdin returns a writer for the container's standard input, or nil if Spec.PipeStdin is false.
 func (c *Container) Stdin() io.WriteCloser {
-	l := c.current()
+	l := c.currentExecution()
 	if !c.spec.Stdin {
 		return nil
 	}
-	return stdin{l}
+	return stdinWriter{l}
 }
 
 // ReadLine waits for the next line of standard output. ReadLine works only if Spec.PipeStdout is set. The error is
 // io.EOF when the container has exited and all lines have been read.
 func (c *Container) ReadLine(ctx context.Context) (proc.Line, error) {
-	return c.current().output.next(ctx)
+	return c.currentExecution().output.nextLine(ctx)
 }
 
 // Remove kills the container and removes it with its volumes. It is safe to call Remove again.
 func (c *Container) Remove() error {
-	c.starting.Lock()
-	defer c.starting.Unlock()
+	c.restartMu.Lock()
+	defer c.restartMu.Unlock()
 	if c.id == "" {
 		return nil
 	}
@@ -229,7 +229,7 @@ func (c *Container) Remove() error {
 	if err := c.engine.remove(ctx, resource{kind: kindContainer, id: c.id, name: c.spec.Name}); err != nil {
 		return err
 	}
-	if l := c.current(); l != nil {
+	if l := c.currentExecution(); l != nil {
 		<-l.done
 	}
 	return nil

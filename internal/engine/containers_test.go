@@ -179,7 +179,7 @@ func TestContainerPortsStay(t *testing.T) {
 			t.Errorf("the port moved from %s to %s", addr, c.Addr(5432))
 		}
 	}
-	s.Ports, s.Image = c.ports, image()
+	s.Ports, s.Image = c.hostPortByContainerPort, image()
 	if _, err := e.Start(t.Context(), s); !errors.Is(err, ErrPortTaken) {
 		t.Errorf("a port that is taken: %v", err)
 	}
@@ -263,7 +263,7 @@ func TestContainerNoImage(t *testing.T) {
 func TestContainerClean(t *testing.T) {
 	alive, dead := connect(t, "cleanalive"), connect(t, "cleandead")
 	start(t, alive, Spec{Name: "living", Entrypoint: shell("sleep 1000")})
-	dead.process = "1 0@long-ago"
+	dead.harnessProcessIdentity = "1 0@long-ago"
 	n, err := dead.Network(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -20,14 +20,14 @@ import (
 // the original one.
 type buildRequest struct {
 	*testcontainers.ContainerRequest
-	text string // the replacement Dockerfile
+	dockerfileText string // the replacement Dockerfile
 }
 
 // BuildOptions returns the request's options, with the replacement Dockerfile in the build context.
 func (b buildRequest) BuildOptions() (client.ImageBuildOptions, error) {
 	o, err := b.ContainerRequest.BuildOptions()
 	if err == nil {
-		o.Context = replaceInTar(o.Context, filepath.ToSlash(o.Dockerfile), b.text)
+		o.Context = replaceInTar(o.Context, filepath.ToSlash(o.Dockerfile), b.dockerfileText)
 	}
 	return o, err
 }

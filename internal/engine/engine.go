@@ -18,7 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// The values of Options.Pull say when an image is pulled from its registry.
+// The values of Options.PullPolicy say when an image is pulled from its registry.
 const (
 	PullMissing = "missing" // pull only if the engine does not have the image; this is the default
 	PullAlways  = "always"
@@ -33,7 +33,7 @@ const (
 	requestTimeout = 30 * time.Second
 	// ryukDisabledEnvVar is the environment variable that tells testcontainers not to start Ryuk, its cleanup
 	// container. See findEngine.
-	ryukVariable = "TESTCONTAINERS_RYUK_DISABLED"
+	ryukDisabledEnvVar = "TESTCONTAINERS_RYUK_DISABLED"
 )
 
 // Options holds the settings for [Connect].
@@ -55,18 +55,18 @@ type Options struct {
 
 // Engine is a connection to a container engine. Its methods are safe for concurrent use.
 type Engine struct {
-	options  Options
-	provider *testcontainers.DockerProvider
-	client   client.APIClient
-	host     string
-	bind     netip.Addr // the address on which ports are published
-	version  string
-	process  string // identifies this process in the labels
-	release  func() // cancels the cleanup task that is registered with the guard process
-	serial   atomic.Int64
+	options                Options
+	provider               *testcontainers.DockerProvider
+	client                 client.APIClient
+	host                   string
+	bindAddr               netip.Addr // the address on which ports are published
+	version                string
+	harnessProcessIdentity string // identifies this process in the labels
+	cancelGuardCleanup     func() // cancels the cleanup task that is registered with the guard process
+	uniqueNameCounter      atomic.Int64
 
-	pulling sync.Mutex // images are pulled one at a time, because all jobs need the same images
-	pulled  map[string]bool
+	pullMu         sync.Mutex // images are pulled one at a time, because all jobs need the same images
+	hasImageByName map[string]bool
 
 	closeOnce sync.Once
 	closeErr  error
@@ -108,9 +108,9 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 		}
 		return nil, &MissingError{Tried: fmt.Errorf("%s and the usual sockets: %w", host, err)}
 	}
-	e.options, e.pulled, e.release = o, map[string]bool{}, func() {}
+	e.options, e.hasImageByName, e.cancelGuardCleanup = o, map[string]bool{}, func() {}
 	if o.Guard != nil {
-		if e.release, err = o.Guard.Undo(UndoRemove, o.Run); err != nil {
+		if e.cancelGuardCleanup, err = o.Guard.Undo(UndoRemove, o.Run); err != nil {
 			return nil, errors.Join(err, e.client.Close())
 		}
 	}
@@ -123,8 +123,8 @@ func findEngine(ctx context.Context) (*Engine, error) {
 	// Ryuk, the cleanup container of testcontainers, is turned off unless the user has set this variable. The
 	// harness's guard process already removes what a run leaves behind. Ryuk would need one more image, and access
 	// to the engine's socket.
-	if _, isSet := os.LookupEnv(ryukVariable); !isSet {
-		if err := os.Setenv(ryukVariable, "true"); err != nil {
+	if _, isSet := os.LookupEnv(ryukDisabledEnvVar); !isSet {
+		if err := os.Setenv(ryukDisabledEnvVar, "true"); err != nil {
 			return nil, err
 		}
 	}
@@ -140,7 +140,7 @@ func findEngine(ctx context.Context) (*Engine, error) {
 	if _, err := first.Ping(ctx, client.PingOptions{}); err != nil {
 		return nil, err
 	}
-	e := &Engine{process: processIdentity()}
+	e := &Engine{harnessProcessIdentity: processIdentity()}
 	if e.provider, err = testcontainers.NewDockerProvider(); err != nil {
 		return nil, err
 	}
@@ -157,9 +157,9 @@ func findEngine(ctx context.Context) (*Engine, error) {
 		return nil, fmt.Errorf("find the host of the engine's ports: %w", err)
 	}
 	if e.host == "localhost" {
-		e.host = loopback // localhost may resolve to ::1, where no port is published
+		e.host = loopbackIP // localhost may resolve to ::1, where no port is published
 	}
-	e.bind = bindAddress(e.host)
+	e.bindAddr = bindAddress(e.host)
 	return e, nil
 }
 
@@ -175,7 +175,7 @@ func (e *Engine) Host() string { return e.host }
 func (e *Engine) Close() error {
 	e.closeOnce.Do(func() {
 		if e.closeErr = e.removeRun(context.Background(), e.options.Run); e.closeErr == nil {
-			e.release()
+			e.cancelGuardCleanup()
 		}
 		e.closeErr = errors.Join(e.closeErr, e.client.Close())
 	})

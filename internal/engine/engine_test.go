@@ -56,7 +56,7 @@ func TestChoose(t *testing.T) {
 	if err != nil || !chose || ports[1] < 15000 || ports[1] == ports[2] || ports[3] != 77 {
 		t.Errorf("got %v, %v, %v", ports, chose, err)
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(ports[1])))
+	l, err := net.Listen("tcp", net.JoinHostPort(loopbackIP, strconv.Itoa(ports[1])))
 	if err != nil {
 		t.Fatalf("a port that was free: %v", err)
 	}
@@ -94,7 +94,7 @@ func TestKeptFor(t *testing.T) {
 func TestOutput(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
 	var watched []string
-	o, err := newOutput(Spec{Log: log, MaxLog: 40, Stdout: true, Secrets: []string{"", "hunter2"}, Watch: func(l string) { watched = append(watched, l) }})
+	o, err := newOutputCollector(Spec{Log: log, MaxLog: 40, Stdout: true, Secrets: []string{"", "hunter2"}, Watch: func(l string) { watched = append(watched, l) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,11 +121,11 @@ func TestOutput(t *testing.T) {
 		t.Errorf("the tail is %q", got)
 	}
 	for _, want := range []proc.Line{{Text: "split hunter2"}, {}, {Text: strings.Repeat("x", proc.MaxLine), Cut: true}, {Text: "end"}} {
-		if got, err := o.next(t.Context()); err != nil || got != want {
+		if got, err := o.nextLine(t.Context()); err != nil || got != want {
 			t.Errorf("got %.40q, cut %v, %v, want %.40q", got.Text, got.Cut, err, want.Text)
 		}
 	}
-	if _, err := o.next(t.Context()); !errors.Is(err, io.EOF) {
+	if _, err := o.nextLine(t.Context()); !errors.Is(err, io.EOF) {
 		t.Errorf("behind the end comes %v", err)
 	}
 	if len(watched) != 14 || watched[0] != "error 0 ***" || watched[10] != "split ***" {
@@ -135,7 +135,7 @@ func TestOutput(t *testing.T) {
 
 // A container that ends is not held up by lines that nobody reads.
 func TestUnreadOutput(t *testing.T) {
-	o, err := newOutput(Spec{Stdout: true})
+	o, err := newOutputCollector(Spec{Stdout: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func TestUnreadOutput(t *testing.T) {
 	go func() {
 		defer close(written)
 		stdout, _ := o.writers()
-		for range maxWaitingLines + 10 {
+		for range maxUnreadLines + 10 {
 			fmt.Fprintln(stdout, "line")
 		}
 	}()
@@ -154,11 +154,11 @@ func TestUnreadOutput(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	quiet, err := newOutput(Spec{Stdout: true})
+	quiet, err := newOutputCollector(Spec{Stdout: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := quiet.next(ctx); !errors.Is(err, context.Canceled) {
+	if _, err := quiet.nextLine(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }

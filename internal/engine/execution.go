@@ -20,10 +20,10 @@ const outputDrainTimeout = 10 * time.Second
 
 // execution is one run of a container, from a start to the next exit.
 type execution struct {
-	output *output
-	conn   client.HijackedResponse
-	cancel context.CancelFunc // stops waiting for the exit
-	done   chan struct{}
+	output         *outputCollector
+	conn           client.HijackedResponse
+	cancelExitWait context.CancelFunc // stops waiting for the exit
+	done           chan struct{}
 
 	mu           sync.Mutex
 	currentState proc.State
@@ -32,7 +32,7 @@ type execution struct {
 // attach starts to read a container's output and to wait for its exit. Call attach before the container starts, so
 // that no early output or early exit is missed.
 func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, error) {
-	out, err := newOutput(s)
+	out, err := newOutputCollector(s)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, err
 	}
 	l := &execution{output: out, conn: attached.HijackedResponse, done: make(chan struct{})}
 	waiting, cancel := context.WithCancel(context.Background())
-	l.cancel = cancel
+	l.cancelExitWait = cancel
 	end := e.client.ContainerWait(waiting, id, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
 	read := make(chan struct{})
 	go func() {
@@ -60,7 +60,7 @@ func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, err
 // awaitExit waits until the container has exited and its output is read.
 func (l *execution) awaitExit(end client.ContainerWaitResult, read <-chan struct{}) {
 	defer close(l.done)
-	defer l.cancel()
+	defer l.cancelExitWait()
 	var state proc.State
 	select {
 	case answer := <-end.Result:
@@ -106,16 +106,16 @@ func (l *execution) state() proc.State {
 	return l.currentState
 }
 
-// abandon stops watching a container that failed to start.
-func (l *execution) abandon() {
-	l.cancel()
+// detachAfterFailedStart stops watching a container that failed to start.
+func (l *execution) detachAfterFailedStart() {
+	l.cancelExitWait()
 	l.conn.Close()
 	<-l.done
 }
 
 // stdinWriter writes to the standard input of a running container.
-type stdin struct{ l *execution }
+type stdinWriter struct{ execution *execution }
 
-func (s stdin) Write(p []byte) (int, error) { return s.l.conn.Conn.Write(p) }
+func (s stdinWriter) Write(p []byte) (int, error) { return s.execution.conn.Conn.Write(p) }
 
-func (s stdin) Close() error { return s.l.conn.CloseWrite() }
+func (s stdinWriter) Close() error { return s.execution.conn.CloseWrite() }

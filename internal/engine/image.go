@@ -36,7 +36,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 		return "", fmt.Errorf("build the image of %s: %w", d.Dir, err)
 	}
 	buildLog := &bytes.Buffer{}
-	request := buildRequest{text: withLabels(string(text), e.labels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
+	request := buildRequest{dockerfileText: withLabels(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
 		KeepImage: true, // testcontainers must not remove the image, because Engine.Close removes it
 	}}}
@@ -46,9 +46,9 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	if image, err = e.provider.BuildImage(ctx, request); err != nil {
 		return "", fmt.Errorf("build the image of %s: %w: %s", d.Dir, err, buildOutputTail(buildLog.String()))
 	}
-	e.pulling.Lock()
-	defer e.pulling.Unlock()
-	e.pulled[image] = true // a built image must not be pulled
+	e.pullMu.Lock()
+	defer e.pullMu.Unlock()
+	e.hasImageByName[image] = true // a built image must not be pulled
 	return image, nil
 }
 
@@ -61,13 +61,13 @@ func buildOutputTail(text string) string {
 
 // ensureImage pulls an image if necessary, and returns its name in the engine.
 func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
-	e.pulling.Lock()
-	defer e.pulling.Unlock()
-	if e.pulled[name] {
+	e.pullMu.Lock()
+	defer e.pullMu.Unlock()
+	if e.hasImageByName[name] {
 		return name, nil
 	}
 	name = withRegistry(e.options.Registry, name)
-	if e.pulled[name] {
+	if e.hasImageByName[name] {
 		return name, nil
 	}
 	if e.options.Pull != PullAlways {
@@ -78,14 +78,14 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 		if err != nil && e.options.Pull == PullNever {
 			return "", fmt.Errorf("the engine does not have the image %s, and pulling is turned off: pull the image, or name another one", name)
 		}
-		e.pulled[name] = err == nil
+		e.hasImageByName[name] = err == nil
 	}
-	if !e.pulled[name] {
+	if !e.hasImageByName[name] {
 		e.options.Log.Info("pulling an image", "image", name)
 		if err := e.pull(ctx, name); err != nil {
 			return "", fmt.Errorf("pull the image %s: %w", name, err)
 		}
-		e.pulled[name] = true
+		e.hasImageByName[name] = true
 	}
 	return name, nil
 }

@@ -99,7 +99,7 @@ func TestContainerBuildLeavesNothing(t *testing.T) {
 			}
 			die := func() { _, _ = maker.Process.Kill(), maker.Wait() }
 			defer die()
-			e.process = fmt.Sprintf("%d %s", maker.Process.Pid, startTime(maker.Process.Pid))
+			e.harnessProcessIdentity = fmt.Sprintf("%d %s", maker.Process.Pid, startTime(maker.Process.Pid))
 			mark := "MARK=" + rand.Text()
 			if _, err := e.Build(t.Context(), dockerfileIn(t,
 				"FROM "+image()+" AS first", "ENV "+mark, "RUN echo > /made",

@@ -24,7 +24,7 @@ type Network struct {
 // CreateNetwork creates a bridge network for the run's containers.
 func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	n := &Network{engine: e, Name: e.uniqueName("network")}
-	created, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.labels()})
+	created, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.resourceLabels()})
 	if err != nil {
 		return nil, fmt.Errorf("make the network %s: %w", n.Name, err)
 	}
@@ -54,7 +54,7 @@ func (n *Network) Remove() error {
 
 // uniqueName returns a name that no other container, network or image in this engine has.
 func (e *Engine) uniqueName(what string) string {
-	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.serial.Add(1), what)
+	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.uniqueNameCounter.Add(1), what)
 }
 
 // IP returns the container's IP address in Spec.Network, or in the engine's default network if Spec.Network is

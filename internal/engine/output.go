@@ -12,38 +12,38 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// maxWaitingLines is how many lines may wait unread before the container's writes block.
-const maxWaitingLines = 4096
+// maxUnreadLines is how many lines may wait unread before the container's writes block.
+const maxUnreadLines = 4096
 
 // outputCollector collects a container's output line by line, from one start to the next exit.
-type output struct {
-	redactor *strings.Replacer // masks secrets
-	watch    func(string)
-	lines    chan proc.Line // nil unless Spec.PipeStdout is set
-	exited   chan struct{}  // closed when the container has exited
+type outputCollector struct {
+	redactor    *strings.Replacer // masks secrets
+	onLine      func(string)
+	stdoutLines chan proc.Line // nil unless Spec.PipeStdout is set
+	exited      chan struct{}  // closed when the container has exited
 
-	mu         sync.Mutex
-	file       *os.File // nil if Spec.LogPath is empty
-	headRoom   int64    // how many more bytes may be written directly to the file
-	halfSize   int64
-	recent     []recentLine // the latest lines, with a total size of at most halfLogBytes
-	recentSize int64        // the total size of recentLines
-	lost       int64        // the number of bytes that are neither in the file nor in recentLines
-	err        error
+	mu            sync.Mutex
+	logFile       *os.File // nil if Spec.LogPath is empty
+	headBytesLeft int64    // how many more bytes may be written directly to the file
+	halfLogBytes  int64
+	recentLines   []recentLine // the latest lines, with a total size of at most halfLogBytes
+	recentBytes   int64        // the total size of recentLines
+	omittedBytes  int64        // the number of bytes that are neither in the file nor in recentLines
+	writeErr      error
 }
 
 // recentLine is one of the latest lines of output.
 type recentLine struct {
-	text   string
-	inFile bool
+	text        string
+	isInLogFile bool
 }
 
-func newOutput(s Spec) (*output, error) {
+func newOutputCollector(s Spec) (*outputCollector, error) {
 	maxSize := s.MaxLog
 	if maxSize <= 0 {
 		maxSize = proc.DefaultMaxLog
 	}
-	o := &output{watch: s.Watch, exited: make(chan struct{}), halfSize: maxSize / 2}
+	o := &outputCollector{onLine: s.Watch, exited: make(chan struct{}), halfLogBytes: maxSize / 2}
 	var pairs []string
 	for _, secret := range s.Secrets {
 		if secret != "" {
@@ -52,96 +52,96 @@ func newOutput(s Spec) (*output, error) {
 	}
 	o.redactor = strings.NewReplacer(pairs...)
 	if s.Stdout {
-		o.lines = make(chan proc.Line, maxWaitingLines)
+		o.stdoutLines = make(chan proc.Line, maxUnreadLines)
 	}
 	if s.Log != "" {
 		var err error
-		if o.file, err = os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
+		if o.logFile, err = os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 			return nil, fmt.Errorf("open its log: %w", err)
 		}
-		o.headRoom = o.halfSize
+		o.headBytesLeft = o.halfLogBytes
 	}
 	return o, nil
 }
 
 // writers returns the writers for the two output streams. Only one goroutine may use them.
-func (o *output) writers() (stdout, stderr *proc.Splitter) {
+func (o *outputCollector) writers() (stdout, stderr *proc.Splitter) {
 	keep := func(l proc.Line) { o.logLine(l.Text) }
 	stdout, stderr = &proc.Splitter{OnLine: keep}, &proc.Splitter{OnLine: keep}
-	if o.lines != nil {
+	if o.stdoutLines != nil {
 		stdout.OnLine = o.enqueue
 	}
 	return stdout, stderr
 }
 
 // enqueue keeps a line of standard output for ReadLine.
-func (o *output) enqueue(l proc.Line) {
-	if o.watch != nil {
-		o.watch(o.redactor.Replace(l.Text))
+func (o *outputCollector) enqueue(l proc.Line) {
+	if o.onLine != nil {
+		o.onLine(o.redactor.Replace(l.Text))
 	}
 	select {
-	case o.lines <- l:
+	case o.stdoutLines <- l:
 		return
 	default:
 	}
 	select {
-	case o.lines <- l:
+	case o.stdoutLines <- l:
 	case <-o.exited: // the queue is full and the container has exited, so the line is dropped
 	}
 }
 
 // logLine adds a line to the log.
-func (o *output) logLine(text string) {
+func (o *outputCollector) logLine(text string) {
 	text = o.redactor.Replace(text)
-	if o.watch != nil {
-		o.watch(text)
+	if o.onLine != nil {
+		o.onLine(text)
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	l := recentLine{text: text + "\n"}
 	size := int64(len(l.text))
-	if o.file != nil && o.headRoom >= size {
-		o.write(l.text)
-		o.headRoom -= size
-		l.inFile = true
+	if o.logFile != nil && o.headBytesLeft >= size {
+		o.writeToFile(l.text)
+		o.headBytesLeft -= size
+		l.isInLogFile = true
 	} else {
-		o.headRoom = 0
+		o.headBytesLeft = 0
 	}
-	o.recent = append(o.recent, l)
-	o.recentSize += size
-	for len(o.recent) > 1 && o.recentSize > o.halfSize {
-		first := o.recent[0]
-		o.recent = o.recent[1:]
-		o.recentSize -= int64(len(first.text))
-		if !first.inFile {
-			o.lost += int64(len(first.text))
+	o.recentLines = append(o.recentLines, l)
+	o.recentBytes += size
+	for len(o.recentLines) > 1 && o.recentBytes > o.halfLogBytes {
+		first := o.recentLines[0]
+		o.recentLines = o.recentLines[1:]
+		o.recentBytes -= int64(len(first.text))
+		if !first.isInLogFile {
+			o.omittedBytes += int64(len(first.text))
 		}
 	}
 }
 
-func (o *output) write(text string) {
-	if _, err := o.file.WriteString(text); err != nil && o.err == nil {
-		o.err = fmt.Errorf("write its log: %w", err)
+func (o *outputCollector) writeToFile(text string) {
+	if _, err := o.logFile.WriteString(text); err != nil && o.writeErr == nil {
+		o.writeErr = fmt.Errorf("write its log: %w", err)
 	}
 }
 
-func (o *output) tail() string {
+func (o *outputCollector) tail() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var all strings.Builder
-	for _, l := range o.recent {
+	for _, l := range o.recentLines {
 		all.WriteString(l.text)
 	}
 	return all.String()
 }
 
-// next waits for a line of standard output.
-func (o *output) next(ctx context.Context) (proc.Line, error) {
-	if o.lines == nil {
+// nextLine waits for a line of standard output.
+func (o *outputCollector) nextLine(ctx context.Context) (proc.Line, error) {
+	if o.stdoutLines == nil {
 		return proc.Line{}, errors.New("read a line of a container: its Spec did not ask for Stdout")
 	}
 	select {
-	case l, ok := <-o.lines:
+	case l, ok := <-o.stdoutLines:
 		if !ok {
 			return l, io.EOF
 		}
@@ -152,26 +152,26 @@ func (o *output) next(ctx context.Context) (proc.Line, error) {
 }
 
 // markExited records that the container has exited. This unblocks enqueue if the queue of lines is full.
-func (o *output) markExited() { close(o.exited) }
+func (o *outputCollector) markExited() { close(o.exited) }
 
 // close writes the buffered last lines to the log file, and closes the file. No more output may be written after
 // close.
-func (o *output) close() error {
-	if o.lines != nil {
-		close(o.lines)
+func (o *outputCollector) close() error {
+	if o.stdoutLines != nil {
+		close(o.stdoutLines)
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.file == nil {
+	if o.logFile == nil {
 		return nil
 	}
-	if o.lost > 0 {
-		o.write(fmt.Sprintf("... %d bytes left out ...\n", o.lost))
+	if o.omittedBytes > 0 {
+		o.writeToFile(fmt.Sprintf("... %d bytes left out ...\n", o.omittedBytes))
 	}
-	for _, l := range o.recent {
-		if !l.inFile {
-			o.write(l.text)
+	for _, l := range o.recentLines {
+		if !l.isInLogFile {
+			o.writeToFile(l.text)
 		}
 	}
-	return errors.Join(o.err, o.file.Close())
+	return errors.Join(o.writeErr, o.logFile.Close())
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-const loopback = "127.0.0.1"
+const loopbackIP = "127.0.0.1"
 
 // bindAddress returns the address on which ports are published: the loopback address, unless the engine is on
 // another machine.

@@ -78,7 +78,7 @@ func (e *Engine) containerRequest(s Spec, image string, ports map[int]int) testc
 		env[name] = value
 	}
 	r := testcontainers.ContainerRequest{
-		Name: e.uniqueName(s.Name), Image: image, Entrypoint: s.Entrypoint, Cmd: s.Command, Env: env, Labels: e.labels(),
+		Name: e.uniqueName(s.Name), Image: image, Entrypoint: s.Entrypoint, Cmd: s.Command, Env: env, Labels: e.resourceLabels(),
 		ConfigModifier: func(c *container.Config) {
 			c.WorkingDir, c.User = s.Dir, s.User
 			c.OpenStdin, c.StdinOnce, c.AttachStdin = s.Stdin, s.Stdin, s.Stdin
@@ -119,7 +119,7 @@ func (e *Engine) portBindings(ports map[int]int) network.PortMap {
 	all := network.PortMap{}
 	for inside, hostPort := range ports {
 		port, _ := network.PortFrom(uint16(inside), network.TCP)
-		all[port] = []network.PortBinding{{HostIP: e.bind, HostPort: strconv.Itoa(hostPort)}}
+		all[port] = []network.PortBinding{{HostIP: e.bindAddr, HostPort: strconv.Itoa(hostPort)}}
 	}
 	return all
 }

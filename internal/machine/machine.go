@@ -19,72 +19,74 @@ const (
 	// maxSampleAge is the age after which a sample is too old to be used.
 	maxSampleAge = 2 * time.Second
 	// minIdleCPUFraction is the fraction of one CPU that must be idle before one more system under test may start.
-	minIdleShare = 0.15
+	minIdleCPUFraction = 0.15
 	// bytesPerSystem is the free memory, and also the free disk space, that one more system under test needs. This
 	// size is enough for a broker and three Java processes.
 	bytesPerSystem = 2 << 30
 )
 
 // loadSample is one measurement of the machine's CPU time and free space.
-type sample struct {
-	at time.Time
+type loadSample struct {
+	takenAt time.Time
 	// idleCPUSeconds is the total idle time of all CPUs. usedCPUSeconds is the CPU time that the harness's cgroup
 	// has consumed.
-	idle, used float64
+	idleCPUSeconds, usedCPUSeconds float64
 	// cpuCount is the number of CPUs that this process may use. freeBytes is the free memory or the free disk
 	// space, whichever is less.
-	processors int
-	free       uint64
+	cpuCount  int
+	freeBytes uint64
 }
 
-// Gauge measures the machine's spare capacity. It is safe for concurrent use.
+// LoadGauge measures the machine's spare capacity. It is safe for concurrent use.
 type Gauge struct {
-	takeSample func() sample
+	takeSample func() loadSample
 
-	mu       sync.Mutex
-	last     sample
-	capacity int
+	mu               sync.Mutex
+	lastSample       loadSample
+	spareSystemCount int
 }
 
 // NewLoadGauge returns a gauge that measures the CPUs, the memory, and the disk that contains dir.
-func NewGauge(dir string) *Gauge { return &Gauge{takeSample: func() sample { return takeSample(dir) }} }
+func NewGauge(dir string) *Gauge {
+	return &Gauge{takeSample: func() loadSample { return takeSample(dir) }}
+}
 
 // TryReserve reports whether the machine has capacity for one more system under test. If so, that capacity counts
 // as used until the gauge takes its next sample.
 func (g *Gauge) TryReserve() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.last.at) >= minSampleInterval {
+	if time.Since(g.lastSample.takenAt) >= minSampleInterval {
 		now := g.takeSample()
-		g.last, g.capacity = now, spareCapacity(g.last, now)
+		g.lastSample, g.spareSystemCount = now, spareCapacity(g.lastSample, now)
 	}
-	g.capacity--
-	return g.capacity >= 0
+	g.spareSystemCount--
+	return g.spareSystemCount >= 0
 }
 
 // spareCapacity returns how many more systems under test the machine could have run between two samples. Inside a
 // container, the container's CPU quota limits the result, even if the host is idle.
-func spareCapacity(from, to sample) int {
-	elapsed := to.at.Sub(from.at)
+func spareCapacity(from, to loadSample) int {
+	elapsed := to.takenAt.Sub(from.takenAt)
 	if elapsed > maxSampleAge {
 		return 0
 	}
-	idle := min((to.idle-from.idle)/elapsed.Seconds(), float64(to.processors)-(to.used-from.used)/elapsed.Seconds())
-	return min(int(idle+1-minIdleShare), int(to.free/bytesPerSystem))
+	idle := min((to.idleCPUSeconds-from.idleCPUSeconds)/elapsed.Seconds(), float64(to.cpuCount)-(to.usedCPUSeconds-from.usedCPUSeconds)/elapsed.Seconds())
+	return min(int(idle+1-minIdleCPUFraction), int(to.freeBytes/bytesPerSystem))
 }
 
 // takeSample measures the machine's load. If the operating system does not provide the numbers, the sample shows
 // no free capacity.
-func takeSample(dir string) sample {
-	r := sample{at: time.Now(), processors: runtime.GOMAXPROCS(0)}
+func takeSample(dir string) loadSample {
+	r := loadSample{takenAt: time.Now(), cpuCount: runtime.GOMAXPROCS(0)}
 	times, errTimes := cpu.Times(false)
 	memory, errMemory := mem.VirtualMemory()
 	var files unix.Statfs_t
 	if errTimes != nil || len(times) == 0 || errMemory != nil || unix.Statfs(dir, &files) != nil {
 		return r
 	}
-	r.idle, r.used = times[0].Idle, times[0].User+times[0].System
-	r.free = min(memory.Available, uint64(files.Bsize)*files.Bavail)
+	r.idleCPUSeconds, r.usedCPUSeconds = times[0].Idle, times[0].User+times[0].System
+	r.freeBytes = min(memory.Available, uint64(files.Bsize)*files.Bavail)
 	r.applyCgroupLimits(os.DirFS("/sys/fs/cgroup"))
 	return r
 }

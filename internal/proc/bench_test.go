@@ -18,6 +18,6 @@ func BenchmarkStartAndKill(b *testing.B) {
 
 func BenchmarkSweep(b *testing.B) {
 	for b.Loop() {
-		killMatching(selector{groups: map[int]uint64{1 << 30: 0}, marker: "OUTBOXTEST_PROCESS=nobody"})
+		killMatching(killSelector{leaderStartTicksByGroup: map[int]uint64{1 << 30: 0}, envMarker: "OUTBOXTEST_PROCESS=nobody"})
 	}
 }

@@ -12,7 +12,7 @@ import (
 func (p *Process) Starved() time.Duration {
 	longest := time.Duration(0)
 	var r procReader
-	for thread := range p.threads {
+	for thread := range p.threadDirs {
 		line, err := r.read(thread + "/schedstat")
 		if err != nil {
 			continue // the thread has exited
@@ -25,8 +25,8 @@ func (p *Process) Starved() time.Duration {
 
 // threadDirs yields the /proc folder of each thread of the process and of its descendants. The threads of each
 // process are listed only when the iteration reaches that process.
-func (p *Process) threads(yield func(folder string) bool) {
-	for _, member := range append(descendants(p.pid), identity{pid: p.pid}) {
+func (p *Process) threadDirs(yield func(folder string) bool) {
+	for _, member := range append(descendants(p.pid), processIdentity{pid: p.pid}) {
 		tasks := "/proc/" + strconv.Itoa(member.pid) + "/task"
 		for _, thread := range listPIDs(tasks, 0) {
 			if !yield(tasks + "/" + strconv.Itoa(thread)) {
@@ -61,7 +61,7 @@ func parseSchedstat(line []byte) (ran, waited time.Duration) {
 func (p *Process) Toil() (time.Duration, bool) {
 	total := time.Duration(0)
 	var r procReader
-	for thread := range p.threads {
+	for thread := range p.threadDirs {
 		line, err := r.read(thread + "/schedstat")
 		if err != nil {
 			return 0, false // the thread has exited, or the kernel has no schedstat

@@ -20,38 +20,38 @@ const guardStartTimeout = 20 * time.Second
 
 // guardCommand is one JSON line that the harness sends to the guard process.
 type guardCommand struct {
-	Do   string `json:"do"` // one of "begin", "group", "forget", "undo" and "release"
-	PID  int    `json:"pid,omitempty"`
-	Born uint64 `json:"born,omitempty"`
-	ID   int    `json:"id,omitempty"`
-	Kind string `json:"kind,omitempty"`
-	Arg  string `json:"arg,omitempty"`
+	Action      string `json:"do"` // one of "begin", "group", "forget", "undo" and "release"
+	PID         int    `json:"pid,omitempty"`
+	StartTicks  uint64 `json:"born,omitempty"`
+	TaskID      int    `json:"id,omitempty"`
+	CleanupKind string `json:"kind,omitempty"`
+	Arg         string `json:"arg,omitempty"`
 }
 
 // guardReply is one JSON line that the guard process sends to the harness.
 type guardReply struct {
-	Ready bool     `json:"ready,omitempty"`
-	Kinds []string `json:"kinds,omitempty"`
-	Error string   `json:"error,omitempty"`
+	IsReady      bool     `json:"ready,omitempty"`
+	CleanupKinds []string `json:"kinds,omitempty"`
+	Error        string   `json:"error,omitempty"`
 }
 
 // Guard is a separate process that cleans up after the harness exits or is killed. The guard process kills all
 // processes that have this Guard in their [Spec], and then runs the registered cleanup tasks.
 type Guard struct {
-	token string
-	kinds []string
-	cmd   *exec.Cmd
-	died  chan struct{} // closed if the guard process exits unexpectedly
-	ended chan struct{} // closed when the guard process exits for any reason
+	runToken           string
+	cleanupKinds       []string
+	cmd                *exec.Cmd
+	exitedUnexpectedly chan struct{} // closed if the guard process exits unexpectedly
+	exited             chan struct{} // closed when the guard process exits for any reason
 	// recordFile is the file that Clean reads if the guard process is killed together with the harness. recordFile
 	// is nil if the file could not be created.
-	record *os.File
+	recordFile *os.File
 
-	mu         sync.Mutex
-	pipe       *os.File
-	closing    bool
-	lastTaskID int
-	problems   []error
+	mu            sync.Mutex
+	commandPipe   *os.File
+	isClosing     bool
+	lastTaskID    int
+	cleanupErrors []error
 }
 
 // StartGuard starts the harness's own binary as the guard process. The variables in env are added to the new
@@ -67,7 +67,7 @@ func StartGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 }
 
 func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
-	if os.Getenv(guardVariable) != "" {
+	if os.Getenv(guardEnvVar) != "" {
 		// Without this check, a main function that does not call GuardMain would start one guard process after
 		// another, forever.
 		return nil, errors.New("this process was itself started as a guard, and its main function went on: " +
@@ -82,21 +82,21 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 		return nil, errors.Join(fmt.Errorf("make a pipe: %w", err), in.Close(), pipe.Close())
 	}
 	g := &Guard{
-		token: rand.Text(), pipe: pipe, cmd: exec.Command(exe),
-		died: make(chan struct{}), ended: make(chan struct{}),
+		runToken: rand.Text(), commandPipe: pipe, cmd: exec.Command(exe),
+		exitedUnexpectedly: make(chan struct{}), exited: make(chan struct{}),
 	}
 	g.cmd.Stdin, g.cmd.Stdout, g.cmd.Stderr = in, out, os.Stderr
 	// The guard process does not inherit OUTBOXTEST_RUN or OUTBOXTEST_PROCESS, so that the cleanup of another run
 	// never kills it.
-	g.cmd.Env = append(append(slices.DeleteFunc(os.Environ(), isToken), guardVariable+"=1"), env...)
+	g.cmd.Env = append(append(slices.DeleteFunc(os.Environ(), isTrackingEnvEntry), guardEnvVar+"=1"), env...)
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if g.record = newRecord(g.token); g.record != nil {
-		g.cmd.ExtraFiles = []*os.File{g.record} // the guard process inherits the file's lock
+	if g.recordFile = createRecordFile(g.runToken); g.recordFile != nil {
+		g.cmd.ExtraFiles = []*os.File{g.recordFile} // the guard process inherits the file's lock
 	}
 	err = g.cmd.Start()
 	_, _ = in.Close(), out.Close()
 	if err != nil {
-		g.removeRecord()
+		g.removeRecordFile()
 		return nil, errors.Join(err, pipe.Close(), answers.Close())
 	}
 	ready := make(chan error, 1)
@@ -104,7 +104,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, guardStartTimeout)
 	defer cancel()
-	if err = g.send(guardCommand{Do: "begin", Arg: g.token}); err == nil {
+	if err = g.send(guardCommand{Action: "begin", Arg: g.runToken}); err == nil {
 		select {
 		case err = <-ready:
 		case <-ctx.Done():
@@ -112,7 +112,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 		}
 	}
 	if err != nil {
-		g.abandon()
+		g.killAfterFailedStart()
 		return nil, err
 	}
 	return g, nil
@@ -127,17 +127,17 @@ func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 		var a guardReply
 		err := json.Unmarshal(in.Bytes(), &a)
 		switch {
-		case first && (err != nil || !a.Ready):
+		case first && (err != nil || !a.IsReady):
 			ready <- fmt.Errorf("it said %.80q instead of being ready: "+
 				"its environment must lead to the guard's main function, in a test binary by a TestMain", in.Text())
 			// The started program is not a guard process, so closing the pipe would not make it exit.
 			_ = g.cmd.Process.Kill()
 		case first:
-			g.kinds = a.Kinds
+			g.cleanupKinds = a.CleanupKinds
 			ready <- nil
 		case err == nil && a.Error != "":
 			g.mu.Lock()
-			g.problems = append(g.problems, errors.New(a.Error))
+			g.cleanupErrors = append(g.cleanupErrors, errors.New(a.Error))
 			g.mu.Unlock()
 		}
 		first = false
@@ -148,30 +148,30 @@ func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 		ready <- fmt.Errorf("it ended at once: %v", g.cmd.ProcessState)
 	}
 	g.mu.Lock()
-	closing := g.closing
+	closing := g.isClosing
 	if end != nil && closing {
-		g.problems = append(g.problems, end)
+		g.cleanupErrors = append(g.cleanupErrors, end)
 	}
 	g.mu.Unlock()
 	if !closing {
-		close(g.died)
+		close(g.exitedUnexpectedly)
 	}
-	close(g.ended)
+	close(g.exited)
 }
 
 // killAfterFailedStart kills a guard process that did not become ready.
-func (g *Guard) abandon() {
+func (g *Guard) killAfterFailedStart() {
 	g.closePipe()
 	_ = g.cmd.Process.Kill()
-	<-g.ended
-	g.removeRecord()
+	<-g.exited
+	g.removeRecordFile()
 }
 
 // removeRecordFile deletes the run's record file. A second call is harmless.
-func (g *Guard) removeRecord() {
-	if g.record != nil {
-		_ = os.Remove(g.record.Name()) // the guard process may have deleted the file already
-		_ = g.record.Close()
+func (g *Guard) removeRecordFile() {
+	if g.recordFile != nil {
+		_ = os.Remove(g.recordFile.Name()) // the guard process may have deleted the file already
+		_ = g.recordFile.Close()
 	}
 }
 
@@ -179,39 +179,39 @@ func (g *Guard) removeRecord() {
 func (g *Guard) closePipe() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.closing = true
-	_ = g.pipe.Close()
+	g.isClosing = true
+	_ = g.commandPipe.Close()
 }
 
 // send writes one command to the guard process. The command stays readable in the pipe even if the harness dies.
 func (g *Guard) send(o guardCommand) error {
 	line, err := json.Marshal(o)
 	if err != nil {
-		return fmt.Errorf("tell the guard to %s: %w", o.Do, err)
+		return fmt.Errorf("tell the guard to %s: %w", o.Action, err)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.closing {
-		return fmt.Errorf("tell the guard to %s: it is closed", o.Do)
+	if g.isClosing {
+		return fmt.Errorf("tell the guard to %s: it is closed", o.Action)
 	}
 	line = append(line, '\n')
-	if g.record != nil && o.belongsInRecord() {
-		_, _ = g.record.Write(line) // a full disk must not end the run
+	if g.recordFile != nil && o.belongsInRecordFile() {
+		_, _ = g.recordFile.Write(line) // a full disk must not end the run
 	}
-	if _, err := g.pipe.Write(line); err != nil {
-		return fmt.Errorf("tell the guard to %s: it is gone (%w)", o.Do, err)
+	if _, err := g.commandPipe.Write(line); err != nil {
+		return fmt.Errorf("tell the guard to %s: it is gone (%w)", o.Action, err)
 	}
 	return nil
 }
 
-func (g *Guard) register(pid int, started uint64) error {
-	return g.send(guardCommand{Do: "group", PID: pid, Born: started})
+func (g *Guard) registerProcessGroup(pid int, started uint64) error {
+	return g.send(guardCommand{Action: "group", PID: pid, StartTicks: started})
 }
 
-func (g *Guard) forget(pid int) {
+func (g *Guard) unregisterProcessGroup(pid int) {
 	// The error is ignored, because a guard process that has exited or is exiting will not kill this process group
 	// later.
-	_ = g.send(guardCommand{Do: "forget", PID: pid})
+	_ = g.send(guardCommand{Action: "forget", PID: pid})
 }
 
 // RegisterCleanup registers a cleanup task that the guard process runs when the harness exits. The parameter kind
@@ -219,35 +219,35 @@ func (g *Guard) forget(pid int) {
 // and may contain secrets. Register the task before you create the resource that the task removes. If you remove
 // the resource yourself, call release to cancel the task. A second call of release does nothing.
 func (g *Guard) Undo(kind, arg string) (release func(), err error) {
-	if !slices.Contains(g.kinds, kind) {
-		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.kinds)
+	if !slices.Contains(g.cleanupKinds, kind) {
+		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.cleanupKinds)
 	}
 	g.mu.Lock()
 	g.lastTaskID++
 	id := g.lastTaskID
 	g.mu.Unlock()
-	if err := g.send(guardCommand{Do: "undo", ID: id, Kind: kind, Arg: arg}); err != nil {
+	if err := g.send(guardCommand{Action: "undo", TaskID: id, CleanupKind: kind, Arg: arg}); err != nil {
 		return nil, err
 	}
-	return sync.OnceFunc(func() { _ = g.send(guardCommand{Do: "release", ID: id}) }), nil
+	return sync.OnceFunc(func() { _ = g.send(guardCommand{Action: "release", TaskID: id}) }), nil
 }
 
 // Token returns the random id of this run. Every process that is started with this Guard has the id in the
 // environment variable OUTBOXTEST_RUN.
-func (g *Guard) Token() string { return g.token }
+func (g *Guard) Token() string { return g.runToken }
 
 // Done returns a channel that is closed if the guard process exits unexpectedly. Without the guard process,
 // nothing cleans up if the harness is killed with SIGKILL.
-func (g *Guard) Done() <-chan struct{} { return g.died }
+func (g *Guard) Done() <-chan struct{} { return g.exitedUnexpectedly }
 
 // Close tells the guard process to kill the remaining processes and to run the remaining cleanup tasks. Close
 // waits until the guard process has exited, and returns the errors of the cleanup. A second call returns the same
 // result.
 func (g *Guard) Close() error {
 	g.closePipe()
-	<-g.ended
-	g.removeRecord()
+	<-g.exited
+	g.removeRecordFile()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return errors.Join(g.problems...)
+	return errors.Join(g.cleanupErrors...)
 }

@@ -132,7 +132,7 @@ func TestNoGuard(t *testing.T) {
 	if _, err := StartGuard(t.Context(), filepath.Join(t.TempDir(), "absent"), nil); err == nil {
 		t.Error("an absent program is no guard")
 	}
-	t.Setenv(guardVariable, "1")
+	t.Setenv(guardEnvVar, "1")
 	if _, err := StartGuard(t.Context(), self(t), nil); err == nil || !strings.Contains(err.Error(), "TestMain") {
 		t.Errorf("a guard that is a harness: %v", err)
 	}
@@ -142,7 +142,7 @@ func TestNoGuard(t *testing.T) {
 func TestGuardMindsReusedNumbers(t *testing.T) {
 	stranger := begin(t, Spec{Name: "stranger", Argv: []string{"sleep", "1000"}})
 	g := guard(t)
-	if err := g.register(stranger.Pid(), startTime(stranger.Pid())-1); err != nil {
+	if err := g.registerProcessGroup(stranger.Pid(), startTime(stranger.Pid())-1); err != nil {
 		t.Fatal(err)
 	}
 	if err := g.Close(); err != nil {

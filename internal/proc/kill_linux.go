@@ -21,25 +21,25 @@ func awaitExit(pid int) bool {
 }
 
 // procStat holds the fields of /proc/PID/stat that this package needs.
-type status struct {
-	identity
-	parent, group int
-	dead          bool
+type procStat struct {
+	processIdentity
+	parentPID, processGroupID int
+	isDead                    bool
 	// hasNoEnvironment is true in the middle of an exec or an exit, when the process briefly has no environment.
-	noEnvironment bool
+	hasNoEnvironment bool
 }
 
 // parseProcStat parses the content of /proc/PID/stat (see proc(5)). The process name is in parentheses, and may
 // itself contain spaces and parentheses. The fields after the name include state (3), ppid (4), pgrp (5), flags
 // (9), num_threads (20), starttime (22) and env_end (51).
-func parseStatus(pid int, line []byte) (status, bool) {
+func parseProcStat(pid int, line []byte) (procStat, bool) {
 	end := bytes.LastIndexByte(line, ')')
 	if end < 0 {
-		return status{}, false
+		return procStat{}, false
 	}
 	fields := bytes.Fields(line[end+1:])
 	if len(fields) < 20 {
-		return status{}, false
+		return procStat{}, false
 	}
 	number := func(field int) uint64 {
 		if field-3 >= len(fields) {
@@ -51,12 +51,12 @@ func parseStatus(pid int, line []byte) (status, bool) {
 		}
 		return n
 	}
-	s := status{identity: identity{pid: pid, started: number(22)}, parent: int(number(4)), group: int(number(5))}
+	s := procStat{processIdentity: processIdentity{pid: pid, startTicks: number(22)}, parentPID: int(number(4)), processGroupID: int(number(5))}
 	// State Z (zombie) alone does not prove that the process is dead. Linux also reports Z if the main thread has
 	// exited while other threads still run.
-	s.dead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
+	s.isDead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
-	s.noEnvironment = number(51) == 0 && number(9)&kernelThread == 0
+	s.hasNoEnvironment = number(51) == 0 && number(9)&kernelThread == 0
 	return s, true
 }
 
@@ -99,17 +99,17 @@ func retryOnEINTR(call func() (int, error)) (int, error) {
 	}
 }
 
-func (r *procReader) status(pid int) (status, bool) {
+func (r *procReader) readProcStat(pid int) (procStat, bool) {
 	line, err := r.read("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
-		return status{}, false
+		return procStat{}, false
 	}
-	return parseStatus(pid, line)
+	return parseProcStat(pid, line)
 }
 
 // hasEnvMarker reports whether the process was started with marker (NAME=value) in its environment. The result
 // unsure is true if the process has no environment at the moment, for example during an exec.
-func (r *procReader) hasMarker(pid int, marker string) (yes, unsure bool) {
+func (r *procReader) hasEnvMarker(pid int, marker string) (yes, unsure bool) {
 	const maxReads = 3 // an empty environment is read again, because the process may have just finished an exec
 	for range maxReads {
 		// If a process has no memory of its own, some kernels fail this read and other kernels return an empty
@@ -119,18 +119,18 @@ func (r *procReader) hasMarker(pid int, marker string) (yes, unsure bool) {
 			return false, false // the process belongs to another user
 		}
 		if len(env) > 0 {
-			return containsEntry(env, marker), false
+			return containsEnvEntry(env, marker), false
 		}
-		if now, ok := r.status(pid); !ok || now.dead {
+		if now, ok := r.readProcStat(pid); !ok || now.isDead {
 			return false, false
-		} else if now.noEnvironment {
+		} else if now.hasNoEnvironment {
 			return false, true
 		}
 	}
 	return false, false // the process was started with an empty environment
 }
 
-func containsEntry(env []byte, entry string) bool {
+func containsEnvEntry(env []byte, entry string) bool {
 	for one := range bytes.SplitSeq(env, []byte{0}) {
 		if string(one) == entry {
 			return true
@@ -140,9 +140,9 @@ func containsEntry(env []byte, entry string) bool {
 }
 
 // livingProcesses lists the living processes whose pid is at least minPID, except the current process.
-func (r *procReader) livingProcesses(minPID int) []status {
+func (r *procReader) livingProcesses(minPID int) []procStat {
 	self := os.Getpid()
-	var all []status
+	var all []procStat
 	pids := listPIDs("/proc", minPID)
 	if minPID > 0 && !slices.Contains(pids, minPID) { // the seek skipped too many entries, so read all of /proc
 		pids = listPIDs("/proc", 0)
@@ -151,7 +151,7 @@ func (r *procReader) livingProcesses(minPID int) []status {
 		if pid == self || pid < minPID {
 			continue
 		}
-		if s, ok := r.status(pid); ok && !s.dead {
+		if s, ok := r.readProcStat(pid); ok && !s.isDead {
 			all = append(all, s)
 		}
 	}
@@ -180,12 +180,12 @@ func listPIDs(folder string, from int) []int {
 
 // findByEnvMarker finds the processes that have entry (NAME=value) in their environment. The result is a map from
 // pid to start time.
-func findMarked(entry string) (map[int]uint64, error) {
+func findByEnvMarker(entry string) (map[int]uint64, error) {
 	var r procReader
 	found := map[int]uint64{}
-	all, _ := r.findMatching(selector{marker: entry})
+	all, _ := r.findMatching(killSelector{envMarker: entry})
 	for _, p := range all {
-		found[p.pid] = p.started
+		found[p.pid] = p.startTicks
 	}
 	return found, nil
 }
@@ -193,18 +193,18 @@ func findMarked(entry string) (map[int]uint64, error) {
 // startTime returns when a process started, in ticks since boot. It returns zero if the process does not exist.
 func startTime(pid int) uint64 {
 	var r procReader
-	s, _ := r.status(pid)
-	return s.started
+	s, _ := r.readProcStat(pid)
+	return s.startTicks
 }
 
 // descendants returns the children of the given processes, the children of those children, and so on.
-func descendants(of ...int) []identity {
+func descendants(of ...int) []processIdentity {
 	var r procReader
-	children := map[int][]identity{}
+	children := map[int][]processIdentity{}
 	for _, s := range r.livingProcesses(0) {
-		children[s.parent] = append(children[s.parent], s.identity)
+		children[s.parentPID] = append(children[s.parentPID], s.processIdentity)
 	}
-	var family []identity
+	var family []processIdentity
 	for queue := slices.Clone(of); len(queue) > 0; queue = queue[1:] {
 		for _, child := range children[queue[0]] {
 			family = append(family, child)
@@ -220,7 +220,7 @@ const noEnvironmentTimeout = time.Second
 
 // killMatching kills the selected processes until a scan finds none alive. It returns the pids that are still
 // alive after killAllTimeout.
-func killMatching(h selector) []int {
+func killMatching(h killSelector) []int {
 	var r procReader
 	began := time.Now()
 	for pause := 200 * time.Microsecond; ; pause = min(pause*2, 20*time.Millisecond) {
@@ -247,19 +247,19 @@ func killMatching(h selector) []int {
 
 // findMatching scans /proc once and returns the selected processes. The result unsure is true if the environment
 // of some process cannot be read yet.
-func (r *procReader) findMatching(h selector) (matches []identity, unsure bool) {
+func (r *procReader) findMatching(h killSelector) (matches []processIdentity, unsure bool) {
 	for _, s := range r.livingProcesses(h.minPID) {
-		_, grouped := h.groups[s.group]
+		_, grouped := h.leaderStartTicksByGroup[s.processGroupID]
 		switch {
 		case grouped:
-		case slices.Contains(h.descendants, s.identity):
+		case slices.Contains(h.descendants, s.processIdentity):
 			// A descendant can be the guard process of another harness, when a test runs that harness as a child.
 			// That guard process must survive, so that it can clean up after its own harness.
-			if guard, _ := r.hasMarker(s.pid, guardVariable+"=1"); guard {
+			if guard, _ := r.hasEnvMarker(s.pid, guardEnvVar+"=1"); guard {
 				continue
 			}
-		case h.marker != "" && s.started >= h.since:
-			yes, blank := r.hasMarker(s.pid, h.marker)
+		case h.envMarker != "" && s.startTicks >= h.minStartTicks:
+			yes, blank := r.hasEnvMarker(s.pid, h.envMarker)
 			unsure = unsure || blank
 			if !yes {
 				continue
@@ -267,20 +267,20 @@ func (r *procReader) findMatching(h selector) (matches []identity, unsure bool) 
 		default:
 			continue
 		}
-		matches = append(matches, s.identity)
+		matches = append(matches, s.processIdentity)
 	}
 	return matches, unsure
 }
 
 // kill sends SIGKILL to the target process, but never to a later process that has reused the pid. Where the kernel
 // supports it, Go sends the signal through a pidfd, which cannot refer to another process.
-func (r *procReader) kill(target identity) {
+func (r *procReader) kill(target processIdentity) {
 	held, err := os.FindProcess(target.pid)
 	if err != nil {
 		return
 	}
 	defer func() { _ = held.Release() }()
-	if now, ok := r.status(target.pid); !ok || now.started != target.started {
+	if now, ok := r.readProcStat(target.pid); !ok || now.startTicks != target.startTicks {
 		return
 	}
 	_ = held.Signal(syscall.SIGKILL) // it is fine if the process is already gone

@@ -10,7 +10,7 @@ func FuzzParseStatus(f *testing.F) {
 	f.Add([]byte("12 (z) Z 1 12 12 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 777 9 10"))
 	f.Add([]byte(") "))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		if s, ok := parseStatus(12, line); ok && s.pid != 12 {
+		if s, ok := parseProcStat(12, line); ok && s.pid != 12 {
 			t.Errorf("got %+v", s)
 		}
 	})
@@ -18,8 +18,8 @@ func FuzzParseStatus(f *testing.F) {
 
 func TestParseStatus(t *testing.T) {
 	line := "12 (a) b) S 3 4 12 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 777 9 10"
-	got, ok := parseStatus(12, []byte(line))
-	if want := (status{identity: identity{12, 777}, parent: 3, group: 4, noEnvironment: true}); !ok || got != want {
+	got, ok := parseProcStat(12, []byte(line))
+	if want := (procStat{processIdentity: processIdentity{12, 777}, parentPID: 3, processGroupID: 4, hasNoEnvironment: true}); !ok || got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for text, dead := range map[string]bool{
@@ -28,8 +28,8 @@ func TestParseStatus(t *testing.T) {
 		strings.Replace(strings.Replace(line, " S ", " Z ", 1), " 0 1 0 777", " 0 2 0 777", 1): false,
 		strings.Replace(line, " S ", " X ", 1):                                                 true,
 	} {
-		if got, _ := parseStatus(12, []byte(text)); got.dead != dead {
-			t.Errorf("%s: dead %v", text, got.dead)
+		if got, _ := parseProcStat(12, []byte(text)); got.isDead != dead {
+			t.Errorf("%s: dead %v", text, got.isDead)
 		}
 	}
 }
@@ -57,10 +57,10 @@ func TestOwnEnvironmentIsNotBlank(t *testing.T) {
 		if err != nil || string(name) != "sleep\n" {
 			return false
 		}
-		s, ok := r.status(p.Pid())
-		return ok && !s.noEnvironment // or it would be waited for
+		s, ok := r.readProcStat(p.Pid())
+		return ok && !s.hasNoEnvironment // or it would be waited for
 	})
-	if s, ok := r.status(2); ok && s.parent == 0 && s.noEnvironment {
+	if s, ok := r.readProcStat(2); ok && s.parentPID == 0 && s.hasNoEnvironment {
 		t.Errorf("a thread of the kernel is waited for: %+v", s)
 	}
 }

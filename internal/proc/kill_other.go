@@ -22,18 +22,18 @@ func forkCount() int { return 0 }
 func pidsStillAscending(int, int) bool { return false }
 
 // findByEnvMarker returns an error, because this system has no /proc.
-func findMarked(string) (map[int]uint64, error) {
+func findByEnvMarker(string) (map[int]uint64, error) {
 	return nil, fmt.Errorf("find the processes of a dead run: %w on this system", errors.ErrUnsupported)
 }
 
 // descendants returns nil, because this system has no /proc.
-func descendants(...int) []identity { return nil }
+func descendants(...int) []processIdentity { return nil }
 
 // killMatching kills only the selected process groups. Without /proc, it cannot find processes by their
 // environment or by their parent.
-func killMatching(h selector) []int {
+func killMatching(h killSelector) []int {
 	var left []int
-	for group := range h.groups {
+	for group := range h.leaderStartTicksByGroup {
 		left = append(left, killGroup(group)...)
 	}
 	return left

@@ -9,8 +9,8 @@ import (
 
 // When the unread output of a process reaches one of these limits, the process blocks on its next write.
 const (
-	maxWaitingLines = 4096
-	maxWaitingBytes = 1 << 20
+	maxUnreadLines = 4096
+	maxUnreadBytes = 1 << 20
 )
 
 // Line is one line of a process's standard output.
@@ -25,22 +25,22 @@ type Line struct {
 // still be read after the process has exited. After the last line the error is io.EOF. If ctx ends before a line
 // arrives, ReadLine returns ctx.Err(). If about 1 MiB of output is unread, the process blocks on its next write.
 func (p *Process) ReadLine(ctx context.Context) (Line, error) {
-	if p.lines == nil {
+	if p.stdoutLines == nil {
 		return Line{}, errors.New("read a line of " + p.name + ": its Spec did not ask for Stdout")
 	}
-	return p.lines.next(ctx)
+	return p.stdoutLines.next(ctx)
 }
 
 // lineQueue passes lines from the goroutine that reads the process's standard output to the caller of ReadLine.
 // The queue has a size limit while the process is alive. After the process exits, the limit is removed, so that
 // the goroutine can always finish. The queue then grows by at most the size of the pipe's buffer.
 type lineQueue struct {
-	mu        sync.Mutex
-	waiting   []Line
-	bytes     int
-	unlimited bool // true after the process has exited
-	closed    bool
-	changed   chan struct{} // closed and replaced by a new channel whenever the queue changes
+	mu             sync.Mutex
+	unreadLines    []Line
+	unreadBytes    int
+	hasNoSizeLimit bool // true after the process has exited
+	isClosed       bool
+	changed        chan struct{} // closed and replaced by a new channel whenever the queue changes
 }
 
 func newLineQueue() *lineQueue {
@@ -48,14 +48,14 @@ func newLineQueue() *lineQueue {
 }
 
 // wakeWaiters wakes all goroutines that wait for a change of the queue. The caller must hold q.mu.
-func (q *lineQueue) signal() {
+func (q *lineQueue) wakeWaiters() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }
 
 // fillFrom adds the lines of r to the queue until r ends. If watch is not nil, fillFrom also calls watch with each
 // line.
-func (q *lineQueue) fill(r io.Reader, watch func(string)) {
+func (q *lineQueue) fillFrom(r io.Reader, watch func(string)) {
 	lines := &Splitter{OnLine: func(line Line) {
 		if watch != nil {
 			watch(line.Text)
@@ -66,44 +66,44 @@ func (q *lineQueue) fill(r io.Reader, watch func(string)) {
 	lines.Flush()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.closed = true
-	q.signal()
+	q.isClosed = true
+	q.wakeWaiters()
 }
 
 func (q *lineQueue) put(line Line) {
 	q.mu.Lock()
-	for !q.unlimited && len(q.waiting) > 0 && (len(q.waiting) >= maxWaitingLines || q.bytes+len(line.Text) > maxWaitingBytes) {
+	for !q.hasNoSizeLimit && len(q.unreadLines) > 0 && (len(q.unreadLines) >= maxUnreadLines || q.unreadBytes+len(line.Text) > maxUnreadBytes) {
 		changed := q.changed
 		q.mu.Unlock()
 		<-changed
 		q.mu.Lock()
 	}
 	defer q.mu.Unlock()
-	q.waiting = append(q.waiting, line)
-	q.bytes += len(line.Text)
-	q.signal()
+	q.unreadLines = append(q.unreadLines, line)
+	q.unreadBytes += len(line.Text)
+	q.wakeWaiters()
 }
 
-func (q *lineQueue) liftLimit() {
+func (q *lineQueue) removeSizeLimit() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.unlimited = true
-	q.signal()
+	q.hasNoSizeLimit = true
+	q.wakeWaiters()
 }
 
 func (q *lineQueue) next(ctx context.Context) (Line, error) {
 	for {
 		q.mu.Lock()
-		if len(q.waiting) > 0 {
-			line := q.waiting[0]
-			q.waiting[0] = Line{}
-			q.waiting = q.waiting[1:]
-			q.bytes -= len(line.Text)
-			q.signal()
+		if len(q.unreadLines) > 0 {
+			line := q.unreadLines[0]
+			q.unreadLines[0] = Line{}
+			q.unreadLines = q.unreadLines[1:]
+			q.unreadBytes -= len(line.Text)
+			q.wakeWaiters()
 			q.mu.Unlock()
 			return line, nil
 		}
-		closed, changed := q.closed, q.changed
+		closed, changed := q.isClosed, q.changed
 		q.mu.Unlock()
 		if closed {
 			return Line{}, io.EOF

@@ -12,17 +12,17 @@ import (
 // output. The head is written to the file immediately, so that it survives if the harness is killed. The tail
 // stays in a ring buffer until Close writes it to the file.
 type boundedLog struct {
-	mu       sync.Mutex
-	file     *os.File // if nil, only the tail is kept
-	redact   redactor
-	headRoom int64 // how many more bytes may be written directly to the file
-	midline  bool  // the file does not end with a newline
-	ring     []byte
-	tailSize int
-	start    int // the index of the oldest byte, once the ring is full
-	lost     int64
-	err      error
-	recent   []byte // the last bytes that were written to the file; Tail needs them
+	mu               sync.Mutex
+	file             *os.File // if nil, only the tail is kept
+	redactor         redactor
+	headBytesLeft    int64 // how many more bytes may be written directly to the file
+	fileEndsMidLine  bool  // the file does not end with a newline
+	tailRingBuffer   []byte
+	maxTailBytes     int
+	ringStartIndex   int // the index of the oldest byte, once the ring is full
+	omittedBytes     int64
+	writeErr         error
+	lastWrittenBytes []byte // the last bytes that were written to the file; Tail needs them
 }
 
 func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
@@ -30,9 +30,9 @@ func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 		size = DefaultMaxLog
 	}
 	half := max(size/2, 1)
-	l := &boundedLog{headRoom: size - half, tailSize: int(half), redact: newRedactor(secrets)}
+	l := &boundedLog{headBytesLeft: size - half, maxTailBytes: int(half), redactor: newRedactor(secrets)}
 	if path == "" {
-		l.headRoom = 0
+		l.headBytesLeft = 0
 		return l, nil
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -47,88 +47,88 @@ func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 func (l *boundedLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.keep(l.redact.push(p))
+	l.appendOutput(l.redactor.push(p))
 	return len(p), nil
 }
 
-func (l *boundedLog) keep(p []byte) {
-	if n := min(l.headRoom, int64(len(p))); n > 0 {
-		l.toFile(p[:n])
-		l.recent = lastOf(append(l.recent, p[:n]...), l.tailSize)
-		l.headRoom -= n
+func (l *boundedLog) appendOutput(p []byte) {
+	if n := min(l.headBytesLeft, int64(len(p))); n > 0 {
+		l.writeToFile(p[:n])
+		l.lastWrittenBytes = lastBytes(append(l.lastWrittenBytes, p[:n]...), l.maxTailBytes)
+		l.headBytesLeft -= n
 		p = p[n:]
 	}
 	if len(p) == 0 {
 		return
 	}
-	if over := len(p) - l.tailSize; over > 0 {
-		l.lost += int64(len(l.ring) + over)
-		l.ring, l.start = append(l.ring[:0], p[over:]...), 0
+	if over := len(p) - l.maxTailBytes; over > 0 {
+		l.omittedBytes += int64(len(l.tailRingBuffer) + over)
+		l.tailRingBuffer, l.ringStartIndex = append(l.tailRingBuffer[:0], p[over:]...), 0
 		return
 	}
-	grow := min(l.tailSize-len(l.ring), len(p))
-	l.ring = append(l.ring, p[:grow]...)
+	grow := min(l.maxTailBytes-len(l.tailRingBuffer), len(p))
+	l.tailRingBuffer = append(l.tailRingBuffer, p[:grow]...)
 	for p = p[grow:]; len(p) > 0; {
-		n := copy(l.ring[l.start:], p)
-		l.start = (l.start + n) % l.tailSize
-		l.lost += int64(n)
+		n := copy(l.tailRingBuffer[l.ringStartIndex:], p)
+		l.ringStartIndex = (l.ringStartIndex + n) % l.maxTailBytes
+		l.omittedBytes += int64(n)
 		p = p[n:]
 	}
 }
 
-func (l *boundedLog) toFile(p []byte) {
+func (l *boundedLog) writeToFile(p []byte) {
 	if l.file == nil || len(p) == 0 {
 		return
 	}
-	if _, err := l.file.Write(p); err != nil && l.err == nil {
-		l.err = fmt.Errorf("write the log %s: %w", l.file.Name(), err)
+	if _, err := l.file.Write(p); err != nil && l.writeErr == nil {
+		l.writeErr = fmt.Errorf("write the log %s: %w", l.file.Name(), err)
 	}
-	l.midline = p[len(p)-1] != '\n'
+	l.fileEndsMidLine = p[len(p)-1] != '\n'
 }
 
-func (l *boundedLog) tail() []byte {
-	return slices.Concat(l.ring[l.start:], l.ring[:l.start])
+func (l *boundedLog) bufferedTail() []byte {
+	return slices.Concat(l.tailRingBuffer[l.ringStartIndex:], l.tailRingBuffer[:l.ringStartIndex])
 }
 
 // Tail returns the end of the output so far.
 func (l *boundedLog) Tail() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lost > 0 {
-		return string(l.tail())
+	if l.omittedBytes > 0 {
+		return string(l.bufferedTail())
 	}
-	return string(lastOf(slices.Concat(l.recent, l.tail()), l.tailSize))
+	return string(lastBytes(slices.Concat(l.lastWrittenBytes, l.bufferedTail()), l.maxTailBytes))
 }
 
 // Close writes the buffered end of the output to the file.
 func (l *boundedLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.keep(l.redact.flush())
+	l.appendOutput(l.redactor.flush())
 	if l.file == nil {
 		return nil
 	}
-	end := l.tail()
-	if l.lost > 0 {
+	end := l.bufferedTail()
+	if l.omittedBytes > 0 {
 		// Drop the incomplete first line of the tail, unless the tail has no other line.
 		if i := bytes.IndexByte(end, '\n'); i >= 0 && i < len(end)-1 {
-			l.lost += int64(i + 1)
+			l.omittedBytes += int64(i + 1)
 			end = end[i+1:]
 		}
-		if l.midline {
-			l.toFile([]byte{'\n'})
+		if l.fileEndsMidLine {
+			l.writeToFile([]byte{'\n'})
 		}
-		l.toFile(fmt.Appendf(nil, "... %d bytes left out ...\n", l.lost))
+		l.writeToFile(fmt.Appendf(nil, "... %d bytes left out ...\n", l.omittedBytes))
 	}
-	l.toFile(end)
-	if err := l.file.Close(); err != nil && l.err == nil {
-		l.err = fmt.Errorf("close the log %s: %w", l.file.Name(), err)
+	l.writeToFile(end)
+	if err := l.file.Close(); err != nil && l.writeErr == nil {
+		l.writeErr = fmt.Errorf("close the log %s: %w", l.file.Name(), err)
 	}
 	l.file = nil
-	return l.err
+	return l.writeErr
 }
 
-func lastOf(p []byte, n int) []byte {
+func lastBytes(p []byte, n int) []byte {
 	if len(p) > n {
 		return append([]byte(nil), p[len(p)-n:]...)
 	}

@@ -91,7 +91,7 @@ func standIn() {
 	// Nobody knows the group of this one, as if we had died right after its fork.
 	q, err := Start(ctx, Spec{Name: "unregistered", Argv: []string{"sleep", "1000"}, Guard: g})
 	check(err)
-	g.forget(q.Pid())
+	g.unregisterProcessGroup(q.Pid())
 	check(json.NewEncoder(os.Stdout).Encode([]int{g.cmd.Process.Pid, p.Pid(), q.Pid()}))
 	if end == "exit" {
 		// At any moment of the family's start.
@@ -142,8 +142,8 @@ func members(t *testing.T, dir string, names ...string) []int {
 
 func alive(pid int) bool {
 	var r procReader
-	s, ok := r.status(pid)
-	return ok && !s.dead
+	s, ok := r.readProcStat(pid)
+	return ok && !s.isDead
 }
 
 // livingIn lists the processes that work in a folder.

@@ -29,9 +29,9 @@ func TestFlood(t *testing.T) {
 	}
 	// Unread, the lines of its standard output block it, and it is still killed.
 	eventually(t, "the queue to be full", func() bool {
-		p.lines.mu.Lock()
-		defer p.lines.mu.Unlock()
-		return len(p.lines.waiting) == maxWaitingLines
+		p.stdoutLines.mu.Lock()
+		defer p.stdoutLines.mu.Unlock()
+		return len(p.stdoutLines.unreadLines) == maxUnreadLines
 	})
 	if err := p.Kill(); err != nil {
 		t.Fatal(err)
@@ -96,9 +96,9 @@ func TestEverythingIsReadWithoutABound(t *testing.T) {
 func TestReadLine(t *testing.T) {
 	long := strings.Repeat("x", MaxLine)
 	q := newLineQueue()
-	q.liftLimit()
+	q.removeSizeLimit()
 	// The wrapper hides WriteTo, so that the text comes in pieces.
-	q.fill(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
+	q.fillFrom(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
 	for _, want := range []struct {
 		text string
 		cut  bool

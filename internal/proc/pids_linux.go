@@ -5,9 +5,9 @@ import (
 	"strconv"
 )
 
-// minForksToWrap is a safe lower bound for the number of forks before pids wrap around. By default Linux has at
+// minForksBeforePIDWrap is a safe lower bound for the number of forks before pids wrap around. By default Linux has at
 // least 32,768 pids, and it skips those in use.
-const minForksToWrap = 10_000
+const minForksBeforePIDWrap = 10_000
 
 // forkCount returns how many processes and threads the machine has created since boot, or 0 if that is unknown.
 func forkCount() int {
@@ -25,5 +25,5 @@ func pidsStillAscending(pid, forksBefore int) bool {
 	var r procReader
 	text, _ := r.read("/proc/loadavg") // the last field is the most recently assigned pid
 	last, _ := strconv.Atoi(string(bytes.TrimSpace(text[bytes.LastIndexByte(text, ' ')+1:])))
-	return forksBefore > 0 && last >= pid && forkCount()-forksBefore < minForksToWrap
+	return forksBefore > 0 && last >= pid && forkCount()-forksBefore < minForksBeforePIDWrap
 }

@@ -20,7 +20,7 @@ func TestWhetherProcessNumbersHaveComeRound(t *testing.T) {
 	}{
 		"the lowest number":          {1, before, true},
 		"lower ones were given":      {math.MaxInt32, before, false},
-		"enough forks for one round": {1, max(0, before-minForksToWrap), false},
+		"enough forks for one round": {1, max(0, before-minForksBeforePIDWrap), false},
 		"no count":                   {1, 0, false},
 	} {
 		if got := pidsStillAscending(c.pid, c.before); got != c.want {

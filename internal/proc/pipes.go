@@ -9,9 +9,9 @@ import (
 // for two reasons. First, the harness can still read the output after Cmd.Wait has returned. Second, the harness
 // can set a read deadline, in case a surviving descendant keeps a pipe open.
 type pipes struct {
-	output, lines         *os.File // the harness reads from these pipe ends
-	input                 *os.File // the harness writes to this pipe end
-	stdin, stdout, stderr *os.File // the child process uses these pipe ends
+	logReader, stdoutReader              *os.File // the harness reads from these pipe ends
+	stdinWriter                          *os.File // the harness writes to this pipe end
+	childStdin, childStdout, childStderr *os.File // the child process uses these pipe ends
 }
 
 // connectPipes creates the pipes that the spec asks for and attaches them to the command.
@@ -24,15 +24,15 @@ func (p *Process) connectPipes(s Spec) (*pipes, error) {
 		}
 		return r, w
 	}
-	all.output, all.stderr = pipe()
-	p.cmd.Stdout, p.cmd.Stderr = all.stderr, all.stderr
+	all.logReader, all.childStderr = pipe()
+	p.cmd.Stdout, p.cmd.Stderr = all.childStderr, all.childStderr
 	if s.Stdout {
-		all.lines, all.stdout = pipe()
-		p.cmd.Stdout, p.lines = all.stdout, newLineQueue()
+		all.stdoutReader, all.childStdout = pipe()
+		p.cmd.Stdout, p.stdoutLines = all.childStdout, newLineQueue()
 	}
 	if s.Stdin {
-		all.stdin, all.input = pipe()
-		p.cmd.Stdin, p.stdin = all.stdin, all.input
+		all.childStdin, all.stdinWriter = pipe()
+		p.cmd.Stdin, p.stdin = all.childStdin, all.stdinWriter
 	}
 	if err != nil {
 		all.close()
@@ -43,9 +43,13 @@ func (p *Process) connectPipes(s Spec) (*pipes, error) {
 
 // closeChildEnds and closeParentEnds also work if some pipes were not created, because closing a nil file does
 // nothing.
-func (a *pipes) closeChildEnds() { _, _, _ = a.stdin.Close(), a.stdout.Close(), a.stderr.Close() }
+func (a *pipes) closeChildEnds() {
+	_, _, _ = a.childStdin.Close(), a.childStdout.Close(), a.childStderr.Close()
+}
 
-func (a *pipes) closeParentEnds() { _, _, _ = a.input.Close(), a.lines.Close(), a.output.Close() }
+func (a *pipes) closeParentEnds() {
+	_, _, _ = a.stdinWriter.Close(), a.stdoutReader.Close(), a.logReader.Close()
+}
 
 func (a *pipes) close() {
 	a.closeChildEnds()

@@ -19,7 +19,7 @@ const (
 	killTimeout = 20 * time.Second
 	// outputDrainTimeout is how long the harness keeps reading the output after the process and its known
 	// descendants are dead. The timeout expires only if an unknown descendant keeps the pipe open.
-	drainTimeout = 500 * time.Millisecond
+	outputDrainTimeout = 500 * time.Millisecond
 )
 
 // State says whether a process is running, or how it ended.
@@ -51,23 +51,23 @@ func (s State) String() string {
 
 // Process is a started process together with its process group. Its methods are safe for concurrent use.
 type Process struct {
-	name        string
-	token       string
-	pid         int
-	started     uint64 // start time in kernel ticks, or zero if unknown
-	forksBefore int    // the result of forkCount just before the process started
-	guard       *Guard
-	tree        bool
-	cmd         *exec.Cmd
-	log         *boundedLog
-	stdin       *os.File
-	lines       *lineQueue
-	watch       func(line string) // may be nil
-	done        chan struct{}
+	name             string
+	processToken     string
+	pid              int
+	startTicks       uint64 // start time in kernel ticks, or zero if unknown
+	forkCountAtStart int    // the result of forkCount just before the process started
+	guard            *Guard
+	killsTree        bool
+	cmd              *exec.Cmd
+	log              *boundedLog
+	stdin            *os.File
+	stdoutLines      *lineQueue
+	onLine           func(line string) // may be nil
+	done             chan struct{}
 
 	mu          sync.Mutex
-	ended       bool // once true, no signal may be sent, because the pid may be reused
-	descendants []identity
+	hasExited   bool // once true, no signal may be sent, because the pid may be reused
+	descendants []processIdentity
 	state       State
 }
 
@@ -86,9 +86,9 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 		return nil, err
 	}
 	p := &Process{
-		name: s.Name, token: rand.Text(), guard: s.Guard, tree: s.Tree, watch: s.Watch, done: make(chan struct{}),
+		name: s.Name, processToken: rand.Text(), guard: s.Guard, killsTree: s.Tree, onLine: s.Watch, done: make(chan struct{}),
 	}
-	env := s.environment(p.token)
+	env := s.environment(p.processToken)
 	program, err := s.findProgram(env)
 	if err != nil {
 		return nil, err
@@ -105,18 +105,18 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	if err != nil {
 		return nil, errors.Join(err, p.log.Close())
 	}
-	p.forksBefore = forkCount()
+	p.forkCountAtStart = forkCount()
 	if err := p.cmd.Start(); err != nil {
 		pipes.close()
 		return nil, errors.Join(err, p.log.Close())
 	}
 	pipes.closeChildEnds()
 	p.pid = p.cmd.Process.Pid
-	p.started = startTime(p.pid)
+	p.startTicks = startTime(p.pid)
 
 	var registerErr error
 	if p.guard != nil {
-		registerErr = p.guard.register(p.pid, p.started)
+		registerErr = p.guard.registerProcessGroup(p.pid, p.startTicks)
 	}
 	go p.monitor(pipes)
 	if registerErr != nil {
@@ -129,38 +129,38 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 // so that the kernel cannot reuse the pid while the descendants are being killed.
 func (p *Process) monitor(pipes *pipes) {
 	var readers sync.WaitGroup
-	readers.Go(func() { p.copyToLog(pipes.output) })
-	if p.lines != nil {
-		readers.Go(func() { p.lines.fill(pipes.lines, p.watch) })
+	readers.Go(func() { p.copyToLog(pipes.logReader) })
+	if p.stdoutLines != nil {
+		readers.Go(func() { p.stdoutLines.fillFrom(pipes.stdoutReader, p.onLine) })
 	}
 
 	unreaped := awaitExit(p.pid)
 	p.mu.Lock()
-	p.ended = true
+	p.hasExited = true
 	family := p.descendants
 	p.mu.Unlock()
 	if !unreaped {
 		_ = p.cmd.Wait()
 	}
 	_ = syscall.Kill(-p.pid, syscall.SIGKILL)
-	h := selector{groups: map[int]uint64{p.pid: p.started}, marker: processVariable + "=" + p.token, since: p.started, descendants: family}
-	if pidsStillAscending(p.pid, p.forksBefore) { // no descendant has a lower pid, so the scan can skip lower pids
+	h := killSelector{leaderStartTicksByGroup: map[int]uint64{p.pid: p.startTicks}, envMarker: processTokenEnvVar + "=" + p.processToken, minStartTicks: p.startTicks, descendants: family}
+	if pidsStillAscending(p.pid, p.forkCountAtStart) { // no descendant has a lower pid, so the scan can skip lower pids
 		h.minPID = p.pid
 	}
 	killMatching(h)
 	if p.guard != nil {
-		p.guard.forget(p.pid)
+		p.guard.unregisterProcessGroup(p.pid)
 	}
 	if unreaped {
 		_ = p.cmd.Wait()
 	}
-	if p.lines != nil {
-		p.lines.liftLimit()
+	if p.stdoutLines != nil {
+		p.stdoutLines.removeSizeLimit()
 	}
-	deadline := time.Now().Add(drainTimeout)
-	_ = pipes.output.SetReadDeadline(deadline)
-	if pipes.lines != nil {
-		_ = pipes.lines.SetReadDeadline(deadline)
+	deadline := time.Now().Add(outputDrainTimeout)
+	_ = pipes.logReader.SetReadDeadline(deadline)
+	if pipes.stdoutReader != nil {
+		_ = pipes.stdoutReader.SetReadDeadline(deadline)
 	}
 	readers.Wait()
 	pipes.closeParentEnds()
@@ -177,11 +177,11 @@ func (p *Process) monitor(pipes *pipes) {
 
 // copyToLog copies the process's output to the log until the output ends.
 func (p *Process) copyToLog(output io.Reader) {
-	if p.watch == nil {
+	if p.onLine == nil {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
-	w := &Splitter{OnLine: func(line Line) { p.watch(line.Text) }}
+	w := &Splitter{OnLine: func(line Line) { p.onLine(line.Text) }}
 	// The log is written first, so each line is already in the log when Spec.OnLine receives it.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
 	w.Flush()
@@ -224,8 +224,8 @@ func (p *Process) Tail() string { return p.log.Tail() }
 func (p *Process) Kill() error {
 	p.mu.Lock()
 	var signalErr error
-	if !p.ended {
-		if p.tree && p.descendants == nil {
+	if !p.hasExited {
+		if p.killsTree && p.descendants == nil {
 			// SIGSTOP prevents the process from forking while its descendants are being listed.
 			_ = syscall.Kill(-p.pid, syscall.SIGSTOP)
 			p.descendants = descendants(p.pid)
@@ -249,7 +249,7 @@ func (p *Process) Kill() error {
 func (p *Process) Signal(signal syscall.Signal) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.ended {
+	if p.hasExited {
 		return os.ErrProcessDone
 	}
 	if err := syscall.Kill(-p.pid, signal); err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // recordFilePrefix is the prefix of the name of each run's record file in the temporary folder.
-const recordPrefix = ".outboxtest-run-"
+const recordFilePrefix = ".outboxtest-run-"
 
 // Leftover describes the files and processes of one run that still exist on this machine.
 type Leftover struct {
@@ -30,13 +30,13 @@ type Leftover struct {
 
 // recordFilePath returns the path of a run's record file. Clean uses that file to clean up if both the harness and
 // its guard process were killed.
-func recordPath(token string) string { return filepath.Join(os.TempDir(), recordPrefix+token) }
+func recordFilePath(token string) string { return filepath.Join(os.TempDir(), recordFilePrefix+token) }
 
 // createRecordFile creates a run's record file and locks it. The guard process inherits the file, so the lock is
 // held until both the harness and the guard process are dead. On failure the result is nil and the run continues,
 // because only Clean needs the file.
-func newRecord(token string) *os.File {
-	f, err := os.OpenFile(recordPath(token), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
+func createRecordFile(token string) *os.File {
+	f, err := os.OpenFile(recordFilePath(token), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err == nil {
 		// Flock may block while a concurrent Clean holds the lock. Clean does not delete an empty record file.
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err == nil {
@@ -51,8 +51,8 @@ func newRecord(token string) *os.File {
 // belongsInRecordFile reports whether a command must also be written to the run's record file. A cleanup task is
 // recorded only if its argument is a local path, because other arguments may contain secrets. Processes are not
 // recorded, because Clean finds them by the run's token in their environment.
-func (o guardCommand) belongsInRecord() bool {
-	return o.Do == "begin" || o.Do == "release" || o.Do == "undo" && filepath.IsAbs(o.Arg)
+func (o guardCommand) belongsInRecordFile() bool {
+	return o.Action == "begin" || o.Action == "release" || o.Action == "undo" && filepath.IsAbs(o.Arg)
 }
 
 // Clean cleans up after this user's runs in which both the harness and the guard process were killed. Clean kills
@@ -67,7 +67,7 @@ func Clean(undo map[string]Undoer) ([]Leftover, error) {
 	var list []Leftover
 	var errs []error
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), recordPrefix) {
+		if !strings.HasPrefix(e.Name(), recordFilePrefix) {
 			continue
 		}
 		left, err := cleanRun(filepath.Join(os.TempDir(), e.Name()), undo)
@@ -94,7 +94,7 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 	if err != nil {
 		return left, err
 	}
-	if !info.Mode().IsRegular() || !ownedByUser(info) {
+	if !info.Mode().IsRegular() || !isOwnedByCurrentUser(info) {
 		return left, nil // skip the record files of other users, which root is able to open
 	}
 	lockErr := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
@@ -102,26 +102,26 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 	if err != nil {
 		return left, err
 	}
-	w := &guardState{undo: undo, replies: json.NewEncoder(io.Discard)}
+	w := &guardState{cleanupFuncByKind: undo, replyEncoder: json.NewEncoder(io.Discard)}
 	for line := range bytes.Lines(text) {
-		_ = w.apply(line) // a full disk may have truncated the line
+		_ = w.handleCommand(line) // a full disk may have truncated the line
 	}
 	left.Paths = w.keepOwnedPaths()
 	switch {
 	case lockErr != nil:
 		left.Kept = "its run is alive"
 		return left, nil
-	case w.token == "": // the run has only just created its record file
+	case w.runToken == "": // the run has only just created its record file
 		return left, nil
 	}
-	if w.groups, err = findMarked(runVariable + "=" + w.token); err != nil && len(left.Paths) > 0 {
+	if w.leaderStartTicksByGroup, err = findByEnvMarker(runTokenEnvVar + "=" + w.runToken); err != nil && len(left.Paths) > 0 {
 		left.Kept = err.Error()
 		return left, err
 	}
-	left.Running = len(w.groups) > 0
+	left.Running = len(w.leaderStartTicksByGroup) > 0
 	w.killAll()
-	w.undoAll()
-	if err := errors.Join(w.problems...); err != nil {
+	w.runCleanupTasks()
+	if err := errors.Join(w.cleanupErrors...); err != nil {
 		left.Kept = err.Error()
 		return left, err
 	}
@@ -133,12 +133,12 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 // as a deleted one.
 func (w *guardState) keepOwnedPaths() (owned []string) {
 	var others []string
-	w.tasks = slices.DeleteFunc(w.tasks, func(task guardCommand) bool {
+	w.cleanupTasks = slices.DeleteFunc(w.cleanupTasks, func(task guardCommand) bool {
 		contains := func(path string) bool { return strings.HasPrefix(task.Arg+"/", path+"/") }
 		if slices.ContainsFunc(owned, contains) || slices.ContainsFunc(others, contains) {
 			return !slices.ContainsFunc(owned, contains)
 		}
-		if info, err := os.Lstat(task.Arg); err != nil || !ownedByUser(info) {
+		if info, err := os.Lstat(task.Arg); err != nil || !isOwnedByCurrentUser(info) {
 			others = append(others, task.Arg)
 			return true
 		}
@@ -148,7 +148,7 @@ func (w *guardState) keepOwnedPaths() (owned []string) {
 	return owned
 }
 
-func ownedByUser(info fs.FileInfo) bool {
+func isOwnedByCurrentUser(info fs.FileInfo) bool {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	return ok && int(s.Uid) == os.Geteuid()
 }

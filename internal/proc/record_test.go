@@ -87,7 +87,7 @@ func TestCleanKeepsRecords(t *testing.T) {
 	made := t.TempDir()
 	write := func(token string, orders ...guardCommand) {
 		t.Helper()
-		f := newRecord(token)
+		f := createRecordFile(token)
 		for _, o := range orders {
 			if err := json.NewEncoder(f).Encode(o); err != nil {
 				t.Fatal(err)
@@ -101,15 +101,15 @@ func TestCleanKeepsRecords(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(made, "within"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	write("old", guardCommand{Do: "begin", Arg: "old"}, guardCommand{Do: "undo", ID: 1, Kind: "remove", Arg: made},
-		guardCommand{Do: "undo", ID: 2, Kind: "remove", Arg: filepath.Join(made, "within")})
+	write("old", guardCommand{Action: "begin", Arg: "old"}, guardCommand{Action: "undo", TaskID: 1, CleanupKind: "remove", Arg: made},
+		guardCommand{Action: "undo", TaskID: 2, CleanupKind: "remove", Arg: filepath.Join(made, "within")})
 	records := func() string {
-		all, err := filepath.Glob(recordPath("*"))
+		all, err := filepath.Glob(recordFilePath("*"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range all {
-			all[i] = strings.TrimPrefix(all[i], recordPath(""))
+			all[i] = strings.TrimPrefix(all[i], recordFilePath(""))
 		}
 		return strings.Join(all, " ")
 	}
@@ -144,8 +144,8 @@ func TestCleanLeavesOthersAlone(t *testing.T) {
 	if err := os.Lchown(taken, 65534, 65534); err != nil {
 		t.Fatal(err)
 	}
-	w := &guardState{tasks: []guardCommand{{ID: 1, Arg: taken}, {ID: 2, Arg: taken + "/within"}, {ID: 3, Arg: precious}}}
-	if ours := w.keepOwnedPaths(); !slices.Equal(ours, []string{precious}) || len(w.tasks) != 1 {
-		t.Errorf("it would remove %q: %+v", ours, w.tasks)
+	w := &guardState{cleanupTasks: []guardCommand{{TaskID: 1, Arg: taken}, {TaskID: 2, Arg: taken + "/within"}, {TaskID: 3, Arg: precious}}}
+	if ours := w.keepOwnedPaths(); !slices.Equal(ours, []string{precious}) || len(w.cleanupTasks) != 1 {
+		t.Errorf("it would remove %q: %+v", ours, w.cleanupTasks)
 	}
 }

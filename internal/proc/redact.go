@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-const mask = "***"
+const secretMask = "***"
 
 // redactor is a filter that masks secrets in a stream, even if a secret is split across two writes. The filter
 // holds back bytes that may be the beginning of a secret.
 type redactor struct {
-	secrets [][]byte
-	held    []byte
+	secrets       [][]byte
+	heldBackBytes []byte
 }
 
 func newRedactor(secrets []string) redactor {
@@ -32,23 +32,23 @@ func (r *redactor) push(p []byte) []byte {
 	if len(r.secrets) == 0 {
 		return p
 	}
-	in := slices.Concat(r.held, p)
+	in := slices.Concat(r.heldBackBytes, p)
 	hold := r.partialSecretStart(in)
-	out, rest := r.replace(in, hold)
-	r.held = rest
+	out, rest := r.maskSecrets(in, hold)
+	r.heldBackBytes = rest
 	return out
 }
 
 // flush returns the bytes that were held back.
 func (r *redactor) flush() []byte {
-	out, _ := r.replace(r.held, len(r.held))
-	r.held = nil
+	out, _ := r.maskSecrets(r.heldBackBytes, len(r.heldBackBytes))
+	r.heldBackBytes = nil
 	return out
 }
 
 // maskSecrets masks the secrets that begin before the index end. The result rest is the unprocessed input. That
 // input starts at the index end, or later if a masked secret extends past that index.
-func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
+func (r *redactor) maskSecrets(in []byte, end int) (out, rest []byte) {
 	for {
 		at, length := -1, 0
 		for _, s := range r.secrets {
@@ -59,7 +59,7 @@ func (r *redactor) replace(in []byte, end int) (out, rest []byte) {
 		if at < 0 {
 			return append(out, in[:end]...), in[end:]
 		}
-		out = append(append(out, in[:at]...), mask...)
+		out = append(append(out, in[:at]...), secretMask...)
 		in = in[at+length:]
 		end = max(end-at-length, 0)
 	}

@@ -19,9 +19,9 @@ const MaxLine = 1 << 20
 // The harness uses these environment variables to recognize the processes that it has started, including the guard
 // process.
 const (
-	runVariable     = "OUTBOXTEST_RUN"
-	processVariable = "OUTBOXTEST_PROCESS"
-	guardVariable   = "OUTBOXTEST_GUARD"
+	runTokenEnvVar     = "OUTBOXTEST_RUN"
+	processTokenEnvVar = "OUTBOXTEST_PROCESS"
+	guardEnvVar        = "OUTBOXTEST_GUARD"
 )
 
 // Credential is the user that a process runs as. Only root can choose a different user.
@@ -117,14 +117,14 @@ func (s Spec) environment(token string) []string {
 	if env == nil {
 		env = os.Environ()
 	}
-	env = slices.DeleteFunc(slices.Clone(env), isToken)
+	env = slices.DeleteFunc(slices.Clone(env), isTrackingEnvEntry)
 	if s.Guard != nil {
-		env = append(env, runVariable+"="+s.Guard.Token())
+		env = append(env, runTokenEnvVar+"="+s.Guard.Token())
 	}
-	return append(env, processVariable+"="+token)
+	return append(env, processTokenEnvVar+"="+token)
 }
 
-func isToken(entry string) bool {
-	return strings.HasPrefix(entry, runVariable+"=") || strings.HasPrefix(entry, processVariable+"=") ||
-		strings.HasPrefix(entry, guardVariable+"=")
+func isTrackingEnvEntry(entry string) bool {
+	return strings.HasPrefix(entry, runTokenEnvVar+"=") || strings.HasPrefix(entry, processTokenEnvVar+"=") ||
+		strings.HasPrefix(entry, guardEnvVar+"=")
 }

@@ -7,20 +7,20 @@ type Splitter struct {
 	// OnLine is called with each line.
 	OnLine func(Line)
 
-	current []byte // the current, unfinished line
-	cut     bool
+	currentLine []byte // the current, unfinished line
+	isTruncated bool
 }
 
 // Write never fails, so an io.Copy into the splitter always reads its source to the end.
 func (s *Splitter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
 		part, ended := bytes.CutSuffix(part, []byte{'\n'})
-		if room := MaxLine - len(s.current); len(part) > room {
-			part, s.cut = part[:room], true
+		if room := MaxLine - len(s.currentLine); len(part) > room {
+			part, s.isTruncated = part[:room], true
 		}
-		s.current = append(s.current, part...)
+		s.currentLine = append(s.currentLine, part...)
 		if ended {
-			s.emit()
+			s.emitLine()
 		}
 	}
 	return len(p), nil
@@ -28,13 +28,13 @@ func (s *Splitter) Write(p []byte) (int, error) {
 
 // Flush passes the last line to OnLine if that line has no line ending.
 func (s *Splitter) Flush() {
-	if len(s.current) > 0 {
-		s.emit()
+	if len(s.currentLine) > 0 {
+		s.emitLine()
 	}
 }
 
-// emit passes the current line to OnLine.
-func (s *Splitter) emit() {
-	s.OnLine(Line{Text: string(bytes.TrimSuffix(s.current, []byte{'\r'})), Cut: s.cut})
-	s.current, s.cut = s.current[:0], false
+// emitLine passes the current line to OnLine.
+func (s *Splitter) emitLine() {
+	s.OnLine(Line{Text: string(bytes.TrimSuffix(s.currentLine, []byte{'\r'})), Cut: s.isTruncated})
+	s.currentLine, s.isTruncated = s.currentLine[:0], false
 }

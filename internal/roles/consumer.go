@@ -45,7 +45,7 @@ func RunConsumer(ctx context.Context) error {
 		return fmt.Errorf("event: %w", err)
 	}
 	url := os.Getenv(targets.EnvBrokerURL)
-	c := &consumer{db: database{url: os.Getenv(targets.EnvPostgresURL)}, reader: reader}
+	c := &consumer{db: lazyConn{url: os.Getenv(targets.EnvPostgresURL)}, eventReader: reader}
 	scheme, _, _ := strings.Cut(url, "://")
 	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientScheme == scheme })
 	if !found {
@@ -57,14 +57,14 @@ func RunConsumer(ctx context.Context) error {
 }
 
 type consumer struct {
-	db     database
-	reader *manifest.EventReader
+	db          lazyConn
+	eventReader *manifest.EventReader
 }
 
 // apply writes the effects of all events of a message in one transaction. After an error the message must be
 // delivered again.
 func (c *consumer) apply(ctx context.Context, m broker.Message) error {
-	err := c.write(ctx, manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
+	err := c.writeEffects(ctx, manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
 	if err != nil {
 		slog.Warn("not applied", "err", err)
 		c.db.disconnect(ctx)
@@ -72,10 +72,10 @@ func (c *consumer) apply(ctx context.Context, m broker.Message) error {
 	return err
 }
 
-func (c *consumer) write(ctx context.Context, m manifest.Message) error {
+func (c *consumer) writeEffects(ctx context.Context, m manifest.Message) error {
 	// Events that cannot be parsed are skipped here. The checker reports those events later.
 	events := slices.DeleteFunc(
-		c.reader.Events(m),
+		c.eventReader.Events(m),
 		func(e manifest.EventReading) bool { return e.Err != nil || e.ID == "" })
 	if len(events) == 0 {
 		return nil

@@ -8,12 +8,12 @@ import (
 )
 
 // lazyConn is a role's single connection to PostgreSQL. The connection is opened when a transaction needs it.
-type database struct {
+type lazyConn struct {
 	url  string
 	conn *pgx.Conn
 }
 
-func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
+func (d *lazyConn) begin(ctx context.Context) (tx pgx.Tx, err error) {
 	if d.conn == nil {
 		if d.conn, err = pgx.Connect(ctx, d.url); err != nil {
 			return nil, fmt.Errorf("connect: %w", err)
@@ -25,7 +25,7 @@ func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
 	return tx, nil
 }
 
-func (d *database) disconnect(ctx context.Context) {
+func (d *lazyConn) disconnect(ctx context.Context) {
 	if d.conn != nil {
 		// The error does not matter, because the connection is being discarded.
 		_ = d.conn.Close(ctx)

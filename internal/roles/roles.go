@@ -16,15 +16,15 @@ const Variable = "OUTBOXTEST_ROLE"
 // testcontainers-go makes gopsutil list all processes of the machine before main begins. That listing took more
 // than half of a role's startup time, although no role uses testcontainers-go.
 const (
-	SkipProcessList   = processesVariable + "=" + os.DevNull
-	processesVariable = "HOST_PROC"
+	SkipProcessList = hostProcEnvVar + "=" + os.DevNull
+	hostProcEnvVar  = "HOST_PROC"
 )
 
 // RestoreProcessList removes [SkipProcessListEnv] from the environment, so that the entry does not affect the
 // role's own code.
 func RestoreProcessList() {
-	if os.Getenv(processesVariable) == os.DevNull {
-		_ = os.Unsetenv(processesVariable)
+	if os.Getenv(hostProcEnvVar) == os.DevNull {
+		_ = os.Unsetenv(hostProcEnvVar)
 	}
 }
 

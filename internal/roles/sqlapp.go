@@ -27,7 +27,7 @@ func RunSQLApp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the addresses: %w", err)
 	}
-	app := &sqlApp{addresses: addresses, statements: s.Statements, db: database{url: addresses.Postgres.URL}}
+	app := &sqlApp{addresses: addresses, statements: s.Statements, db: lazyConn{url: addresses.Postgres.URL}}
 	defer app.db.disconnect(context.Background())
 	return app.serve(ctx)
 }
@@ -35,7 +35,7 @@ func RunSQLApp(ctx context.Context) error {
 type sqlApp struct {
 	addresses  manifest.Addresses
 	statements []string
-	db         database
+	db         lazyConn
 }
 
 type sqlRequest struct {
@@ -60,7 +60,7 @@ func (a *sqlApp) serve(ctx context.Context) error {
 			return fmt.Errorf("read a request: %w", err)
 		}
 		answer := sqlResponse{ID: r.ID, OK: true}
-		if err := a.run(ctx, r); err != nil {
+		if err := a.runOrderTransaction(ctx, r); err != nil {
 			answer = sqlResponse{ID: r.ID, Error: err.Error()}
 			// After an error the connection's state is unknown, so it is not reused.
 			a.db.disconnect(context.Background())
@@ -72,7 +72,7 @@ func (a *sqlApp) serve(ctx context.Context) error {
 	return lines.Err()
 }
 
-func (a *sqlApp) run(ctx context.Context, r sqlRequest) error {
+func (a *sqlApp) runOrderTransaction(ctx context.Context, r sqlRequest) error {
 	tx, err := a.db.begin(ctx)
 	if err != nil {
 		return err

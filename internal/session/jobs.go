@@ -23,7 +23,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), HasCapacity: s.hasCapacity, Log: o.Log}
+	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
 		st, err := s.startStack(ctx, string(descriptor.Kind))
 		if err != nil {
@@ -50,7 +50,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 // UseBrokerOf starts the kind of broker that the target needs, once for each job. A broker of that kind that is
 // already running is reused.
 func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error {
-	_, kind := s.Options.brokerSource()
+	_, kind := s.Options.brokerSourceAndKind()
 	kind = cmp.Or(kind, target.Broker.Kind)
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
 		return sweep.Invalid("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",

@@ -42,7 +42,7 @@ type Options struct {
 
 // brokerSourceAndKind splits Options.Broker into the broker's source, such as a container, and the broker's kind,
 // such as Kafka. The kind is empty if the manifest decides it.
-func (o Options) brokerSource() (source, kind string) {
+func (o Options) brokerSourceAndKind() (source, kind string) {
 	if slices.Contains(brokers.Kinds(), o.Broker) {
 		return stack.Auto, o.Broker
 	}
@@ -70,11 +70,11 @@ type Session struct {
 	startStack func(ctx context.Context, brokerKind string) (*stack.Stack, error)
 	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
 	// The function is nil if the number of jobs is fixed.
-	hasCapacity func() bool
-	ports       *trial.Ports
-	containers  *trial.Containers
-	builds      *builds
-	isPart      bool // true for a result of Split, whose servers belong to the original session
+	tryReserveCapacity  func() bool
+	ports               *trial.Ports
+	containers          *trial.Containers
+	builds              *buildCache
+	sharesParentServers bool // true for a result of Split, whose servers belong to the original session
 }
 
 // Open starts the guard process that cleans up after a kill, and the servers of each job.
@@ -84,7 +84,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 			return nil, fmt.Errorf("find our own binary: %w", err)
 		}
 	}
-	s = &Session{Options: o, Engine: &LazyEngine{}, ports: trial.NewPorts(), builds: &builds{succeeded: map[string]bool{}}}
+	s = &Session{Options: o, Engine: &LazyEngine{}, ports: trial.NewPorts(), builds: &buildCache{hasSucceededByKey: map[string]bool{}}}
 	s.containers = trial.NewContainers(s.Engine.Connect)
 	defer func() {
 		if err != nil {
@@ -111,7 +111,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 
 func (s *Session) startStacks(ctx context.Context) error {
 	runID, shared := randomID(), s.Options.Stack
-	shared.Broker, shared.Kind = s.Options.brokerSource()
+	shared.Broker, shared.Kind = s.Options.brokerSourceAndKind()
 	shared.Engine, shared.Guard, shared.Role = s.Engine.Connect, s.Guard, s.RoleCommand
 	if s.Options.Jobs > 1 {
 		shared.Seed = postgres.NewSeed(s.Dir + "/seed")
@@ -126,7 +126,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 	// Jobs are added only on Linux. On other systems, containers run in a virtual machine whose load the harness
 	// cannot measure. Those systems also have shared memory for only a few servers.
 	if s.Options.Adaptive && runtime.GOOS == "linux" {
-		s.hasCapacity = machine.NewGauge(s.Dir).TryReserve
+		s.tryReserveCapacity = machine.NewGauge(s.Dir).TryReserve
 	}
 	s.Stacks = make([]*stack.Stack, s.Options.Jobs)
 	return parallel.All(len(s.Stacks), func(i int) (err error) {
@@ -139,7 +139,7 @@ func randomID() string { return strings.ToLower(rand.Text()[:8]) }
 
 // Close stops the session's servers and processes, and removes the session's files. A second call is harmless.
 func (s *Session) Close() error {
-	if s.isPart {
+	if s.sharesParentServers {
 		return nil
 	}
 	stacksErr := parallel.All(len(s.Stacks), func(i int) error {
@@ -168,7 +168,7 @@ func (s *Session) Split(n int) ([]*Session, error) {
 	parts := make([]*Session, n)
 	for i := range parts {
 		from, to, part := i*len(s.Stacks)/n, (i+1)*len(s.Stacks)/n, *s
-		part.Stacks, part.Dir, part.isPart = s.Stacks[from:to:to], fmt.Sprintf("%s/part-%d", s.Dir, i), true
+		part.Stacks, part.Dir, part.sharesParentServers = s.Stacks[from:to:to], fmt.Sprintf("%s/part-%d", s.Dir, i), true
 		if err := os.MkdirAll(part.Dir, 0o755); err != nil {
 			return nil, fmt.Errorf("make a folder for a part of the run: %w", err)
 		}

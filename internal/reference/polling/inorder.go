@@ -17,14 +17,14 @@ func InOrderTarget() targets.Target {
 	t.Name, t.Go = "polling-in-order", InOrderRoles()
 	t.Relay.Replicas, t.Limits.Replicas = 1, 1
 	t.Claims = append(slices.Clone(t.Claims), "per-customer-order")
-	t.SchemaSQL = append(slices.Clone(t.SchemaSQL), numberAtCommit)
+	t.SchemaSQL = append(slices.Clone(t.SchemaSQL), renumberAtCommitSQL)
 	return t
 }
 
 // renumberAtCommitSQL creates a trigger that gives each outbox row a new id when its transaction commits. A lock
 // lets only one transaction at a time take new ids, so the new ids are in commit order. The original ids are not
 // in commit order, because a transaction with a lower id may commit later.
-const numberAtCommit = `
+const renumberAtCommitSQL = `
 CREATE FUNCTION number_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
     PERFORM pg_advisory_xact_lock(TG_RELID::bigint);
     UPDATE outbox SET id = DEFAULT WHERE id = NEW.id;

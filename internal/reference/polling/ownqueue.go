@@ -13,7 +13,7 @@ func OwnQueueTarget() targets.Target {
 	t := Target()
 	t.Name, t.Go = "polling-own-queue", OwnQueueRoles()
 	t.Broker = targets.Broker{Kind: "nats", Stream: "ORDERS", Topics: []string{"orders"}}
-	t.Consumer.Names = []string{onlyConsumer}
+	t.Consumer.Names = []string{onlyConsumerName}
 	return t
 }
 
@@ -22,10 +22,10 @@ func OwnQueueRoles() map[string]targets.RoleFunc {
 	return rolesWith(targets.RoleConsumer, OneConsumer)
 }
 
-const onlyConsumer = "kitchen"
+const onlyConsumerName = "kitchen"
 
 // OneConsumer runs a single consumer until ctx ends.
 func OneConsumer(ctx context.Context) error {
-	inbox := &parts.Inbox{Name: onlyConsumer, CreatesStream: true}
+	inbox := &parts.Inbox{Name: onlyConsumerName, CreatesStream: true}
 	return inbox.Loop(ctx, handleNext)
 }

@@ -14,11 +14,11 @@ import (
 // PostgreSQL decodes the WAL with the plugin slotPlugin. PostgreSQL sends only the changes of the tables that
 // belong to the publication publicationName.
 const (
-	slotPlugin  = "pgoutput"
-	publication = "events"
+	slotPlugin      = "pgoutput"
+	publicationName = "events"
 )
 
-const reportInterval = 10 * time.Second
+const lagReportInterval = 10 * time.Second
 
 // Slot is the state of a database's replication slot at the time when [FindSlot] was called. A slot's name must be
 // unique across all databases of a server.
@@ -71,18 +71,18 @@ func (s Slot) MarkBackfilled(ctx context.Context, conn *pgx.Conn) error {
 // LagReporter returns a function that a relay calls in each iteration of its loop. Once per lagReportInterval, the
 // function logs the slot's lag and how much WAL the server keeps for the slot.
 func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
-	due := time.Tick(reportInterval)
+	due := time.Tick(lagReportInterval)
 	return func(ctx context.Context, conn *pgx.Conn) error {
 		select {
 		case <-due:
-			return s.report(ctx, conn)
+			return s.logLag(ctx, conn)
 		default:
 			return nil
 		}
 	}
 }
 
-func (s Slot) report(ctx context.Context, conn *pgx.Conn) error {
+func (s Slot) logLag(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	var lag, retained int64

@@ -25,12 +25,12 @@ const silenceTimeout = 2 * time.Second
 // Stream reads whole transactions from a replication slot, on its own connection. PostgreSQL's documentation
 // describes the messages in "Logical Streaming Replication Protocol" and "Streaming Replication Protocol".
 type Stream struct {
-	conn      *pgconn.PgConn
-	relations map[uint32]*pglogrepl.RelationMessage
+	conn         *pgconn.PgConn
+	relationByID map[uint32]*pglogrepl.RelationMessage
 	// deliveredLSN is the WAL position at the end of the last transaction that Next returned. confirmedLSN is the
 	// position up to which the server may discard the WAL.
-	delivered, confirmed        pglogrepl.LSN
-	nextKeepalive, lastReceived time.Time
+	deliveredLSN, confirmedLSN      pglogrepl.LSN
+	nextKeepaliveAt, lastReceivedAt time.Time
 }
 
 // OpenStream starts streaming at the slot's last confirmed WAL position. The caller must close the stream.
@@ -47,10 +47,10 @@ func Open(ctx context.Context, slot string) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect for replication: %w", err)
 	}
-	s := &Stream{conn: conn, relations: map[uint32]*pglogrepl.RelationMessage{}, nextKeepalive: time.Now().Add(keepaliveInterval), lastReceived: time.Now()}
+	s := &Stream{conn: conn, relationByID: map[uint32]*pglogrepl.RelationMessage{}, nextKeepaliveAt: time.Now().Add(keepaliveInterval), lastReceivedAt: time.Now()}
 	// With a start position of 0, PostgreSQL resumes at the last WAL position that was confirmed for the slot.
 	err = pglogrepl.StartReplication(ctx, conn, slot, 0, pglogrepl.StartReplicationOptions{
-		PluginArgs: []string{"proto_version '1'", "publication_names '" + publication + "'"},
+		PluginArgs: []string{"proto_version '1'", "publication_names '" + publicationName + "'"},
 	})
 	if err != nil {
 		s.Close()
@@ -87,7 +87,7 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 			if !inTransaction {
 				// The server has sent all transactions up to the WAL position in this keepalive. The caller has
 				// already published those transactions, because it calls Next only after publishing.
-				s.delivered = max(s.delivered, m.ServerWALEnd)
+				s.deliveredLSN = max(s.deliveredLSN, m.ServerWALEnd)
 				return nil, nil
 			}
 			if m.ReplyRequested {
@@ -98,7 +98,7 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 		case *pglogrepl.BeginMessage:
 			inTransaction, rows = true, nil
 		case *pglogrepl.RelationMessage:
-			s.relations[m.RelationID] = m
+			s.relationByID[m.RelationID] = m
 		case *pglogrepl.InsertMessage:
 			row, err := s.decodeRow(m, table)
 			if err != nil {
@@ -108,7 +108,7 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 				rows = append(rows, row)
 			}
 		case *pglogrepl.CommitMessage:
-			s.delivered = m.TransactionEndLSN
+			s.deliveredLSN = m.TransactionEndLSN
 			return rows, nil
 		}
 	}
@@ -116,19 +116,19 @@ func (s *Stream) Next(ctx context.Context, table string) (rows []map[string]stri
 
 // receive returns the next message, or nil if none arrives before the next keepalive is due.
 func (s *Stream) receive(ctx context.Context) (any, error) {
-	ctx, cancel := context.WithDeadline(ctx, s.nextKeepalive)
+	ctx, cancel := context.WithDeadline(ctx, s.nextKeepaliveAt)
 	defer cancel()
 	raw, err := s.conn.ReceiveMessage(ctx)
 	switch {
 	case err != nil && pgconn.Timeout(err):
-		if time.Since(s.lastReceived) > silenceTimeout {
+		if time.Since(s.lastReceivedAt) > silenceTimeout {
 			return nil, fmt.Errorf("receive: the server has not answered for %v", silenceTimeout)
 		}
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("receive: %w", err)
 	}
-	s.lastReceived = time.Now()
+	s.lastReceivedAt = time.Now()
 	if publishErr, ok := raw.(*pgproto3.ErrorResponse); ok {
 		return nil, fmt.Errorf("receive: %s", publishErr.Message)
 	}
@@ -155,7 +155,7 @@ func (s *Stream) receive(ctx context.Context) (any, error) {
 
 // decodeRow returns the inserted values by column name. It returns nil for a row of another table.
 func (s *Stream) decodeRow(m *pglogrepl.InsertMessage, table string) (map[string]string, error) {
-	relation := s.relations[m.RelationID]
+	relation := s.relationByID[m.RelationID]
 	if relation == nil || len(relation.Columns) != len(m.Tuple.Columns) {
 		return nil, fmt.Errorf("the server sent a row of relation %d without describing its columns", m.RelationID)
 	}
@@ -171,17 +171,17 @@ func (s *Stream) decodeRow(m *pglogrepl.InsertMessage, table string) (map[string
 
 // Confirm tells the server that it may discard everything that Next has returned so far.
 func (s *Stream) Confirm(ctx context.Context) error {
-	if s.delivered <= s.confirmed {
+	if s.deliveredLSN <= s.confirmedLSN {
 		return s.KeepAlive(ctx)
 	}
-	s.confirmed = s.delivered
+	s.confirmedLSN = s.deliveredLSN
 	return s.sendStatus(ctx)
 }
 
 // KeepAlive sends the client's status if a keepalive is due. KeepAlive does not advance the confirmed WAL
 // position.
 func (s *Stream) KeepAlive(ctx context.Context) error {
-	if time.Now().Before(s.nextKeepalive) {
+	if time.Now().Before(s.nextKeepaliveAt) {
 		return nil
 	}
 	return s.sendStatus(ctx)
@@ -190,9 +190,9 @@ func (s *Stream) KeepAlive(ctx context.Context) error {
 // sendStatus reports the confirmed WAL position to the server. A position that is only received, and not yet
 // confirmed, is never reported.
 func (s *Stream) sendStatus(ctx context.Context) error {
-	s.nextKeepalive = time.Now().Add(keepaliveInterval)
+	s.nextKeepaliveAt = time.Now().Add(keepaliveInterval)
 	err := pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{
-		WALWritePosition: s.confirmed, ReplyRequested: time.Since(s.lastReceived) > silenceTimeout/2,
+		WALWritePosition: s.confirmedLSN, ReplyRequested: time.Since(s.lastReceivedAt) > silenceTimeout/2,
 	})
 	if err != nil {
 		return fmt.Errorf("confirm a position: %w", err)

@@ -41,7 +41,7 @@ type publisher interface {
 	// publishTimeout is how long publish may take.
 	publishTimeout() time.Duration
 	// sendWithoutAck sends the event and does not wait for an acknowledgement.
-	send(eventID string, data []byte) error
+	sendWithoutAck(eventID string, data []byte) error
 	close()
 }
 
@@ -130,7 +130,7 @@ func (b *Broker) Send(eventID string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := p.send(eventID, data); err != nil {
+	if err := p.sendWithoutAck(eventID, data); err != nil {
 		return fmt.Errorf("send event %s: %w", eventID, err)
 	}
 	return nil

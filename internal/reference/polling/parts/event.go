@@ -16,7 +16,7 @@ type Event struct {
 	Payload []byte // JSON
 }
 
-type payload struct {
+type eventPayload struct {
 	Order    string `json:"order"`
 	Customer string `json:"customer"`
 }
@@ -24,15 +24,15 @@ type payload struct {
 // NewEvent returns the event of an order. The event gets a new id, which stays the same each time the event is
 // published.
 func NewEvent(order, customer string) Event {
-	text, err := json.Marshal(payload{Order: order, Customer: customer})
+	text, err := json.Marshal(eventPayload{Order: order, Customer: customer})
 	if err != nil {
 		panic(err) // two strings always encode
 	}
-	return Event{ID: newID(), Payload: text}
+	return Event{ID: newEventID(), Payload: text}
 }
 
-// newID returns a random UUID (RFC 9562, version 4).
-func newID() string {
+// newEventID returns a random UUID (RFC 9562, version 4).
+func newEventID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // crypto/rand documents that Read never fails
 	b[6] = b[6]&0x0f | 0x40
@@ -42,7 +42,7 @@ func newID() string {
 
 // OrderOf reads the order from an event's payload.
 func OrderOf(data []byte) (string, error) {
-	var p payload
+	var p eventPayload
 	if err := json.Unmarshal(data, &p); err != nil {
 		return "", fmt.Errorf("read the payload: %w", err)
 	}
@@ -54,7 +54,7 @@ func OrderOf(data []byte) (string, error) {
 
 // customerOf returns the customer in an event's payload, or "" if there is none.
 func customerOf(data []byte) string {
-	var p payload
+	var p eventPayload
 	_ = json.Unmarshal(data, &p) // an unreadable payload has no customer
 	return p.Customer
 }

@@ -12,31 +12,31 @@ import (
 const (
 	ageLogInterval  = 10 * time.Second
 	cleanupInterval = time.Minute
-	// warnAfterAge is the age at which an unpublished row causes a warning.
-	warnAfterAge = 5 * time.Second
+	// unpublishedRowWarningAge is the age at which an unpublished row causes a warning.
+	unpublishedRowWarningAge = 5 * time.Second
 )
 
 // Housekeeping does a relay's two periodic jobs. One job logs the age of the oldest unpublished row. The other job
 // deletes rows that were published more than an hour ago. Each job waits for one full interval before its first
 // run, so a short-lived relay runs neither job. The zero value is ready to use.
 type Housekeeping struct {
-	nextAgeLog, nextCleanup time.Time
+	nextAgeLogAt, nextCleanupAt time.Time
 }
 
 // RunDueJobs runs the jobs that are due. It must be called outside a transaction.
 func (h *Housekeeping) RunDueJobs(ctx context.Context, conn *pgx.Conn) error {
 	now := time.Now()
-	if h.nextAgeLog.IsZero() {
-		h.nextAgeLog, h.nextCleanup = now.Add(ageLogInterval), now.Add(cleanupInterval)
+	if h.nextAgeLogAt.IsZero() {
+		h.nextAgeLogAt, h.nextCleanupAt = now.Add(ageLogInterval), now.Add(cleanupInterval)
 	}
-	if now.After(h.nextAgeLog) {
-		h.nextAgeLog = now.Add(ageLogInterval)
+	if now.After(h.nextAgeLogAt) {
+		h.nextAgeLogAt = now.Add(ageLogInterval)
 		if err := logOldestRowAge(ctx, conn); err != nil {
 			return err
 		}
 	}
-	if now.After(h.nextCleanup) {
-		h.nextCleanup = now.Add(cleanupInterval)
+	if now.After(h.nextCleanupAt) {
+		h.nextCleanupAt = now.Add(cleanupInterval)
 		return deleteOldRows(ctx, conn)
 	}
 	return nil
@@ -50,7 +50,7 @@ func logOldestRowAge(ctx context.Context, conn *pgx.Conn) error {
 		return fmt.Errorf("read the age of the oldest unpublished row: %w", err)
 	}
 	level := slog.LevelInfo
-	if seconds > warnAfterAge.Seconds() {
+	if seconds > unpublishedRowWarningAge.Seconds() {
 		level = slog.LevelWarn
 	}
 	slog.Log(ctx, level, "oldest unpublished row", "age_seconds", seconds)

@@ -70,7 +70,7 @@ func (c *kafkaClient) publish(ctx context.Context, eventID string, data []byte) 
 	return c.client.ProduceSync(ctx, c.newRecord(eventID, data)).FirstErr()
 }
 
-func (c *kafkaClient) send(eventID string, data []byte) error {
+func (c *kafkaClient) sendWithoutAck(eventID string, data []byte) error {
 	c.client.Produce(context.Background(), c.newRecord(eventID, data), nil)
 	return nil
 }
@@ -91,8 +91,8 @@ func (c *kafkaClient) newRecord(eventID string, data []byte) *kgo.Record {
 
 // kafkaInbox is a member of a consumer group. It commits each record's offset after the record is processed.
 type kafkaInbox struct {
-	client  *kgo.Client
-	toRetry *kgo.Record // the record that Nak has kept for another attempt
+	client        *kgo.Client
+	recordToRetry *kgo.Record // the record that Nak has kept for another attempt
 }
 
 func openKafkaInbox(name, url, topic string) (*kafkaInbox, error) {
@@ -113,8 +113,8 @@ func openKafkaInbox(name, url, topic string) (*kafkaInbox, error) {
 }
 
 func (i *kafkaInbox) next(ctx context.Context) (Delivery, error) {
-	if r := i.toRetry; r != nil {
-		i.toRetry = nil
+	if r := i.recordToRetry; r != nil {
+		i.recordToRetry = nil
 		return kafkaDelivery{i, r}, nil
 	}
 	i.client.AllowRebalance() // the previous record is processed
@@ -154,7 +154,7 @@ func (d kafkaDelivery) Ack() error {
 
 // Nak makes the inbox return the same record again, because Kafka cannot redeliver a single record.
 func (d kafkaDelivery) Nak() error {
-	d.inbox.toRetry = d.record
+	d.inbox.recordToRetry = d.record
 	return nil
 }
 

@@ -25,7 +25,7 @@ func Loop(ctx context.Context, step Step) error {
 	var conn *pgx.Conn
 	defer func() {
 		if conn != nil {
-			discard(conn)
+			closeConn(conn)
 		}
 	}()
 	backoff, idle := minPause, minPause
@@ -40,7 +40,7 @@ func Loop(ctx context.Context, step Step) error {
 		}
 		worked, err := step(ctx, conn)
 		if !isReusable(conn) {
-			discard(conn)
+			closeConn(conn)
 			conn = nil
 		}
 		switch {

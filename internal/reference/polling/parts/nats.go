@@ -14,7 +14,7 @@ import (
 
 const (
 	// natsAckWait is how long NATS waits for an acknowledgement before it redelivers a message.
-	redeliverAfter   = 300 * time.Millisecond
+	natsAckWait      = 300 * time.Millisecond
 	subscribeTimeout = 500 * time.Millisecond
 )
 
@@ -59,7 +59,7 @@ func (c *natsClient) publish(ctx context.Context, eventID string, data []byte) e
 	return err
 }
 
-func (c *natsClient) send(eventID string, data []byte) error {
+func (c *natsClient) sendWithoutAck(eventID string, data []byte) error {
 	return c.conn.PublishMsg(natsMessage(c.topic, eventID, data))
 }
 
@@ -126,7 +126,7 @@ func (i *natsInbox) subscribe(ctx context.Context) error {
 		Durable:       i.name,
 		FilterSubject: i.client.topic,
 		AckPolicy:     jetstream.AckExplicitPolicy,
-		AckWait:       redeliverAfter,
+		AckWait:       natsAckWait,
 	})
 	if err != nil {
 		return fmt.Errorf("create the durable consumer on the stream %s: %w", i.stream, err)

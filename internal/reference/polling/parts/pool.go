@@ -18,8 +18,8 @@ const requestTimeout = 2 * time.Second
 // zero value is ready to use. Unlike pgxpool, this small pool starts no goroutine, which saves time in a process
 // that lives for only milliseconds.
 type Pool struct {
-	mu   sync.Mutex
-	idle []*pgx.Conn
+	mu        sync.Mutex
+	idleConns []*pgx.Conn
 }
 
 // WithConn calls the function work with a connection that no other caller uses at the same time. If the function
@@ -27,7 +27,7 @@ type Pool struct {
 func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn := p.take()
+	conn := p.takeIdle()
 	if conn == nil {
 		var err error
 		if conn, err = connect(ctx, false); err != nil {
@@ -36,38 +36,38 @@ func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) e
 	}
 	err := work(ctx, conn)
 	if !isReusable(conn) || !p.putBack(conn) {
-		discard(conn)
+		closeConn(conn)
 	}
 	return err
 }
 
 // Close closes the idle connections. No call to WithConn may still be running.
 func (p *Pool) Close() {
-	for conn := p.take(); conn != nil; conn = p.take() {
-		discard(conn)
+	for conn := p.takeIdle(); conn != nil; conn = p.takeIdle() {
+		closeConn(conn)
 	}
 }
 
 // takeIdle removes the most recently used idle connection from the pool and returns it. This choice keeps the
 // number of active connections small. The result is nil if no connection is idle.
-func (p *Pool) take() *pgx.Conn {
+func (p *Pool) takeIdle() *pgx.Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.idle) == 0 {
+	if len(p.idleConns) == 0 {
 		return nil
 	}
-	last := len(p.idle) - 1
-	conn := p.idle[last]
-	p.idle = p.idle[:last]
+	last := len(p.idleConns) - 1
+	conn := p.idleConns[last]
+	p.idleConns = p.idleConns[:last]
 	return conn
 }
 
 func (p *Pool) putBack(conn *pgx.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.idle) == maxIdleConns {
+	if len(p.idleConns) == maxIdleConns {
 		return false
 	}
-	p.idle = append(p.idle, conn)
+	p.idleConns = append(p.idleConns, conn)
 	return true
 }

@@ -49,8 +49,8 @@ func isReusable(conn *pgx.Conn) bool {
 	return !conn.IsClosed() && conn.PgConn().TxStatus() == idle
 }
 
-// discard closes a connection without waiting long for a server that may be gone.
-func discard(conn *pgx.Conn) {
+// closeConn closes a connection without waiting long for a server that may be gone.
+func closeConn(conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
 	_ = conn.Close(ctx)

@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	dialTimeout = 500 * time.Millisecond
+	rabbitDialTimeout = 500 * time.Millisecond
 	// rabbitHeartbeatInterval is the shortest heartbeat interval that AMQP allows. A connection that misses
 	// several heartbeats counts as dead.
-	heartbeat = time.Second
+	rabbitHeartbeatInterval = time.Second
 	// rabbitCloseTimeout is how long the client waits for RabbitMQ to confirm the closing of a connection.
-	closeTimeout = 50 * time.Millisecond
+	rabbitCloseTimeout = 50 * time.Millisecond
 	// routingKey is used for every event. The queues are bound to all routing keys.
 	routingKey = "orders"
 )
 
 // maxUnconfirmedEvents is how many events are published before the client waits for a publisher confirm.
-const maxUnconfirmed = 10
+const maxUnconfirmedEvents = 10
 
 // rabbitSession is a connection to RabbitMQ with its one channel.
 type rabbitSession struct {
@@ -33,28 +33,28 @@ type rabbitSession struct {
 func dialRabbit(url string) (*rabbitSession, error) {
 	properties := amqp.NewConnectionProperties()
 	properties.SetClientConnectionName(instanceName())
-	conn, err := amqp.DialConfig(url, amqp.Config{Heartbeat: heartbeat, Dial: amqp.DefaultDial(dialTimeout), Properties: properties})
+	conn, err := amqp.DialConfig(url, amqp.Config{Heartbeat: rabbitHeartbeatInterval, Dial: amqp.DefaultDial(rabbitDialTimeout), Properties: properties})
 	if err != nil {
 		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)
 	}
 	channel, err := conn.Channel()
 	if err != nil {
-		_ = conn.CloseDeadline(time.Now().Add(closeTimeout))
+		_ = conn.CloseDeadline(time.Now().Add(rabbitCloseTimeout))
 		return nil, fmt.Errorf("open a channel: %w", err)
 	}
 	return &rabbitSession{conn, channel}, nil
 }
 
-func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
+func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(rabbitCloseTimeout)) }
 
 // rabbitClient publishes on a channel with publisher confirms. After any failure the client opens a new
 // connection, because it cannot know which messages of the old connection were stored.
 type rabbitClient struct {
 	url, exchange string
 
-	mu       sync.Mutex
-	session  *rabbitSession
-	returned chan amqp.Return
+	mu               sync.Mutex
+	session          *rabbitSession
+	returnedMessages chan amqp.Return
 }
 
 // openRabbit returns a client and tries to connect it. If connecting fails, the first publish tries again.
@@ -81,7 +81,7 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 	}
 	// RabbitMQ returns a message that no queue received. The client library puts such a message on this Go channel
 	// before it reports the message's confirm.
-	c.returned = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmed))
+	c.returnedMessages = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmedEvents))
 	c.session = s
 	return ctx.Err()
 }
@@ -150,7 +150,7 @@ func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused 
 func (c *rabbitClient) returnedEventIDs() (ids []string) {
 	for {
 		select {
-		case r, open := <-c.returned:
+		case r, open := <-c.returnedMessages:
 			if !open {
 				return ids
 			}
@@ -162,7 +162,7 @@ func (c *rabbitClient) returnedEventIDs() (ids []string) {
 	}
 }
 
-func (c *rabbitClient) send(eventID string, data []byte) error {
+func (c *rabbitClient) sendWithoutAck(eventID string, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.connect(context.Background()); err != nil {
@@ -255,15 +255,15 @@ func (i *rabbitInbox) close() {
 	i.session = nil
 }
 
-type rabbitDelivery struct{ d amqp.Delivery }
+type rabbitDelivery struct{ delivery amqp.Delivery }
 
-func (d rabbitDelivery) Data() []byte            { return d.d.Body }
-func (d rabbitDelivery) Number() (uint64, error) { return d.d.DeliveryTag, nil }
-func (d rabbitDelivery) Ack() error              { return d.d.Ack(false) }
-func (d rabbitDelivery) Nak() error              { return d.d.Nack(false, true) }
-func (d rabbitDelivery) Drop() error             { return d.d.Nack(false, false) }
+func (d rabbitDelivery) Data() []byte            { return d.delivery.Body }
+func (d rabbitDelivery) Number() (uint64, error) { return d.delivery.DeliveryTag, nil }
+func (d rabbitDelivery) Ack() error              { return d.delivery.Ack(false) }
+func (d rabbitDelivery) Nak() error              { return d.delivery.Nack(false, true) }
+func (d rabbitDelivery) Drop() error             { return d.delivery.Nack(false, false) }
 
 func (d rabbitDelivery) EventID() string {
-	id, _ := d.d.Headers[EventIDHeader].(string)
+	id, _ := d.delivery.Headers[EventIDHeader].(string)
 	return id
 }

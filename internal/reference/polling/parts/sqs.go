@@ -19,12 +19,12 @@ type sqsQueues struct {
 	client *sqs.Client
 	topic  string
 
-	mu   sync.Mutex
-	urls map[string]string // by consumer name
+	mu                 sync.Mutex
+	queueURLByConsumer map[string]string // by consumer name
 }
 
 func newSQSQueues(endpoint, topic string) *sqsQueues {
-	return &sqsQueues{topic: topic, urls: map[string]string{}, client: sqs.New(sqs.Options{
+	return &sqsQueues{topic: topic, queueURLByConsumer: map[string]string{}, client: sqs.New(sqs.Options{
 		BaseEndpoint: aws.String(endpoint), Region: "us-east-1",
 		// The emulator accepts any credentials.
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -38,15 +38,15 @@ func newSQSQueues(endpoint, topic string) *sqsQueues {
 func (q *sqsQueues) queueURL(ctx context.Context, consumer string) (string, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if url, known := q.urls[consumer]; known {
+	if url, known := q.queueURLByConsumer[consumer]; known {
 		return url, nil
 	}
 	created, err := q.client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: aws.String(q.topic + "_" + consumer)})
 	if err != nil {
 		return "", fmt.Errorf("make the queue of %s: %w", consumer, err)
 	}
-	q.urls[consumer] = aws.ToString(created.QueueUrl)
-	return q.urls[consumer], nil
+	q.queueURLByConsumer[consumer] = aws.ToString(created.QueueUrl)
+	return q.queueURLByConsumer[consumer], nil
 }
 
 // sqsClient sends each event to every consumer's queue. Each consumer needs its own queue, because SQS gives a
@@ -74,7 +74,7 @@ func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) err
 		if err != nil {
 			return err
 		}
-		if _, err := c.client.SendMessage(ctx, &sqs.SendMessageInput{QueueUrl: &url, MessageBody: aws.String(string(data)), MessageAttributes: sqsHeader(eventID)}); err != nil {
+		if _, err := c.client.SendMessage(ctx, &sqs.SendMessageInput{QueueUrl: &url, MessageBody: aws.String(string(data)), MessageAttributes: sqsEventIDAttributes(eventID)}); err != nil {
 			return fmt.Errorf("send to the queue of %s: %w", consumer, err)
 		}
 	}
@@ -86,7 +86,7 @@ func (c sqsClient) publish(ctx context.Context, eventID string, data []byte) err
 func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	entries := make([]types.SendMessageBatchRequestEntry, len(events))
 	for i, e := range events {
-		entries[i] = types.SendMessageBatchRequestEntry{Id: &events[i].ID, MessageBody: aws.String(string(e.Payload)), MessageAttributes: sqsHeader(e.ID)}
+		entries[i] = types.SendMessageBatchRequestEntry{Id: &events[i].ID, MessageBody: aws.String(string(e.Payload)), MessageAttributes: sqsEventIDAttributes(e.ID)}
 	}
 	for _, consumer := range consumerNames() {
 		url, err := c.queueURL(ctx, consumer)
@@ -105,7 +105,7 @@ func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []st
 }
 
 // sendWithoutAck publishes the event and ignores the response, because SQS always sends a response.
-func (c sqsClient) send(eventID string, data []byte) error {
+func (c sqsClient) sendWithoutAck(eventID string, data []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), c.publishTimeout())
 	defer cancel()
 	_ = c.publish(ctx, eventID, data)
@@ -116,6 +116,6 @@ func (c sqsClient) publishTimeout() time.Duration { return longAckTimeout } // a
 
 func (c sqsClient) close() {}
 
-func sqsHeader(eventID string) map[string]types.MessageAttributeValue {
+func sqsEventIDAttributes(eventID string) map[string]types.MessageAttributeValue {
 	return map[string]types.MessageAttributeValue{EventIDHeader: {DataType: aws.String("String"), StringValue: &eventID}}
 }

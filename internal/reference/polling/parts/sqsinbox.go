@@ -23,13 +23,13 @@ const (
 // sqsInbox receives from the queue of one consumer.
 type sqsInbox struct {
 	*sqsQueues
-	name string
+	consumerName string
 }
 
 func (i sqsInbox) next(ctx context.Context) (Delivery, error) {
 	ctx, cancel := context.WithTimeout(ctx, sqsCallTimeout+sqsWaitSeconds*time.Second)
 	defer cancel()
-	url, err := i.queueURL(ctx, i.name)
+	url, err := i.queueURL(ctx, i.consumerName)
 	if err != nil {
 		return nil, err
 	}
@@ -50,9 +50,9 @@ func (i sqsInbox) next(ctx context.Context) (Delivery, error) {
 func (i sqsInbox) close() {}
 
 type sqsDelivery struct {
-	client  *sqs.Client
-	queue   string
-	message types.Message
+	client   *sqs.Client
+	queueURL string
+	message  types.Message
 }
 
 func (d sqsDelivery) Data() []byte { return []byte(aws.ToString(d.message.Body)) }
@@ -73,7 +73,7 @@ func (d sqsDelivery) Number() (uint64, error) {
 func (d sqsDelivery) Ack() error {
 	ctx, cancel := context.WithTimeout(context.Background(), sqsCallTimeout)
 	defer cancel()
-	_, err := d.client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: &d.queue, ReceiptHandle: d.message.ReceiptHandle})
+	_, err := d.client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: &d.queueURL, ReceiptHandle: d.message.ReceiptHandle})
 	return err
 }
 
@@ -81,6 +81,6 @@ func (d sqsDelivery) Ack() error {
 func (d sqsDelivery) Nak() error {
 	ctx, cancel := context.WithTimeout(context.Background(), sqsCallTimeout)
 	defer cancel()
-	_, err := d.client.ChangeMessageVisibility(ctx, &sqs.ChangeMessageVisibilityInput{QueueUrl: &d.queue, ReceiptHandle: d.message.ReceiptHandle})
+	_, err := d.client.ChangeMessageVisibility(ctx, &sqs.ChangeMessageVisibilityInput{QueueUrl: &d.queueURL, ReceiptHandle: d.message.ReceiptHandle})
 	return err
 }

@@ -26,7 +26,7 @@ type Request struct {
 	Customer string `json:"customer"`
 }
 
-type answer struct {
+type stdioResponse struct {
 	ID    int64  `json:"id"`
 	OK    bool   `json:"ok"`
 	Error string `json:"error,omitempty"`
@@ -39,7 +39,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context
 	var running sync.WaitGroup
 	defer running.Wait()
 	var writing sync.Mutex
-	reply := func(a answer) {
+	reply := func(a stdioResponse) {
 		line, _ := json.Marshal(a) // a number, a bool and a string always encode
 		writing.Lock()
 		defer writing.Unlock()
@@ -53,7 +53,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context
 			return fmt.Errorf("read a request from standard input: %w", err)
 		}
 		running.Go(func() {
-			a := answer{ID: req.ID, OK: true}
+			a := stdioResponse{ID: req.ID, OK: true}
 			if err := handle(ctx, req); err != nil {
 				a.OK, a.Error = false, err.Error()
 			}
