@@ -1,6 +1,7 @@
-// Package faults describes what can go wrong. A [Fault] is injected at a [Point], which is
-// a [Moment] of one exchange on one [Link], or at a time on the clock. Faults are plain data,
-// and they are written the same way in scenario files, on the command line, in histories and in reports.
+// Package faults describes the failures that outboxtest can inject. A [Fault] is injected at a fixed time or at a
+// [Point]. A point is one stage of one request, such as just before the relay's first commit reaches Postgres.
+// Faults are plain data. Scenario files, the command line, histories and reports all use the same notation for
+// them.
 //
-// This package injects nothing. Internal packages do that, on the connections and on the processes.
+// This package does not inject faults. Internal packages inject them into connections and processes.
 package faults

@@ -10,17 +10,18 @@ import (
 // Restart says when a killed instance is started again.
 type Restart string
 
-// The ways to restart. With each of them, the new process finds the database in another state.
+// These constants say when a killed instance restarts. The choice decides whether the new process finds the old
+// process's connections still open in the database.
 const (
-	// Immediately restarts the instance as soon as the old process is dead. The old connections are closed as the
-	// kernel closes those of a killed process.
+	// Immediately restarts the instance as soon as the old process is dead. The old connections are closed in the
+	// same way as the kernel closes the connections of a killed process.
 	Immediately Restart = "immediately"
-	// BackendsGone restarts the instance when Postgres shows no backend of the dead process.
+	// BackendsGone restarts the instance after Postgres has ended all sessions (backends) of the dead process.
 	BackendsGone Restart = "when backends are gone"
-	// BackendsLinger restarts the instance at once, while the servers still keep the old connections open, as
-	// after the loss of a whole host. Those connections are closed when the trial heals its faults.
+	// BackendsLinger restarts the instance at once, while the servers still keep the old connections open. This
+	// simulates the loss of a whole host. The old connections are closed when the trial ends its faults.
 	BackendsLinger Restart = "while backends linger"
-	// Never leaves the instance dead until the trial heals its faults.
+	// Never leaves the instance dead until the trial ends all its faults.
 	Never Restart = "never"
 )
 
@@ -31,33 +32,34 @@ const (
 	ForMost = time.Minute
 )
 
-// Then says what follows a fault.
+// Then holds the options for what happens after a fault has fired.
 type Then struct {
-	// Restart applies to kill; the zero value is Immediately.
+	// Restart says when a killed instance starts again. The zero value means Immediately.
 	Restart Restart `yaml:"restart,omitempty" json:"restart,omitempty"`
 }
 
-// Fault says what is injected, where or when it is injected, and what follows.
+// Fault describes one failure to inject: its kind, when it fires, and what happens afterwards.
 type Fault struct {
-	// At is the point on the wire where the fault fires. If At is nil, the fault fires at Clock.
+	// At is the request, and the stage of that request, at which the fault fires. If At is nil, the fault fires at
+	// the time in Clock.
 	At *Point `json:"at,omitempty"`
 	// Clock is the time from the start of the workload until the fault fires.
 	Clock time.Duration `json:"clock,omitempty"`
 	Do    Kind          `json:"do"`
-	// On is the link or the instance that the fault acts on. The zero value means the link or the instance of the
-	// point.
+	// On is the link or the instance that the fault acts on. If On is not set, the fault acts on the link or the
+	// instance that At names.
 	On   Link `json:"on,omitzero"`
 	Then Then `json:"then,omitzero"`
-	// Later delays a kill by at most [LaterMost]. The proxy holds the message of the point back meanwhile, so the
-	// instance sees a slow server. The message never arrives.
+	// Later is the time to wait before a kill, at most [LaterMost]. During the wait, the proxy holds back the
+	// request that At names, so the instance sees a slow server. That request never reaches the server.
 	Later time.Duration `json:"later,omitempty"`
-	// For is the length of a pause, or the time during which a cut link closes every new connection, as in an
-	// outage of the server. It is at most [ForMost].
+	// For is the duration of a pause or a cut, at most [ForMost]. During a cut, the proxy closes every new
+	// connection, which simulates a server outage.
 	For time.Duration `json:"for,omitempty"`
-	// Until releases a hold.
+	// Until is the point at which a hold fault releases its request.
 	Until *Point `json:"until,omitempty"`
-	// Drop names messages on other connections of the same instance that are lost when the fault fires. The proxy
-	// holds each of them at its moment "before", and the fault drops it.
+	// Drop lists messages on the instance's other connections that are lost when the fault fires. The proxy holds
+	// back each of these messages before it reaches its receiver, and the fault then discards it.
 	Drop []Point `json:"drop,omitempty"`
 }
 
@@ -66,7 +68,7 @@ func (f Fault) Instance() Instance { return f.Target().Instance }
 
 // Keeps reports whether the proxy holds back the message at the fault's point.
 func (f Fault) Keeps() bool {
-	// A stop holds the message back so that the instance's signal handler runs while a call is in progress.
+	// A stop fault holds the message back, so that the instance receives SIGTERM in the middle of a call.
 	stopsAtWork := f.Do == Stop && f.On.Role == "" && f.At != nil && f.At.Moment != After
 	return f.Do == Hold || f.Later > 0 || stopsAtWork
 }
@@ -124,8 +126,8 @@ func (f Fault) onText() string {
 	return f.On.String()
 }
 
-// Validate returns every reason why the fault cannot be injected as written. A parameter that does not apply is
-// refused, never ignored.
+// Validate returns every reason why the fault cannot be injected as written. A parameter that does not apply to
+// the fault's kind is an error.
 func (f Fault) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }

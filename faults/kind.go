@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Kind is what a fault does.
+// Kind is the type of a fault, such as kill or cut.
 type Kind string
 
-// The kinds of fault.
+// These are the kinds of fault that outboxtest can inject.
 const (
 	// Kill sends SIGKILL to an instance's process group.
 	Kill Kind = "kill"
@@ -17,7 +17,7 @@ const (
 	Cut Kind = "cut"
 	// Hang blocks all traffic on a link until the fault is healed. It closes no connection.
 	Hang Kind = "hang"
-	// Hold keeps one request at the proxy until another point has passed.
+	// Hold delays one request at the proxy until the trial reaches the point in [Fault.Until].
 	Hold Kind = "hold"
 	// Silence drops all traffic on the open connections of a link and does not tell the client. New connections work.
 	Silence Kind = "silence"
@@ -27,8 +27,8 @@ const (
 	Stop Kind = "stop"
 )
 
-// Traits describe a kind of fault. Code that treats several kinds alike asks for a trait
-// and does not list the kinds, so that a new kind needs only its row in the table.
+// Traits are the properties of one kind of fault. Code should check a trait instead of listing kinds. A new kind
+// then needs only a new row in the table of traits.
 type Traits struct {
 	Kind Kind
 	// About describes the kind in one line, for the manual.
@@ -37,7 +37,8 @@ type Traits struct {
 	Ends   Ending
 	// For says whether the fault has a duration, [Fault.For].
 	For Parameter
-	// BreaksConnections is true when the fault closes connections, so that it can drop messages on their way.
+	// BreaksConnections is true if the fault closes connections. Only such a fault can drop messages that are in
+	// transit.
 	BreaksConnections bool
 	// EndsProcess is true when the instance's process exits because of the fault.
 	EndsProcess bool
@@ -45,7 +46,7 @@ type Traits struct {
 	OnlyReorders bool
 	// Slow is true when every trial with the fault takes seconds.
 	Slow bool
-	// Default is true when a sweep injects the fault unless the user names other kinds.
+	// Default is true if outboxtest injects this kind of fault when the user does not choose any kinds.
 	Default bool
 	// Random is true when random scenarios may contain the fault.
 	Random bool
@@ -54,7 +55,7 @@ type Traits struct {
 // Subject is what a fault acts on.
 type Subject uint8
 
-// The subjects of faults.
+// A fault acts on either a link or a process.
 const (
 	ALink    Subject = iota + 1 // the connections between one instance and one server
 	AProcess                    // the process of one instance
@@ -63,25 +64,25 @@ const (
 // Ending says which event ends the effect of a fault.
 type Ending uint8
 
-// The endings of faults.
+// These are the events that can end a fault.
 const (
 	WhenHealed  Ending = iota // the harness heals the fault
 	AtRestart                 // the instance runs again
 	AtReconnect               // the client opens a new connection
-	AtRelease                 // the point [Fault.Until] passes
+	AtRelease                 // the trial reaches the point in [Fault.Until]
 )
 
 // Parameter says whether a kind of fault takes a parameter.
 type Parameter uint8
 
-// The uses of a parameter.
+// A kind of fault can forbid, allow or require a parameter.
 const (
 	Forbidden Parameter = iota
 	Optional
 	Required
 )
 
-// allTraits is the one table of fault kinds, in the order of the manual.
+// allTraits returns the traits of every kind of fault, in the order of the manual.
 func allTraits() []Traits {
 	return []Traits{
 		{Kind: Kill, ActsOn: AProcess, Ends: AtRestart, EndsProcess: true, BreaksConnections: true, Default: true, Random: true,
@@ -145,7 +146,7 @@ func (k Kind) Validate() error {
 	return fmt.Errorf("%q is not a fault: use %s", k, kindNames("or", func(Traits) bool { return true }))
 }
 
-// kindNames lists the kinds that meet a condition for a message, such as "kill, cut or hang".
+// kindNames formats the kinds that meet a condition as text for an error message, such as "kill, cut or hang".
 func kindNames(conjunction string, condition func(Traits) bool) string {
 	var names []string
 	for _, k := range KindsWhere(condition) {

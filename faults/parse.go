@@ -12,9 +12,9 @@ import (
 // faultSyntax is what a fault looks like on one line.
 const faultSyntax = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
 
-// ParseFault reads the line that [Fault.String] writes. Any space may be a line
-// break with an indentation, as where a report has folded the line. It does not validate: see
-// [Fault.Validate]. An error says which part is wrong and what it should be.
+// ParseFault parses the text that [Fault.String] writes. The text may be wrapped over several indented lines, as
+// in a report. ParseFault checks only the syntax, and [Fault.Validate] checks the rest. An error says which part
+// of the text is wrong and what was expected.
 func ParseFault(text string) (Fault, error) {
 	l := line{rest: joinLines(text)}
 	f, err := l.fault()
@@ -129,7 +129,7 @@ func (l *line) fault() (f Fault, err error) {
 	return f, l.tail(&f)
 }
 
-// tail reads what may follow the point.
+// tail parses the options that may follow a fault's point, such as ", for 5s".
 func (l *line) tail(f *Fault) error {
 	if l.takeBoth(",", "dropping ") {
 		for more := true; more; more = l.take("and ") {
@@ -137,7 +137,7 @@ func (l *line) tail(f *Fault) error {
 			if err != nil {
 				return err
 			}
-			// The proxy holds a message that is to be dropped at this moment.
+			// The proxy must hold back a message before delivery, so that the fault can drop it.
 			p.Moment = Before
 			f.Drop = append(f.Drop, p)
 		}
@@ -209,7 +209,7 @@ func (l *line) point() (Point, error) {
 	return p, fmt.Errorf("point %s %q #%d: the moment is before, unanswered or after, not %q", p.Link, p.Label, p.N, moment)
 }
 
-// exchange reads a point without its moment.
+// exchange parses a link, a label and a number, such as relay.0/postgres "commit" #1.
 func (l *line) exchange() (p Point, err error) {
 	p.N = 1
 	if p.Link, err = ParseLink(l.word()); err != nil {

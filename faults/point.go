@@ -10,13 +10,13 @@ import (
 // Server names one of the two servers that an instance talks to.
 type Server string
 
-// The two servers of a trial.
+// Every trial has a Postgres server and a broker.
 const (
 	Postgres Server = "postgres"
 	Broker   Server = "broker"
 )
 
-// Any is the index of an [Instance] that stands for whichever replica reaches the point first. It is written "*".
+// Any is the wildcard index of an [Instance], written "*". It matches every replica of a role.
 const Any = -1
 
 // Instance names one process of a role: relay.0. With Index [Any] it names
@@ -33,8 +33,7 @@ func (i Instance) String() string {
 	return i.Role + "." + strconv.Itoa(i.Index)
 }
 
-// Matches reports whether the concrete instance other is i, or one of the
-// replicas that i stands for.
+// Matches reports whether other is the instance i. If i has the index [Any], every replica of its role matches.
 func (i Instance) Matches(other Instance) bool {
 	return i.Role == other.Role && (i.Index == Any || i.Index == other.Index)
 }
@@ -79,8 +78,8 @@ type Link struct {
 
 func (l Link) String() string { return l.Instance.String() + "/" + string(l.Server) }
 
-// Matches reports whether the concrete link other is l, or the same link of
-// one of the replicas that l stands for.
+// Matches reports whether other is the link l. If l has the index [Any], the link of every replica to that server
+// matches.
 func (l Link) Matches(other Link) bool {
 	return l.Server == other.Server && l.Instance.Matches(other.Instance)
 }
@@ -108,13 +107,13 @@ func ParseLink(text string) (Link, error) {
 	return Link{}, fmt.Errorf("%q is not a link: the server is postgres or broker, not %q", text, server)
 }
 
-// Moment is a point in the life of one exchange.
+// Moment is a stage of one request and its reply: before, unanswered or after.
 type Moment string
 
-// The moments. A one-way message has no Unanswered. A message that the server sends unasked has only Before and
-// After.
+// These are the stages at which a fault can fire. A message that gets no reply has no Unanswered stage. A message
+// that the server sends without a request has only the stages Before and After.
 const (
-	// Before means that the proxy has the whole request, and has delivered nothing that the server could act on.
+	// Before means that the proxy has received the whole request, but the server has not.
 	Before Moment = "before"
 	// Unanswered means that the server has processed the request, and the proxy withholds the reply.
 	Unanswered Moment = "unanswered"
@@ -122,8 +121,8 @@ const (
 	After Moment = "after"
 )
 
-// Point is one moment of one exchange. N counts the exchanges with that label on that link, from 1 at the start of
-// the trial and across restarts.
+// Point identifies one stage of one exchange (a request with its reply). N selects the Nth exchange with that
+// label on that link. The count starts at 1 when the trial starts, and a restart does not reset it.
 type Point struct {
 	Link   Link
 	Label  string
@@ -141,8 +140,8 @@ func (p Point) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 // UnmarshalText reads what [Point.MarshalText] writes.
 func (p *Point) UnmarshalText(text []byte) error { return unmarshal(p, text, ParsePoint) }
 
-// ParsePoint reads one line: LINK "LABEL" #N MOMENT. #N may be left out and is
-// then #1. An error says which part is wrong and what it should be.
+// ParsePoint parses a line of the form LINK "LABEL" #N MOMENT. #N is optional and defaults to #1. An error says
+// which part of the text is wrong and what was expected.
 func ParsePoint(text string) (Point, error) {
 	const form = `want LINK "LABEL" #N MOMENT, such as relay.0/postgres "update outbox" #1 unanswered`
 	link, rest, ok := strings.Cut(strings.TrimSpace(text), " ")

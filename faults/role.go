@@ -1,9 +1,9 @@
 package faults
 
-// Role is the job of a process in an outbox. [Instance.Role] holds the name of one.
+// Role is the job of a process in an outbox: app, relay or consumer. [Instance.Role] holds the role as a string.
 type Role string
 
-// The roles that a manifest can have.
+// A manifest can define these roles.
 const (
 	App      Role = "app"      // writes an order and its event
 	Relay    Role = "relay"    // publishes the event to the broker

@@ -1,13 +1,15 @@
-// Package label has the names of exchanges that the harness gives a meaning to. A codec labels
-// every exchange, such as "publish" or "update outbox", and a scenario names its points by these labels.
+// Package label defines the labels that have a special meaning to the harness. A label is the short name of a
+// request, such as "publish" or "update outbox". The protocol decoders assign the labels, and scenarios use them
+// to say where a fault fires.
 package label
 
 import "strings"
 
-// Label is the name of an exchange: a verb, often a table, and the suffix " idle" if the exchange touched nothing.
+// Label is the short name of a request with its reply, such as "update outbox". The suffix " idle" means that the
+// request read and changed nothing.
 type Label string
 
-// The labels that every broker has.
+// These labels are used for every broker.
 const (
 	Connect Label = "connect"
 	Publish Label = "publish"
@@ -16,7 +18,7 @@ const (
 	Ack     Label = "ack"
 )
 
-// The labels of single brokers.
+// These labels are used only for some brokers.
 const (
 	Nack         Label = "nack" // RabbitMQ and SQS: a consumer gives a message back
 	Nak          Label = "nak"  // JetStream: a consumer gives a message back
@@ -26,7 +28,7 @@ const (
 	TxCommit     Label = "tx.commit"
 )
 
-// The labels of PostgreSQL. Select, Insert and their like are verbs, which a table follows.
+// These labels are used for PostgreSQL. In a full label, a table name follows verbs such as Select and Insert.
 const (
 	Begin              Label = "begin"
 	Commit             Label = "commit"
@@ -46,30 +48,31 @@ const (
 	Truncate           Label = "truncate"
 	StartReplication   Label = "start_replication"
 	XLogData           Label = "xlogdata" // a replication stream carries a change
-	Status             Label = "status"   // a replication client confirms its position
+	Status             Label = "status"   // a replication client confirms how far it has read the WAL
 )
 
 const idleSuffix = " idle"
 
-// Of converts the label of a history or a point, where it is stored as text.
+// Of converts a string to a Label. Histories and fault points store their labels as strings.
 func Of(text string) Label { return Label(text) }
 
-// Idle reports whether the exchange touched nothing, like a poll that found no row.
+// Idle reports whether the request read and changed nothing, like a poll that found no row.
 func (l Label) Idle() bool { return strings.HasSuffix(string(l), idleSuffix) }
 
-// WithoutIdle returns the label that the exchange has when it does touch something.
+// WithoutIdle returns the label without the suffix " idle".
 func (l Label) WithoutIdle() Label { return Label(strings.TrimSuffix(string(l), idleSuffix)) }
 
-// WithIdle returns the label that the exchange has when it touches nothing.
+// WithIdle returns the label with the suffix " idle" added.
 func (l Label) WithIdle() Label { return l + idleSuffix }
 
-// Verb returns the first word: "update" of "update outbox".
+// Verb returns the first word of the label, such as "update" for "update outbox".
 func (l Label) Verb() Label {
 	verb, _, _ := strings.Cut(string(l), " ")
 	return Label(verb)
 }
 
-// Object returns what follows the verb, without the idle suffix: "outbox" of "update outbox idle".
+// Object returns the words after the verb, such as "outbox" for "update outbox idle". It leaves out the idle
+// suffix.
 func (l Label) Object() string {
 	_, object, _ := strings.Cut(string(l.WithoutIdle()), " ")
 	return object

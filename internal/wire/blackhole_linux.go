@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// blackhole makes the kernel drop every packet for the connections that this process has accepted at an address. A
-// client's TCP keepalives and its tcp_user_timeout then expire as they do when a host is gone. Toxiproxy does not
-// expose its sockets, so blackhole finds them among the process's open files.
+// blackhole makes the kernel drop every packet for the connections that this process has accepted at an address.
+// To the client, the host then seems to be down, so its TCP keepalives and its tcp_user_timeout expire. Toxiproxy
+// does not expose its sockets, so blackhole finds them among the process's open files.
 func blackhole(listen string) error {
 	addr, err := netip.ParseAddrPort(listen)
 	if err != nil {
@@ -42,8 +42,9 @@ func acceptedAt(fd int, addr netip.AddrPort) bool {
 	return err == nil
 }
 
-// dropPackets duplicates the descriptor and checks it again, because the owner may close the socket at any time
-// and another socket may get its number.
+// dropPackets attaches a filter that drops all incoming packets of a socket. Toxiproxy may close the socket at any
+// time, and another socket may then reuse the descriptor number. So dropPackets duplicates the descriptor first
+// and checks the address again.
 func dropPackets(owners int, addr netip.AddrPort) error {
 	fd, err := unix.FcntlInt(uintptr(owners), unix.F_DUPFD_CLOEXEC, 0)
 	if errors.Is(err, syscall.EBADF) {

@@ -11,28 +11,28 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Options are the callbacks of a board. The board calls them under its lock, in one total order, so they must not
-// block and must not call the board.
+// Options holds the callbacks of a [Board]. The Board calls them one at a time while it holds its lock. A callback
+// must not block and must not call a method of the Board.
 type Options struct {
 	// Observe is called for everything that happens on the links.
 	Observe func(Observation)
-	// Fired is called when a fault fires. By then the links of a killed instance are frozen, and a message that
-	// passed before the fault is in its socket. For each kill, the trial must kill the process from another
-	// goroutine, wait for it, and call Sever.
+	// Fired is called when a fault fires. For a kill, the instance's traffic is already blocked at this time.
+	// Every message that passed before the fault has been written to its socket. For each kill, the caller must
+	// kill the process from another goroutine, wait for its exit, and call Sever.
 	Fired func(Firing)
-	// Released is called when the point that ends a hold has passed.
+	// Released is called when a hold fault releases its request.
 	Released func(Firing)
-	// Log gets details for debugging; nil means none.
+	// Log receives debug messages. If Log is nil, nothing is logged.
 	Log *slog.Logger
 }
 
-// Board is the switchboard of one trial. All traffic on its links passes under one lock, in one total order. A
-// Board is safe for concurrent use.
+// Board manages all proxies of one trial and injects faults into their traffic. One lock covers all traffic, so
+// all messages have one total order. A Board is safe for concurrent use.
 type Board struct {
 	options Options
 	server  *toxiproxy.ApiServer
 	setup   sync.Mutex     // held by Link and Close while they start or stop proxies
-	pipes   sync.WaitGroup // the pipes of all connections
+	pipes   sync.WaitGroup // the goroutines that forward bytes, two for each connection
 	timers  sync.WaitGroup // the timers of faults that fire later
 
 	mu      sync.Mutex // guards all that follows, and every link and connection
@@ -45,7 +45,7 @@ type Board struct {
 	watches watchList
 }
 
-// New returns a board without links. The caller closes it.
+// New returns a Board that has no proxies yet. The caller must close it.
 func New(o Options) *Board {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -59,8 +59,8 @@ func New(o Options) *Board {
 	}
 }
 
-// Arm sets the faults of the trial. It is called once, before there is any traffic. If a fault is invalid, the
-// error gives every reason.
+// Arm sets the faults to inject in the trial. Call it once, before any traffic starts. If a fault is invalid, the
+// error lists every reason.
 func (b *Board) Arm(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,11 +76,11 @@ func (b *Board) Arm(fs []faults.Fault) error {
 	return nil
 }
 
-// Close drops all held messages, closes both sides of every connection, stops the proxies, and waits for the
-// board's goroutines. The observer sees what is dropped and closed, but no fault fires any more. A second call
-// does nothing.
+// Close drops all held messages, closes every connection, stops the proxies, and waits for the Board's goroutines.
+// [Options.Observe] still receives the dropped messages and closed connections, but no more faults fire. A second
+// call does nothing.
 //
-// Toxiproxy's own goroutines end with their sockets, which are closed when Close returns.
+// Toxiproxy's own goroutines end when their sockets close. All these sockets are closed when Close returns.
 func (b *Board) Close() error {
 	b.setup.Lock()
 	defer b.setup.Unlock()

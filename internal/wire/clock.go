@@ -2,8 +2,8 @@ package wire
 
 import "time"
 
-// Start starts the clock of the faults that fire at a time. The trial calls it when
-// the workload begins. A second call does nothing.
+// Start starts the timers of the faults that fire at a fixed time. The trial calls Start when the workload begins.
+// A second call does nothing.
 func (b *Board) Start() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -14,7 +14,7 @@ func (b *Board) Start() {
 	b.startClocks()
 }
 
-// startClocks starts the timer of each fault on the clock that has none yet.
+// startClocks starts a timer for each time-based fault that has no timer yet.
 func (b *Board) startClocks() {
 	if !b.started || b.closed {
 		return
@@ -26,7 +26,7 @@ func (b *Board) startClocks() {
 	}
 }
 
-// fireAfter fires the fault after a delay, if it is still armed then.
+// fireAfter fires the fault after a delay, unless the fault has fired or been cancelled in the meantime.
 func (f *armedFault) fireAfter(d time.Duration, c *conn, m *numberedEvent) {
 	b := f.board
 	b.timers.Add(1)

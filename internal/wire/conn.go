@@ -5,15 +5,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// conn is one connection of a link. The board's lock guards all of it.
+// conn is one proxied connection. Board.mu guards all its fields.
 type conn struct {
 	board *Board
 	link  *link
 	id    int
 
-	codec    frame.Conversation // nil when the link is unread
+	codec    frame.Conversation // nil if the link's traffic is not decoded
 	rewriter frame.Rewriter     // the codec, if it also changes the bytes that arrive
-	opaque   bool               // the codec has given up, and all further bytes pass unread
+	opaque   bool               // decoding has failed, so all further bytes pass without decoding
 	cancel   bool               // the connection carries a cancel request, which is not traffic of the target
 	numbering
 	open      map[uint64]*exchange // requests whose reply has not passed yet
@@ -22,12 +22,12 @@ type conn struct {
 
 	up, down     direction
 	backend      uint64 // the server's id for the connection, or 0 until the server sends it
-	ended        bool   // Close was observed
-	dead         bool   // cut or severed: nothing more passes
+	ended        bool   // the observer has been told that the connection closed
+	dead         bool   // a fault has broken the connection, so nothing more passes
 	clientKilled bool   // the client process is gone
 	linger       bool   // the server's side stays open although the connection is dead
 	silent       bool   // the client's side stays open although the connection is dead
-	runningPipes int    // halves whose pipe has not returned
+	runningPipes int    // the number of directions whose forwarding goroutine still runs
 }
 
 func (l *link) newConn() *conn {
@@ -56,13 +56,13 @@ func (l *link) newConn() *conn {
 // frozen reports whether a fault blocks all traffic on this connection.
 func (c *conn) frozen() bool { return c.link.frozen() }
 
-// wakePipes wakes the pipes of both directions.
+// wakePipes wakes the goroutines that forward the two directions of the connection.
 func (c *conn) wakePipes() {
 	c.up.wakePipe()
 	c.down.wakePipe()
 }
 
-// live reports whether the connection carries traffic of a living client.
+// live reports whether the connection still carries traffic of a running client.
 func (c *conn) live() bool { return !c.dead && !c.ended && !c.cancel }
 
 // end reports the end of the connection to the observer, once.
@@ -84,8 +84,8 @@ func (c *conn) turnOpaque(why error) {
 	c.wakePipes()
 }
 
-// sever blocks the connection for good and drops its held frames. Bytes that were already allowed to pass are still
-// written, and then both sides are closed.
+// sever blocks the connection permanently and drops its held frames. Bytes that were already allowed to pass are
+// still written, and then both sides are closed.
 func (c *conn) sever() {
 	if c.dead {
 		return
@@ -106,8 +106,9 @@ type numberedEvent struct {
 	n     occurrence
 }
 
-// numberEvent labels and numbers an event whose whole frame has reached the proxy, and returns the moment that its
-// exchange has reached. It returns false for an event that is only a part of an exchange.
+// numberEvent assigns a label and a number to an event whose whole frame has reached the proxy. It also returns
+// the stage of the request, "before" or "unanswered". It returns false for an event that neither starts nor ends a
+// request.
 func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
 	switch e.Kind {
@@ -145,8 +146,8 @@ func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment
 	return m, moment, true
 }
 
-// observePassing reports that the event passes to its receiver. It returns true if the exchange has reached its moment
-// "after".
+// observePassing tells the observer that the event is forwarded to its receiver. It returns true if the event
+// completes its exchange, so that faults at the moment "after" can fire.
 func (c *conn) observePassing(m *numberedEvent) (after bool) {
 	switch m.event.Kind {
 	case frame.Request:

@@ -6,12 +6,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBuffered is how many bytes one direction buffers at the proxy before it stops reading from the socket. Every frame
-// that a codec has to see fits into it.
+// maxBuffered is how many bytes one direction buffers at the proxy before it stops reading from the socket. The
+// buffer is large enough for all bytes that a codec needs to decode one frame.
 const maxBuffered = 4 * frame.MaxRead
 
-// direction is one direction of a connection. The board's lock guards all its fields. The pipe writes its bytes outside
-// the lock.
+// direction is the state of one direction of a connection. Its pipe is the goroutine that forwards the bytes.
+// Board.mu guards all fields, but the pipe writes to the socket without holding that lock.
 type direction struct {
 	conn        *conn
 	dir         frame.Direction
@@ -19,8 +19,8 @@ type direction struct {
 	sourceEnded chan struct{} // closed when the source has ended
 
 	pending     []byte        // bytes at the proxy that have not passed yet
-	queue       []queuedFrame // the decoded frames at the start of pending
-	queued      int           // the total length of the queue; a long frame may reach beyond pending
+	queue       []queuedFrame // the decoded frames at the start of buffer
+	queued      int           // the total length of the queued frames; a long frame may extend beyond buffer
 	eof         bool          // the source has ended
 	closed      bool          // the destination is being closed
 	undecodable bool          // discard can no longer decode the bytes that it drops
@@ -28,11 +28,11 @@ type direction struct {
 	out delivery // the bytes that may pass; only the pipe uses this field
 }
 
-// queuedFrame is a frame that was read and has not passed.
+// queuedFrame is a frame that has been decoded but not yet forwarded.
 type queuedFrame struct {
 	remaining      int           // bytes still to pass
-	events         []frame.Event // what it means
-	complete       bool          // the whole frame is at the proxy, and its events are in marks
+	events         []frame.Event // the decoded content of the frame
+	complete       bool          // the whole frame is at the proxy, and numberedEvents is filled
 	numbered       []numberedEvent
 	holders        []*armedFault // faults that keep it back
 	observedAsHeld bool          // the observer was told that the frame is held
@@ -73,7 +73,7 @@ func (h *direction) receive(p []byte) {
 	h.pending = append(h.pending, p...)
 }
 
-// finish notes that the source has ended.
+// finish records that the sender has closed its side of the connection.
 func (h *direction) finish() {
 	if h.eof {
 		return
@@ -86,13 +86,13 @@ func (h *direction) finish() {
 	h.opposite().wakePipe()
 }
 
-// full reports whether the pipe must stop reading from its source. The pipe keeps reading while an answer is
-// withheld, because the end of that answer must arrive.
+// full reports whether the proxy must stop reading from the sender because the buffer is full. While the proxy
+// withholds a reply, it keeps reading from the server, because it needs the end of that reply.
 func (h *direction) full() bool {
 	return len(h.pending) > maxBuffered && !h.conn.dead && (h.dir == frame.FromClient || h.conn.withheld == 0)
 }
 
-// step decides which bytes pass now.
+// step decides which buffered bytes the proxy forwards now.
 func (h *direction) step() (d delivery) {
 	c := h.conn
 	switch {
@@ -133,14 +133,15 @@ func (h *direction) close() {
 	}
 }
 
-// pass returns the bytes that may pass now, and the faults that fire once these bytes are written.
+// pass returns the bytes that may be forwarded now. It also returns the faults to announce after these bytes are
+// written.
 func (h *direction) pass() (out []byte, fires []*armedFault) {
 	c, start, n := h.conn, h.pending, 0
 	for !c.dead && !c.frozen() && len(fires) == 0 {
 		var k int
 		var more bool
 		k, more, fires = h.passNext()
-		// The result is sliced from the start, because a fault may have dropped the rest of pending.
+		// Count the bytes and slice the original buffer at the end, because a fault may have cleared h.buffer.
 		n += k
 		if !more {
 			break
@@ -152,8 +153,8 @@ func (h *direction) pass() (out []byte, fires []*armedFault) {
 	return start[:n:n], fires
 }
 
-// passNext lets at most one frame pass, which takes k bytes of pending. It returns false when nothing more can
-// pass for now.
+// passNext lets at most one frame through, and returns how many bytes it took from the buffer. The result more is
+// false when nothing else can be forwarded now.
 func (h *direction) passNext() (k int, more bool, fires []*armedFault) {
 	c := h.conn
 	if len(h.queue) > 0 && h.queue[0].held() {
@@ -176,8 +177,8 @@ func (h *direction) passNext() (k int, more bool, fires []*armedFault) {
 	w := &h.queue[0]
 	switch {
 	case !w.complete && w.remaining > len(h.pending):
-		// A long frame passes in pieces. Its last byte waits until the whole frame is at the proxy, because the
-		// receiver cannot act on an incomplete frame.
+		// A long frame is forwarded in pieces. That is safe, because the receiver cannot act on an incomplete
+		// frame. The last byte waits until the whole frame has reached the proxy.
 		if h.eof {
 			return h.flush()
 		}
@@ -203,7 +204,7 @@ func (h *direction) passNext() (k int, more bool, fires []*armedFault) {
 	return k, true, fires
 }
 
-// awaitMoreBytes returns the result of passNext for the case that no further frame can be read.
+// awaitMoreBytes decides what passNextFrame returns when the buffer holds no further frame that can be decoded.
 func (h *direction) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
 	if h.conn.opaque {
 		return 0, true, nil
@@ -214,8 +215,8 @@ func (h *direction) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
 	return 0, false, nil
 }
 
-// flush lets all buffered bytes pass, even an incomplete frame. It is for a connection that is opaque or has
-// ended.
+// flush lets all buffered bytes through, even an incomplete frame. It is used when a connection has ended or can
+// no longer be decoded.
 func (h *direction) flush() (k int, more bool, fires []*armedFault) {
 	for i := range h.queue {
 		fires = append(fires, h.observePassing(&h.queue[i])...)
@@ -239,8 +240,8 @@ func (h *direction) enqueue(w queuedFrame) {
 	h.queued += w.remaining
 }
 
-// dequeue removes the first frame, which has passed. If the queue is then empty, the next frame reuses the slot,
-// so that a frame that passes at once costs no allocation.
+// dequeue removes the first frame after it has been forwarded. If the queue is then empty, the next frame reuses
+// the slot, which saves an allocation.
 func (h *direction) dequeue() {
 	if len(h.queue) > 1 {
 		h.queue = h.queue[1:]

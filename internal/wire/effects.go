@@ -7,8 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// This file has all that depends on the kind of a fault. A fault freezes its instance or its link when
-// it fires, completes its effect when it is announced, and is undone when it is healed.
+// This file contains all code that depends on the kind of a fault. When a fault fires, it first blocks the traffic
+// of its instance or link. The rest of its effect follows when the fault is reported to [Options.Fired].
+// [Board.Heal] undoes the effect.
 
 func (f *armedFault) instance() *instance { return f.board.network.instance(f.firing.Instance) }
 
@@ -21,7 +22,8 @@ func (f *armedFault) freezeInstance() {
 	}
 }
 
-// freezeLink returns false if the link has nothing that the fault could act on.
+// freezeLink blocks the link's traffic for a cut, a silence or a hang. It returns false for a silence if the link
+// has no open connection.
 func (f *armedFault) freezeLink() bool {
 	switch f.fault.Do {
 	case faults.Cut:
@@ -41,7 +43,8 @@ func (f *armedFault) freezeLink() bool {
 	return true
 }
 
-// beforeAnnouncement completes the effects whose result is part of the announcement.
+// beforeAnnouncement silences the connections before a silence fault is reported, because the report includes the
+// number of clients that will never notice.
 func (f *armedFault) beforeAnnouncement() {
 	if f.fault.Do == faults.Silence {
 		f.link.freezing--
@@ -52,7 +55,8 @@ func (f *armedFault) beforeAnnouncement() {
 	}
 }
 
-// afterAnnouncement completes the effects that the history must show after the fault.
+// afterAnnouncement closes the connections of a cut, or releases a hold that is already over. These effects must
+// appear in the history after the fault itself.
 func (f *armedFault) afterAnnouncement() {
 	switch f.fault.Do {
 	case faults.Cut:
@@ -80,7 +84,8 @@ func (h *direction) heldBy(f *armedFault) bool {
 	return slices.ContainsFunc(h.queue, func(w queuedFrame) bool { return slices.Contains(w.holders, f) })
 }
 
-// undo ends the effect of a fault that has fired. It returns false for a fault that has no lasting effect here.
+// undo ends the effect of a fault that has fired. It returns false if the fault has no lasting effect on the
+// proxy.
 func (f *armedFault) undo() bool {
 	switch do := f.fault.Do; {
 	case do == faults.Hang:
@@ -97,9 +102,9 @@ func (f *armedFault) undo() bool {
 	return true
 }
 
-// Sever completes one kill, after the process has been killed and waited for. It drops all held
-// frames of the instance and closes its connections on both sides. With linger, the server's side stays
-// open until CloseLingering. When no other kill of the instance is in progress, its new connections pass.
+// Sever closes both sides of a killed instance's connections and drops its held frames. Call it once for each
+// kill, after the process has exited. If linger is true, the server's side stays open until CloseLingering. The
+// instance's new connections work as soon as no other kill of it is in progress.
 func (b *Board) Sever(i faults.Instance, linger bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// armedFault is a fault and its state. The board's lock guards it.
+// armedFault is a scheduled fault together with its current state. Board.mu guards it.
 type armedFault struct {
 	board              *Board
 	index              int
@@ -21,11 +21,12 @@ type armedFault struct {
 	silence            silence
 	firing             Firing
 	timer              *time.Timer
-	// onFired, if set, is called in place of Options.Fired. It marks a hold that is not a fault of the trial.
+	// onFired, if set, is called instead of Options.Fired. Only [Board.HoldNext] sets it, because that hold is not
+	// one of the trial's faults.
 	onFired func()
 }
 
-// validateAll returns every reason against the faults that are to be armed next.
+// validateAll checks each of the new faults and returns all errors.
 func (b *Board) validateAll(fs []faults.Fault) error {
 	var errs []error
 	for i, f := range fs {
@@ -36,7 +37,7 @@ func (b *Board) validateAll(fs []faults.Fault) error {
 	return errors.Join(errs...)
 }
 
-// validate returns the reasons why the board cannot inject the fault as it is written.
+// validate returns the reasons why the proxies cannot inject the fault as it is written.
 func validate(f faults.Fault) error {
 	errs := []error{f.Validate()}
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -54,7 +55,8 @@ func validate(f faults.Fault) error {
 	return errors.Join(errs...)
 }
 
-// arm adds a fault. For each of its points, skipped returns how many earlier occurrences do not count.
+// arm schedules a fault. For each point of the fault, the function skipped returns how many earlier requests with
+// the same label to ignore.
 func (b *Board) arm(f faults.Fault, skipped func(faults.Point) int) {
 	a := &armedFault{board: b, index: len(b.faults), fault: f, state: StateArmed}
 	b.faults = append(b.faults, a)
@@ -77,8 +79,8 @@ func (f *armedFault) holds() bool {
 	return f.state == StateArmed || f.state == stateFiring
 }
 
-// fire finds the instance or link that the fault acts on, and freezes it. It returns false if there
-// is nothing to act on. For a fault on the clock, c and m are nil.
+// fire finds the instance or link that the fault acts on, and blocks its traffic. It returns false if there is
+// nothing to act on. For a time-based fault, c and m are nil.
 func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	target := f.fault.On
 	f.firing = Firing{Index: f.index, Fault: f.fault}
@@ -127,7 +129,7 @@ func (f *armedFault) announce() {
 	b.network.wakePipes()
 }
 
-// release lets a held request continue, because the point that ends the hold has passed.
+// release forwards a held request, because the trial has reached the point in Fault.Until.
 func (f *armedFault) release() {
 	if f.untilSeen {
 		return
@@ -145,9 +147,9 @@ func (f *armedFault) release() {
 	b.network.wakePipes()
 }
 
-// Heal ends the fault with the index. Held messages continue in their order, and a link
-// in an outage accepts connections again. A fault that has not fired is disarmed.
-// A kill, and a cut without a duration, need no healing here.
+// Heal ends the fault that has the given index. Held messages are forwarded in their original order, and a link in
+// an outage accepts connections again. A fault that has not fired yet is cancelled. Heal has no effect after a
+// kill, or after a cut without a duration.
 func (b *Board) Heal(index int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

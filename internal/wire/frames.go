@@ -5,8 +5,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// read decodes the frame at offset off of pending. It returns false when too little of the frame has arrived, or
-// when the codec cannot decode it.
+// read decodes the frame that starts at offset off in the buffer. It returns false if too little of the frame has
+// arrived, or if the codec cannot decode the frame.
 func (h *direction) read(off int) (w queuedFrame, ok bool) {
 	if off >= len(h.pending) {
 		return w, false
@@ -53,7 +53,8 @@ func (h *direction) readAhead() bool {
 	return true
 }
 
-// passesUnmatched reports whether a frame has nothing to number, match or withhold.
+// passesUnmatched reports whether a frame can be forwarded at once. Such a frame neither starts nor ends a
+// request, and is not part of a withheld reply.
 func (h *direction) passesUnmatched(events []frame.Event) bool {
 	for i := range events {
 		if e := &events[i]; e.Kind != frame.Part || h.withholdsEvent(e) {
@@ -63,8 +64,8 @@ func (h *direction) passesUnmatched(events []frame.Event) bool {
 	return true
 }
 
-// withholds reports whether the frame is part of an answer that may not pass
-// before its reply is at the proxy.
+// withholds reports whether the frame is part of a reply that must wait until the whole reply has reached the
+// proxy.
 func (h *direction) withholds(w *queuedFrame) bool {
 	for i := range w.events {
 		if e := &w.events[i]; e.Kind == frame.Part && h.withholdsEvent(e) || e.Kind == frame.Reply && !w.complete && h.withholdsEvent(e) {
@@ -82,8 +83,8 @@ func (h *direction) withholdsEvent(e *frame.Event) bool {
 	return x != nil && x.withheld
 }
 
-// matchFaults numbers the events of a complete frame and matches them against the faults. The order matters: a fault
-// first freezes its links, then the held frame is observed, and then the fault is announced.
+// matchFaults numbers the events of a complete frame and fires the faults that match them. The order of the steps
+// matters. First a fault blocks its links, then the held frame is reported, and then the fault is reported.
 func (h *direction) matchFaults(w *queuedFrame) {
 	c := h.conn
 	w.complete = true
@@ -120,8 +121,8 @@ func heldObservation(m *numberedEvent) string {
 	return Held
 }
 
-// observePassing reports that a frame passes, and fires the faults at its moment "after". These faults freeze their links
-// at once, and are announced when the frame has been written.
+// observePassing reports that a frame is forwarded, and fires the faults that wait for the moment "after". These
+// faults block their links at once, but are reported only after the frame has been written.
 func (h *direction) observePassing(w *queuedFrame) (fires []*armedFault) {
 	c := h.conn
 	for i := range w.numbered {
@@ -137,8 +138,8 @@ func (h *direction) observePassing(w *queuedFrame) (fires []*armedFault) {
 	return fires
 }
 
-// discard drops the buffered bytes. It still decodes the server's replies, because a commit counts even if the
-// client never hears of it.
+// discard drops the buffered bytes. It still decodes the server's replies, because a commit takes effect even if
+// the client never receives the reply.
 func (h *direction) discard() {
 	c := h.conn
 	for i := range h.queue {
@@ -173,8 +174,8 @@ func (h *direction) discard() {
 		h.undecodable = err != nil
 		for _, e := range events {
 			c.noteConnectionInfo(&e)
-			// The exchange keeps the number of its request, even if it was idle. Later numbers must not depend on
-			// whether the reply was faster than the fault.
+			// The request keeps its number, even if the reply shows that it was idle. Otherwise the numbers of
+			// later requests would depend on a race between the reply and the fault.
 			if x := c.open[e.Exchange]; x != nil && !x.held && e.Kind == frame.Reply {
 				m := numberedEvent{event: e, x: x, label: x.label, n: x.n}
 				delete(c.open, e.Exchange)

@@ -2,16 +2,17 @@ package wire
 
 import "github.com/outboxtest/outboxtest/faults"
 
-// NextHold holds back the next request with a given label on a link. It is not a fault of the scenario: workloads
-// use it to make transactions overlap.
+// NextHold holds back the next request with a given label on a link. Workloads use it to make two transactions run
+// concurrently. It does not count as a fault of the scenario.
 type NextHold struct {
 	board *Board
 	fault *armedFault
 	held  chan struct{}
 }
 
-// HoldNext lets skip requests with the label pass on the link, and holds the next one until Release. Only that
-// request's connection waits. The caller must know that no such request is in progress.
+// HoldNext holds back one request with the given label on the link until Release is called. The parameter skip is
+// the number of such requests to let through first. Other connections of the link keep working. Call HoldNext only
+// when no request with this label is in progress.
 func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,19 +11,20 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Protocol creates the codec for one connection, such as pgwire.New. With a nil Protocol the link passes its bytes
-// unread, and only faults on the clock or at points of other links can act on it.
+// Protocol creates the codec for one connection. If a link's Protocol is nil, its proxy forwards the bytes without
+// decoding them. A fault can still act on such a link, but must be triggered by a timer or by a request on another
+// link.
 type Protocol func() frame.Conversation
 
-// instance is one process of the trial. The board's lock guards it.
+// instance is the proxy-side state of one process under test. Board.mu guards it.
 type instance struct {
 	links        []*link
 	pendingKills int // kills that fired and were not followed by Sever yet
 	pauses       int // pauses that were not healed
 }
 
-// link is one link and its proxy. The board's lock guards it, except for the
-// proxy, which has its own.
+// link holds the proxy and the connections between one instance and one server. Board.mu guards all fields except
+// the proxy, which has its own lock.
 type link struct {
 	board    *Board
 	name     faults.Link
@@ -41,15 +42,15 @@ type link struct {
 	backends    []uint64
 }
 
-// Link starts the proxy of a link on a free loopback port and returns its
-// address. The board owns the proxy and stops it in Close. Upstream is the
-// server's host:port; it is dialled once for each connection.
+// Link starts the proxy for a link on a free loopback port, and returns the proxy's address. [Board.Close] stops
+// the proxy. The parameter upstream is the server's host:port. The proxy opens one connection to the server for
+// each client connection.
 func (b *Board) Link(name faults.Link, upstream string, protocol Protocol) (addr string, err error) {
 	return b.LinkAt(name, "127.0.0.1:0", upstream, protocol)
 }
 
-// LinkAt is Link with the host:port where the proxy listens, for instances that cannot
-// reach the loopback of this machine. Port 0 is a free one.
+// LinkAt is like [Board.Link], but the proxy listens on the given host:port. Use it for instances that cannot
+// reach this machine's loopback address. Port 0 selects a free port.
 func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Protocol) (addr string, err error) {
 	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
 		return "", fmt.Errorf("link %s: a proxy belongs to one instance and one server", name)
@@ -82,7 +83,7 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	return l.proxy.Listen, nil
 }
 
-// register registers the link before it gets its first connection.
+// register adds the link to the Board before the link gets its first connection.
 func (b *Board) register(l *link) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,7 +115,7 @@ func (l *link) attach(dir frame.Direction) *direction {
 	return &c.down
 }
 
-// pipeEnded is the last call that each pipe makes.
+// pipeEnded records that the forwarding goroutine of one direction has finished.
 func (c *conn) pipeEnded() {
 	b := c.board
 	b.mu.Lock()
@@ -131,7 +132,7 @@ func (l *link) frozen() bool {
 	return l.hangs > 0 || l.freezing > 0 || l.instance.pendingKills > 0 || l.instance.pauses > 0
 }
 
-// wakePipes wakes both pipes of every connection of the link.
+// wakePipes wakes the forwarding goroutines of every connection of the link.
 func (l *link) wakePipes() {
 	for c := range l.conns {
 		c.wakePipes()

@@ -6,12 +6,11 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// network holds the links and instances of a trial, and the counters that number their exchanges.
-// The board's lock guards it.
+// network holds the links and instances of a trial, together with their request counters. Board.mu guards it.
 type network struct {
 	links     map[faults.Link]*link
 	instances map[faults.Instance]*instance
-	roles     map[faults.Link]labelCounters // by link with the index Any
+	roles     map[faults.Link]labelCounters // the key is a link with the wildcard index faults.Any
 }
 
 func (net network) add(l *link) error {
@@ -30,7 +29,7 @@ func (net network) add(l *link) error {
 	return nil
 }
 
-// remove takes back the link that was added last.
+// remove removes l, which must be the most recently added link.
 func (net network) remove(l *link) {
 	delete(net.links, l.name)
 	l.instance.links = l.instance.links[:len(l.instance.links)-1]
@@ -43,15 +42,15 @@ func (net network) instance(i faults.Instance) *instance {
 	return net.instances[i]
 }
 
-// wakePipes wakes both pipes of every connection.
+// wakePipes wakes the forwarding goroutines of every connection.
 func (net network) wakePipes() {
 	for _, l := range net.links {
 		l.wakePipes()
 	}
 }
 
-// countersOf returns the counters that a point on the named link uses, and how many connections of that link the codec
-// could not read.
+// countersOf returns the request counters of the named link. It also returns how many connections of that link the
+// codec could not decode.
 func (net network) countersOf(name faults.Link) (s labelCounters, opaque int, known bool) {
 	for _, l := range net.links {
 		if name.Matches(l.name) {
@@ -65,8 +64,8 @@ func (net network) countersOf(name faults.Link) (s labelCounters, opaque int, kn
 	return s, opaque, known
 }
 
-// countFinal counts the exchanges with the point's label whose number is final. It leaves out open exchanges that may
-// still give their number back.
+// countFinal returns how many requests with the label of p have a final number. It leaves out open requests that
+// may still turn out to be idle, because an idle request is renumbered.
 func (net network) countFinal(p faults.Point) int {
 	s, _, known := net.countersOf(p.Link)
 	if !known {

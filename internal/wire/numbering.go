@@ -7,14 +7,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// counter numbers the exchanges of one label, from 1.
+// counter assigns numbers to the requests that have one label, starting at 1.
 type counter struct {
 	high int   // the highest number in use
-	free []int // numbers below high that were given back, ascending
+	free []int // released numbers below highestNumber, in ascending order
 	done int   // completed exchanges; counted for links only
 }
 
-// used is how many exchanges have kept their number.
+// used returns how many numbers are in use.
 func (c *counter) used() int { return c.high - len(c.free) }
 
 func (c *counter) peek() int {
@@ -24,8 +24,8 @@ func (c *counter) peek() int {
 	return c.high + 1
 }
 
-// take returns the lowest number that no other exchange has. Exchanges that follow each other get consecutive
-// numbers. Exchanges that overlap get unique numbers, even if one of them turns out to be idle.
+// take reserves and returns the lowest free number. Sequential requests get consecutive numbers. Concurrent
+// requests get different numbers, even if one of them turns out to be idle.
 func (c *counter) take() int {
 	if len(c.free) > 0 {
 		n := c.free[0]
@@ -45,8 +45,8 @@ func (c *counter) giveBack(n int) {
 	}
 }
 
-// labelCounters holds one counter for each label. A scope covers one link, or the links from all replicas of a role to one
-// server.
+// labelCounters is a map from a label to its counter. One map counts the requests either of one link, or of all
+// replicas of a role to one server.
 type labelCounters map[string]*counter
 
 func (s labelCounters) of(label string) *counter {
@@ -58,8 +58,8 @@ func (s labelCounters) of(label string) *counter {
 	return c
 }
 
-// occurrence is the occurrence of an exchange on its link, and among all the
-// replicas of the role.
+// occurrence holds the two numbers of a request. One counts the requests on its own link, and the other counts the
+// requests of all replicas of its role.
 type occurrence struct{ link, role int }
 
 // linkAndRoleCounters counts exchanges for a link and for its role at the same time.
@@ -80,34 +80,34 @@ func (t linkAndRoleCounters) giveBack(label string, n occurrence) {
 
 func (t linkAndRoleCounters) done(label string) { t.link.of(label).done++ }
 
-// exchange is one request, from the moment it is at the proxy.
+// exchange is the state of one request that has reached the proxy.
 type exchange struct {
 	id    uint64
 	label string
 	n     occurrence
-	// labelFinal is true when the request alone decided the label, so that the reply cannot make it idle.
+	// labelFinal is true if the label can no longer change. Otherwise the reply may still add the suffix " idle".
 	labelFinal bool
-	// withheld is true when a fault may fire at the reply. No part of the answer may pass until the whole reply is
-	// at the proxy.
+	// withheld is true if a fault may fire when the reply arrives. The proxy then forwards no part of the reply
+	// until it has received the whole reply.
 	withheld bool
-	// held is true while the request waits at the proxy. A message from the server is then no reply to it: a
-	// server that aborts a transaction says so unasked.
+	// held is true while the request waits at the proxy. During the wait, no message from the server can be the
+	// reply to this request. Such a message can still arrive, for example when the server aborts a transaction.
 	held bool
 }
 
 // numbering gives the exchanges of one connection their labels and numbers.
 type numbering struct {
 	linkAndRoleCounters
-	// openBegin is the exchange that began the open transaction. It becomes nil when the transaction does any work.
+	// openBegin is the BEGIN request of the open transaction. It becomes nil when the transaction does any work.
 	openBegin *exchange
 }
 
-// request numbers a request that has reached the proxy. The request keeps its number unless the reply turns out to
-// be idle.
+// request assigns a number to a request that has reached the proxy. The request keeps its number unless the reply
+// shows that it was idle.
 //
-// Only the end of a transaction shows that its begin was idle, and the begin gives its number back then. So begin
-// #2 is the first begin after the first transaction that did work, however often an idle relay polls. Transactions
-// that are open at the same time have different numbers.
+// If a transaction ends without doing any work, the number of its BEGIN is released for reuse. So "begin #2" is
+// always the first BEGIN after the first transaction that did work, no matter how often an idle relay polls.
+// Transactions that are open at the same time have different numbers.
 func (c *numbering) request(e frame.Event) *exchange {
 	x := &exchange{id: e.Exchange, label: e.Label}
 	switch {
@@ -133,7 +133,7 @@ func (c *numbering) request(e frame.Event) *exchange {
 	return x
 }
 
-// reply settles the label and the number of x.
+// reply sets the final label and number of the request x when its reply arrives.
 func (c *numbering) reply(x *exchange, e frame.Event) {
 	switch {
 	case x.labelFinal:
@@ -147,10 +147,10 @@ func (c *numbering) reply(x *exchange, e frame.Event) {
 	}
 }
 
-// keepBegin records that the open transaction did some work, so that its begin keeps its number.
+// keepBegin records that the open transaction did some work, so that its BEGIN keeps its number.
 func (c *numbering) keepBegin() { c.openBegin = nil }
 
-// releaseBegin gives back the number of a begin whose transaction did nothing.
+// releaseBegin frees the number of a BEGIN whose transaction did no work.
 func (c *numbering) releaseBegin() {
 	if c.openBegin != nil {
 		c.giveBack(c.openBegin.label, c.openBegin.n)

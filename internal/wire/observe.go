@@ -5,14 +5,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// What happened on a link.
+// These constants are the values of [Observation.What].
 const (
 	Open     = "open"     // a connection was accepted
 	Close    = "close"    // a connection ended; a lingering connection ends when its server side is closed
 	Request  = "request"  // a request goes to the server
 	Reply    = "reply"    // a reply goes to the client
 	OneWay   = "one-way"  // a message that gets no reply goes to the server
-	Push     = "push"     // a message that the server sends unasked goes to the client
+	Push     = "push"     // a message that the server sends without a request goes to the client
 	Held     = "held"     // a request, a one-way message or a push is kept at the proxy
 	Released = "released" // a held message continues; the next observation shows it passing
 	Dropped  = "dropped"  // a held message will never arrive
@@ -20,18 +20,18 @@ const (
 	Opaque   = "opaque"   // the codec cannot read this connection any more; the event's error says why
 )
 
-// Observation is one thing that happened on a link. The board reports observations in the order in which they
-// happened.
+// Observation is one event on a link, such as a request or a closed connection. Observations are reported in the
+// order in which they happened.
 type Observation struct {
 	Link faults.Link
-	// Conn numbers the connections of the board from 1.
+	// Conn is the number of the connection. The numbers start at 1 and are unique across all links.
 	Conn int
 	What string
-	// Exchange numbers the exchanges of the connection; 0 for open, close and opaque.
+	// Exchange is the number of the request within its connection. It is 0 for Open, Close and Opaque.
 	Exchange uint64
-	// Label has the suffix " idle" where the exchange touched nothing; N is its
-	// occurrence on the link. A request that turns out idle is first seen under
-	// its plain label, with a number that it then gives back.
+	// Label is the short name of the request, with the suffix " idle" if the request read and changed nothing. N
+	// is the number of the request among those with the same label on the link. Often only the reply shows that a
+	// request was idle. Such a request is first reported without the suffix and with a temporary N.
 	Label string
 	N     int
 	Event frame.Event
@@ -41,19 +41,19 @@ type Observation struct {
 type Firing struct {
 	Index int
 	Fault faults.Fault
-	// Instance and Link are what the fault acts on. For a kill, Link is the link of the fault's point, if it has
-	// one.
+	// Instance and Link are what the fault acts on. For a kill, Link is the link whose request triggered the
+	// fault, if there is one.
 	Instance faults.Instance
 	Link     faults.Link
-	// Conn, Label and N name the exchange at which the fault fired. They are zero for a fault on the clock.
+	// Conn, Label and N identify the request at which the fault fired. They are zero for a time-based fault.
 	Conn  int
 	Label string
 	N     int
-	// Unaware counts the silenced connections whose client will never be told that they are dead.
+	// Unaware is the number of silenced connections whose client will never be told that the connection is dead.
 	Unaware int
 }
 
-// observe reports one observation. The caller holds the board's lock.
+// observe passes one observation to Options.Observe. The caller must hold Board.mu.
 func (c *conn) observe(what string, m *numberedEvent) {
 	b := c.board
 	b.notifyChange()
@@ -67,7 +67,7 @@ func (c *conn) observe(what string, m *numberedEvent) {
 	b.options.Observe(o)
 }
 
-// notifyChange wakes the goroutines that wait for a change. The caller holds the board's lock.
+// notifyChange wakes the goroutines that wait on [Board.Changed]. The caller must hold Board.mu.
 func (b *Board) notifyChange() {
 	if b.waiters != nil {
 		close(b.waiters)
@@ -75,8 +75,8 @@ func (b *Board) notifyChange() {
 	}
 }
 
-// Changed returns a channel that is closed at the next change. To miss no change, take the channel first, then
-// read the state, then wait on the channel.
+// Changed returns a channel that is closed when the state of a link or a fault next changes. To avoid missing a
+// change, call Changed first, then read the state, and then wait on the channel.
 func (b *Board) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -7,22 +7,24 @@ import (
 )
 
 const (
-	// maxAnswerWait limits the wait for the answers to earlier requests. A server may answer a pipeline only after
-	// its last request, which the proxy holds.
+	// maxAnswerWait is how long a fault waits at most for the replies to earlier pipelined requests. The limit is
+	// needed because a server may reply only after the last request, which the proxy holds back.
 	maxAnswerWait = time.Second
-	// clientReactionTime is the time that a client gets to act on those answers.
+	// clientReactionTime is how long the client may process the replies to its earlier requests before the fault
+	// fires.
 	clientReactionTime = 100 * time.Millisecond
 )
 
-// postponedFault is a fault that waits until the earlier requests of its batch are answered. A connection that breaks
-// with unsent bytes leaves the same state: the client has seen one success, and the other requests never arrive.
+// postponedFault is a fault that waits until the server has answered the earlier requests of the same batch. The
+// client then sees the earlier requests succeed, while the remaining requests never arrive. A real connection that
+// breaks in the middle of a batch has the same effect.
 type postponedFault struct {
 	fault   *armedFault
 	request *exchange
 }
 
-// postpone reports whether a fault that breaks connections has to wait for earlier answers. If so, it starts the
-// timer that fires the fault.
+// postpone reports whether a fault that breaks connections must wait for the replies to earlier requests. If so,
+// postpone starts a timer that fires the fault later.
 func (f *armedFault) postpone(c *conn, m *numberedEvent) bool {
 	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierRequests(m.x) {
 		return false
@@ -33,8 +35,8 @@ func (f *armedFault) postpone(c *conn, m *numberedEvent) bool {
 	return true
 }
 
-// hasEarlierRequests reports whether an earlier request of the same label waits for its answer. Requests
-// of other labels do not count: a long poll may be open all the time.
+// hasEarlierRequests reports whether an earlier request with the same label still waits for its reply. Requests
+// with other labels are ignored, because a long poll may be open all the time.
 func (c *conn) hasEarlierRequests(x *exchange) bool {
 	for _, other := range c.open {
 		if other.id < x.id && other.label == x.label && !other.held {
@@ -44,7 +46,7 @@ func (c *conn) hasEarlierRequests(x *exchange) bool {
 	return false
 }
 
-// resumePostponed lets a postponed fault fire soon after the last answer that it waits for has passed.
+// resumePostponed makes a postponed fault fire soon, once all earlier requests have received their replies.
 func (c *conn) resumePostponed() {
 	p := c.postponed
 	if p == nil || c.hasEarlierRequests(p.request) {

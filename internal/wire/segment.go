@@ -4,12 +4,12 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Next arms the faults of the next segment of the trial. Their points count from now on: #1 is the first exchange
-// whose number is not final yet, which includes an open exchange that may still turn out to be idle. The numbers
-// in observations continue without a break.
+// Next schedules the faults for the next segment of the trial. Their request numbers are relative, so #1 means the
+// first matching request from now on. An open request that may still turn out to be idle also counts as a new
+// request. Observations keep their absolute numbers.
 //
-// The indexes of the new faults follow those of the earlier faults. An earlier fault that has not fired is
-// disarmed.
+// The indexes of the new faults follow the indexes of the earlier faults. An earlier fault that has not fired is
+// cancelled.
 func (b *Board) Next(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -29,8 +29,8 @@ func (b *Board) Next(fs []faults.Fault) error {
 	return nil
 }
 
-// Withdraw removes the last fault if it was disarmed and had no effect, and reports whether it did. The next fault
-// then gets the same index.
+// Withdraw removes the most recently added fault if that fault was cancelled and had no effect. It reports whether
+// it removed the fault. The next fault then reuses the index.
 func (b *Board) Withdraw() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,13 +6,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// silence holds the connections that a fault has silenced. They carry no traffic, and neither side is closed.
+// silence holds the connections that a silence fault has blocked. They carry no traffic, and neither side is
+// closed.
 //
-// Healing does at once what would happen by itself in minutes or hours. It closes the server's side, as the
-// server's keepalives would, and the side of each client that sends heartbeats. The other clients are never told.
+// Ending the fault simulates timeouts that would take minutes or hours in production. The server's side is closed,
+// as if the server's keepalives had expired. The client's side is closed only if the client sends heartbeats.
+// Clients without heartbeats are never told that the connection is dead.
 type silence struct {
 	conns   []*conn
-	unaware []*conn // the connections whose client stays unaware after the healing
+	unaware []*conn // the connections whose client side stays open after the fault ends
 }
 
 // liveConns returns the connections of the link that carry traffic of a running client.
@@ -25,7 +27,7 @@ func (l *link) liveConns() (list []*conn) {
 	return list
 }
 
-// silence silences the connections that the link has now.
+// silence blocks all traffic on the link's current connections without closing them.
 func (l *link) silence() silence {
 	s := silence{conns: l.liveConns()}
 	for _, c := range s.conns {

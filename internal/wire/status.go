@@ -9,34 +9,34 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// State is what became of an armed fault.
+// State says whether a scheduled fault is waiting, has fired, or has ended.
 type State string
 
-// The states of a fault.
+// A scheduled fault is in one of these states.
 const (
 	StateArmed    State = "armed"    // it may still fire
 	StateFired    State = "fired"    // it fired
-	StateReleased State = "released" // a hold fired, and its until has passed
-	StateHealed   State = "healed"   // a fault that lasts fired, and was healed
-	StateDisarmed State = "disarmed" // it was healed before it could fire
+	StateReleased State = "released" // a hold fired, and has released its request
+	StateHealed   State = "healed"   // a lasting fault fired, and has been ended
+	StateDisarmed State = "disarmed" // the fault was cancelled before it could fire
 )
 
-// stateFiring is the state of a fault that has frozen its links but has not been announced yet. Callers see it as
-// fired.
+// stateFiring is the state of a fault that has blocked its links but has not been reported yet. Callers of the
+// package see this state as StateFired.
 const stateFiring State = "firing"
 
-// Status is a fault and what became of it.
+// Status holds a fault and its current state.
 type Status struct {
 	Fault faults.Fault
 	State State
-	// Why explains why a fault did not fire, as far as the board knows. It is empty if the fault fired.
+	// Why is the reason why the fault did not fire, if the reason is known. It is empty if the fault fired.
 	Why string
 }
 
 // Fired reports whether the fault fired, even if it was healed afterwards.
 func (s Status) Fired() bool { return s.State != StateArmed && s.State != StateDisarmed }
 
-// Faults reports on every fault, in the order of Arm.
+// Faults returns the status of every fault, in the order in which the faults were added.
 func (b *Board) Faults() []Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,22 +113,24 @@ func (s labelCounters) String() string {
 	return strings.Join(all, ", ")
 }
 
-// LinkState is what a link carries now, and what it has carried.
+// LinkState is a snapshot of a link's connections and request counts.
 type LinkState struct {
-	// Readable counts the live connections that the codec can read, and Opaque those that it cannot. Neither
-	// counts cancel requests, closing connections, or connections of killed processes.
+	// Readable is the number of open connections that the codec can decode, and Opaque is the number that it
+	// cannot decode. Both exclude cancel requests, closing connections, and connections of killed processes.
 	Readable, Opaque int
-	// InFlight are the requests, held or delivered, whose reply has not passed.
+	// InFlight is the number of requests whose reply has not been forwarded yet. It includes requests that the
+	// proxy holds back.
 	InFlight int
-	// Held are the frames that faults keep back: requests, replies, messages.
+	// Held is the number of frames that faults currently hold back.
 	Held int
 	// Frozen is true while a fault blocks all traffic on the link.
 	Frozen bool
-	// Completed counts the finished exchanges by label, since the board was created.
+	// Completed is a map from a label to the total number of completed requests with that label.
 	Completed map[string]int
-	// Backends are the server's own ids of the connections so far.
+	// Backends lists the ids that the server gave to the link's connections, including closed connections.
 	Backends []uint64
-	// EverOpaque counts the connections that turned opaque so far.
+	// EverOpaque is the total number of connections that the codec has failed to decode, including closed
+	// connections.
 	EverOpaque int
 }
 
@@ -163,7 +165,7 @@ func (b *Board) State(name faults.Link) LinkState {
 	return s
 }
 
-// held counts the frames that a fault keeps back.
+// held returns the number of frames that faults currently hold back.
 func (h *direction) held() (n int) {
 	for i := range h.queue {
 		if h.queue[i].observedAsHeld {
@@ -173,8 +175,8 @@ func (h *direction) held() (n int) {
 	return n
 }
 
-// InFlight counts the requests, held or delivered, whose reply has not passed,
-// on all links of a role's living instances.
+// InFlight returns how many requests of a role's running instances still wait for their reply. It includes
+// requests that the proxy holds back.
 func (b *Board) InFlight(role string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -202,7 +204,7 @@ func (b *Board) Backends() map[faults.Server][]uint64 {
 }
 
 // Living returns the ids that the servers gave to the connections of running clients. Any other connection that a
-// server lists was left by a dead client.
+// server lists was left behind by a dead client.
 func (b *Board) Living() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -12,40 +12,40 @@ import (
 // toxicType is the name of our toxic in Toxiproxy's registry.
 const toxicType = "outboxtest"
 
-// Toxiproxy creates toxics from a registry that is global to the process, and offers no other way to add one.
-// Every board uses this same registration.
+// Toxiproxy can create a toxic only from its process-wide registry. So all Boards share this one registration.
 func init() { toxics.Register(toxicType, new(toxic)) }
 
-// chunkSize is the largest chunk that the pipe writes at once. Toxiproxy's writer takes a chunk of this size
-// whole, and asks for the next chunk only when this one is in the socket.
+// chunkSize is the maximum number of bytes that one write to Toxiproxy carries. Toxiproxy's writer accepts a chunk
+// of this size in one piece. It asks for the next chunk only after it has written the previous chunk to the
+// socket.
 const chunkSize = 32 << 10
 
-// toxic is one direction of one link.
+// toxic is the Toxiproxy plugin that handles one direction of one link.
 type toxic struct {
 	link *link
 	dir  frame.Direction
 }
 
-// NewState is called once for each connection of the proxy. Toxiproxy's accept
-// loop starts the two directions of a connection one after the other, upstream
-// first, before it accepts the next, so two calls in a row are one connection.
+// NewState is called once for each connection of the proxy. Toxiproxy starts the upstream and then the downstream
+// direction of a connection before it accepts the next connection. So two consecutive calls always belong to the
+// same connection.
 func (t *toxic) NewState() any { return t.link.attach(t.dir) }
 
 // Pipe moves the bytes of one direction of one connection.
 func (t *toxic) Pipe(stub *toxics.ToxicStub) { stub.State.(*direction).run(stub) }
 
-// delivery holds bytes that may pass, while the pipe writes them outside the lock.
+// delivery holds the bytes that are being written to the receiver while Board.mu is not held.
 type delivery struct {
 	bytes []byte
 	chunk *stream.StreamChunk // the next chunk to write, once it has been built
-	// fires are announced when the bytes are in the socket. The pipe learns that by writing an empty chunk after
-	// them.
+	// fires lists the faults to report after the bytes are in the socket. The forwarding goroutine writes an empty
+	// chunk after the bytes to learn when they have been written.
 	fires   []*armedFault
 	flushed bool
 	close   bool // the destination is closed afterwards
 	full    bool // the pipe must not read from its source
-	// last is true when no bytes are buffered behind this delivery. The pipe then has no work until it is woken or
-	// new bytes arrive.
+	// last is true if no more bytes are buffered after this delivery. The forwarding goroutine can then sleep
+	// until it is woken or new bytes arrive.
 	last bool
 }
 
@@ -71,9 +71,10 @@ func (d *delivery) reuse(c *stream.StreamChunk) {
 	}
 }
 
-// run is the pipe of one direction. It keeps reading while it writes, and it can be woken wherever it blocks.
-// Otherwise it could not notice a dead peer, and Toxiproxy's goroutines would wait for ever. It returns when the
-// source has ended and the destination is closed.
+// run forwards the bytes of one direction. This loop is called the pipe. It keeps reading while it writes, and
+// every blocking step can be interrupted. Otherwise the loop could not notice a dead peer, and Toxiproxy's
+// goroutines would wait forever. The loop ends when the sender has closed its side and the receiver's side is
+// closed too.
 func (h *direction) run(stub *toxics.ToxicStub) {
 	mu, d := &h.conn.board.mu, &h.out
 	in := stub.Input
@@ -150,7 +151,8 @@ func tryWrite(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool
 	}
 }
 
-// mayAbandonWrite reports whether the pipe may give up its write, because the board is closed or the client is dead.
+// mayAbandonWrite reports whether a blocked write may be abandoned, because the Board is closed or the receiving
+// client was killed.
 func (h *direction) mayAbandonWrite() bool {
 	return h.conn.board.closed || h.conn.clientKilled && h.dir == frame.FromServer
 }

@@ -5,15 +5,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// watchList holds the points of the armed faults by label, and matches exchanges against them.
+// watchList indexes the trigger points of the scheduled faults by label, so that each request can be matched
+// quickly.
 type watchList struct {
 	byLabel map[string][]*watch
-	// unanswered has the points at which a fault fires while the reply is withheld.
+	// unanswered holds the points at which a fault fires while the proxy withholds the reply.
 	unanswered map[string][]unansweredWatch
 }
 
-// unansweredWatch is a point at the moment "unanswered". A point with an idle label is also listed
-// under the plain label, with idle set, because only the reply shows that an exchange is idle.
+// unansweredWatch is a fault's trigger point at the moment "unanswered". Only the reply shows whether a request is
+// idle. So a point with the label "select outbox idle" is also listed under "select outbox", with expectsIdleReply
+// set.
 type unansweredWatch struct {
 	*watch
 	idle bool
@@ -23,7 +25,7 @@ func newWatchList() watchList {
 	return watchList{map[string][]*watch{}, map[string][]unansweredWatch{}}
 }
 
-// pointsOf lists the points of a fault, each with its use.
+// pointsOf returns the points in the fields At, Until and Drop of a fault, each with its purpose.
 func pointsOf(f faults.Fault) (ws []watch) {
 	add := func(u pointUse, p faults.Point) {
 		if p.N == 0 {
@@ -58,8 +60,8 @@ func (l watchList) add(w *watch) {
 	}
 }
 
-// mayFireUnanswered reports whether a fault may fire at the reply to x. If so, the proxy must
-// withhold the answer until the whole reply has arrived.
+// mayFireUnanswered reports whether a fault may fire when the reply to x arrives. If so, the proxy must withhold
+// the reply until all of it has arrived.
 func (l watchList) mayFireUnanswered(c *conn, x *exchange) bool {
 	for _, w := range l.unanswered[x.label] {
 		switch {
@@ -75,8 +77,9 @@ func (l watchList) mayFireUnanswered(c *conn, x *exchange) bool {
 	return false
 }
 
-// match fires and releases the faults at a moment of the event m. It returns the faults that
-// fired, which the caller must announce, and the faults that hold back the event's frame.
+// match fires or releases the faults whose point matches the event m at the given moment. The first result lists
+// the faults that fired, which the caller must announce. The second result lists the faults that hold back the
+// event's frame.
 func (l watchList) match(c *conn, m *numberedEvent, moment faults.Moment) (fires, holders []*armedFault) {
 	for _, w := range l.byLabel[m.label] {
 		if w.point.Moment != moment || !w.matches(c.link.name, m.n) {
@@ -110,7 +113,7 @@ func (l watchList) match(c *conn, m *numberedEvent, moment faults.Moment) (fires
 	return fires, holders
 }
 
-// pointUse says what a fault uses a point for.
+// pointUse is the purpose of a point within its fault: to fire the fault, to release a hold, or to drop a message.
 type pointUse uint8
 
 const (
@@ -119,25 +122,26 @@ const (
 	useDrop                  // the message is kept back, for the fault to drop
 )
 
-// watch is one point of an armed fault.
+// watch is a point that a scheduled fault waits for.
 type watch struct {
 	fault *armedFault
 	use   pointUse
 	point faults.Point
 }
 
-// matches reports whether the point names occurrence n on the link. The caller has already compared the label and
-// the moment.
+// matches reports whether the point refers to the request with the number n on the link. The caller has already
+// compared the label and the moment.
 func (w *watch) matches(link faults.Link, n occurrence) bool {
 	return w.point.Link.Matches(link) && w.point.N == w.occurrenceInScope(n)
 }
 
-// mayAnswerIdle reports whether a future idle reply could get the number of this point.
+// mayAnswerIdle reports whether a future idle request could still get the number that this point waits for.
 func (w *watch) mayAnswerIdle(link faults.Link, next occurrence) bool {
 	return w.point.Link.Matches(link) && w.point.N >= w.occurrenceInScope(next)
 }
 
-// occurrenceInScope picks the number that the point refers to: the role's for a wildcard instance, otherwise the link's.
+// occurrenceInScope returns the request number to compare with the point. For a wildcard such as relay.*, that is
+// the count across all replicas. Otherwise it is the count on the link.
 func (w *watch) occurrenceInScope(n occurrence) int {
 	if w.point.Link.Index == faults.Any {
 		return n.role

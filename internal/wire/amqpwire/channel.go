@@ -3,10 +3,9 @@ package amqpwire
 import "github.com/outboxtest/outboxtest/internal/wire/frame"
 
 const (
-	// maxChannels bounds the channels that are open at once. A RabbitMQ allows
-	// 2047 unless it was told otherwise.
+	// maxChannels is the maximum number of open channels. RabbitMQ allows 2047 by default.
 	maxChannels = 1 << 12
-	// maxRuns limits how many runs of deliveries a channel remembers.
+	// maxRuns is the maximum number of deliveryRun entries that a channel remembers.
 	maxRuns = 256
 )
 
@@ -15,24 +14,24 @@ type channel struct {
 	number   uint16
 	contents [2]content // the incomplete message of each direction
 	closed   bool       // the server has closed it, and ignores everything until the client's close-ok
-	// confirming is true after confirm.select. published counts the publishes since then, so it is the delivery
-	// tag of the latest one.
+	// confirming is true after the client has sent confirm.select. publishCount is the number of publishes after
+	// confirm.select, which equals the delivery tag of the latest publish.
 	confirming bool
 	published  uint64
-	// transaction is the number of the open transaction, or empty before tx.select. dirty is true when a publish
-	// waits for the commit.
+	// transaction is the number of the open transaction, or empty before tx.select. hasUncommittedPublish is true
+	// if that transaction contains a publish.
 	transaction string
 	dirty       bool
 	runs        []deliveryRun
 }
 
-// awaits returns a filter for the exchanges of this channel that the method m ends.
+// awaits returns a filter that matches this channel's requests that wait for the reply method m.
 func (ch *channel) awaits(m method) func(*pending) bool {
 	return func(p *pending) bool { return p.channel == ch.number && p.reply == m }
 }
 
-// deliveryRun is a series of deliveries to one consumer, starting at a delivery tag. An ack carries only the tag, so the
-// runs show which consumer it is from.
+// deliveryRun is a series of consecutive deliveries to one consumer. An ack carries only a delivery tag, so the
+// codec looks up the tag in these series to find the consumer.
 type deliveryRun struct {
 	from     uint64
 	consumer string

@@ -61,15 +61,15 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 	c.beginExchange(ch, p, nil)
 }
 
-// beginTransaction begins a transaction on a channel. That happens at tx.select, and at the end of the previous
-// transaction. AMQP does not name transactions, so the codec numbers them per connection.
+// beginTransaction starts a new transaction on a channel. A transaction starts at tx.select and after each commit
+// or rollback. AMQP transactions have no ids, so the codec numbers them per connection.
 func (c *Conversation) beginTransaction(ch *channel) {
 	c.transactions++
 	ch.transaction, ch.dirty = strconv.Itoa(c.transactions), false
 }
 
-// readSettlement decodes a client's ack, nack or reject. The parameter bits names the flags after the delivery tag, and
-// the flags that are set become headers of the event's message.
+// readSettlement decodes a client's ack, nack or reject. The parameter bits lists the names of the flags that
+// follow the delivery tag. Each flag that is set becomes a header of the event's message.
 func (c *Conversation) readSettlement(ch *channel, label string, a *arguments, bits ...string) {
 	tag, set := a.Number(8), a.Number(1)
 	m := &frame.Message{Tag: ch.tag(tag), Consumer: ch.consumerOf(ch.tag(tag))}
@@ -84,7 +84,7 @@ func (c *Conversation) readSettlement(ch *channel, label string, a *arguments, b
 	c.out.Begin(frame.OneWay, label, m)
 }
 
-// publish handles a complete message from the client.
+// publish adds the event for a complete message that the client has published.
 func (c *Conversation) publish(ch *channel, x content) {
 	if ch.transaction != "" {
 		ch.dirty = true

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// maxBodies limits the buffered bytes of incomplete messages, for all channels together. One message keeps at
-	// most [frame.MaxRead] bytes.
+	// maxBodies is the maximum total size of the buffered incomplete messages of all channels. The codec buffers
+	// at most [frame.MaxRead] bytes of each message.
 	maxBodies = 16 * frame.MaxRead
 	// maxFingerprintBytes is how many bytes of the body go into a message's fingerprint.
 	maxFingerprintBytes = 4096
 )
 
-// content is a message whose frames have not all passed yet.
+// content is a message of which some frames are still missing.
 type content struct {
 	method    method // the method that began the message
 	message   *frame.Message
@@ -25,8 +25,8 @@ type content struct {
 	truncated bool   // the rest of the body is not kept
 }
 
-// messageTo returns a message for an exchange. For the default exchange, the routing key is the queue and becomes
-// the subject.
+// messageTo returns an empty message addressed to a RabbitMQ exchange. For the default exchange, the routing key
+// is the queue name and becomes the message's subject.
 func messageTo(exchange, key string) *frame.Message {
 	if exchange == "" {
 		return &frame.Message{Subject: key}
@@ -79,7 +79,8 @@ func (c *Conversation) forgetChannel(ch *channel) {
 	delete(c.channels, ch.number)
 }
 
-// finishIfComplete adds the event for the message if this was its last frame, and otherwise a Part.
+// finishIfComplete adds the event for the message if its last frame has arrived. Otherwise it adds a [frame.Part]
+// event.
 func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 	x := ch.contents[dir]
 	if x.remaining > 0 {
@@ -107,8 +108,8 @@ func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 	}
 }
 
-// addPart adds the event for a frame that does not complete its message. A frame of the answer to a get names its
-// exchange, so that the proxy can withhold the whole answer.
+// addPart adds the event for a frame that does not complete its message. If the frame answers a basic.get, the
+// event carries the number of that request. The proxy can then withhold the whole answer.
 func (c *Conversation) addPart(ch *channel, m method) {
 	e := frame.Event{Kind: frame.Part}
 	if m == basicGetOk {
@@ -119,8 +120,8 @@ func (c *Conversation) addPart(ch *channel, m method) {
 	c.out.Add(e)
 }
 
-// matchReturn finds the publish that a returned message belongs to. Among equal messages it picks the oldest, because
-// the broker returns them in order.
+// matchReturn finds the publish that a returned message belongs to. If several publishes are identical, it picks
+// the oldest, because the broker returns messages in order.
 func (c *Conversation) matchReturn(ch *channel, x content) {
 	mark := c.fingerprint(x.message)
 	p := c.waiting.find(func(p *pending) bool { return p.channel == ch.number && p.fingerprint == mark && p.returnReason == "" })

@@ -7,15 +7,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Conversation follows one AMQP connection. The zero value is not ready: use
-// [New].
+// Conversation decodes the traffic of one AMQP connection. Create it with [New].
 type Conversation struct {
 	out       frame.EventBuffer
 	channels  map[uint16]*channel
 	waiting   pendingList
 	closed    bool   // the server has closed the connection and ignores further requests
 	heartbeat uint64 // the interval that the client chose, in seconds; 0 for no heartbeats
-	// transactions counts the transactions that have begun on all channels.
+	// transactions is the number of transactions that have begun on all channels together.
 	transactions  int
 	bufferedBytes int          // buffered bytes of incomplete messages
 	seed          maphash.Seed // for the fingerprints of mandatory messages
@@ -23,12 +22,12 @@ type Conversation struct {
 
 var _ frame.Conversation = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection.
+// New returns a decoder for a new connection.
 func New() *Conversation {
 	return &Conversation{channels: map[uint16]*channel{}, seed: maphash.MakeSeed()}
 }
 
-// Heartbeats reports whether the client has agreed to heartbeats, so that it notices when they stop.
+// Heartbeats reports whether the client has enabled heartbeats. Such a client notices a dead connection.
 func (c *Conversation) Heartbeats() bool { return c.heartbeat > 0 }
 
 // Read decodes one frame. The returned slice is valid until the next Read of the same direction.
@@ -74,8 +73,8 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 	return nil
 }
 
-// beginExchange begins an exchange. If the server has closed the channel or the connection, no answer will come, and the
-// request becomes a one-way message.
+// beginExchange records a request that waits for a reply. If the server has closed the channel or the connection,
+// no reply will come, so the request is recorded as a one-way message.
 func (c *Conversation) beginExchange(ch *channel, p pending, m *frame.Message) {
 	if ch.closed && p.reply != channelCloseOk || c.closed && p.reply != connectionCloseOk {
 		c.out.Begin(frame.OneWay, p.label, m)
@@ -91,8 +90,8 @@ func reply(p pending) frame.Event {
 	return frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Transaction: p.transaction, Rows: -1}
 }
 
-// readProtocolHeader handles a protocol header. The client's header begins the connect exchange. The server sends a header
-// only to say that it speaks another version.
+// readProtocolHeader handles a protocol header. The client's header starts the request with the label "connect".
+// The server sends a header only to reject the client's protocol version.
 func (c *Conversation) readProtocolHeader(dir frame.Direction, f []byte) {
 	if dir == frame.FromClient {
 		c.beginExchange(&channel{}, pending{label: "connect", reply: connectionOpenOk}, nil)
@@ -101,7 +100,8 @@ func (c *Conversation) readProtocolHeader(dir frame.Direction, f []byte) {
 	c.endExchanges("the server speaks AMQP "+versionOf(f), 0, func(*pending) bool { return true })
 }
 
-// endExchanges ends all exchanges that match the filter. Each gets the error text, unless the method m is its answer.
+// endExchanges adds a reply event for every pending request that matches the filter. The reply carries text as its
+// error, unless m is the reply method that the request expected.
 func (c *Conversation) endExchanges(text string, m method, fits func(*pending) bool) {
 	for {
 		p, found := c.waiting.take(fits)

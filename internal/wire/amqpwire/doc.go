@@ -1,31 +1,32 @@
-// Package amqpwire reads AMQP 0-9-1, the protocol of RabbitMQ's clients, on one
-// connection: where a frame ends, which frames make one exchange, and what became of
-// it. It does no I/O and changes no bytes; [New] gives a [frame.Conversation].
+// Package amqpwire decodes AMQP 0-9-1, the protocol of RabbitMQ's clients. It splits the traffic of one connection
+// into frames, and matches each request with its reply. It does no I/O and changes no bytes. [New] returns a
+// [frame.Conversation].
 //
-// A message becomes an event when its last frame passes. The labels are:
+// The codec creates the event for a message when it reads the message's last frame. It uses these labels:
 //
-//   - connect: from the client's protocol header to connection.open-ok;
-//   - publish: an exchange on a channel with confirms, which the broker's ack or nack
-//     ends; without confirms, or inside an AMQP transaction, one way. A mandatory message
-//     that comes back is an exchange with an error, though the broker confirms it. What is
-//     published inside a transaction, and the tx.commit or tx.rollback that ends it, have the
-//     number of the transaction on the connection;
-//   - deliver, return: the server's own messages; get: a basic.get with its message;
-//   - ack, nack, reject: one way, with the consumer that the delivery was for;
-//   - any other method by its name, as queue.bind, an exchange when the server answers.
+//   - "connect" covers the handshake, from the client's protocol header to connection.open-ok.
+//   - "publish" is a published message. On a channel with confirms, the broker's ack or nack is its reply. Without
+//     confirms, or inside an AMQP transaction, a publish has no reply. If the broker returns a mandatory message,
+//     the publish counts as failed, even though the broker confirms it. A publish inside a transaction carries the
+//     transaction's number, and so does the final tx.commit or tx.rollback.
+//   - "deliver" and "return" are messages that the server sends without a request.
+//   - "get" is a basic.get request together with the message that it returns.
+//   - "ack", "nack" and "reject" have no reply. Their events name the consumer that received the delivery.
+//   - Any other method that the server answers has its AMQP name as its label, such as "queue.bind".
 //
-// The codec relies on these facts, from the specification of AMQP 0-9-1 and RabbitMQ's documents on its
-// extensions (confirms, basic.nack, connection.blocked):
+// The codec relies on the following facts. They come from the AMQP 0-9-1 specification and from RabbitMQ's
+// documentation of its extensions (confirms, basic.nack, connection.blocked).
 //
-//   - A frame is a type, a channel, a length, so many bytes, and 0xCE. A message is a
-//     method frame, a header frame that tells how long the body is, and body frames. On
-//     one channel nothing may come between them.
-//   - A client begins with "AMQP" and four numbers. A server that does not speak that
-//     version answers with its own, and closes.
-//   - Confirms count the publishes of a channel from 1 since confirm.select, and may say
-//     "all up to this one". A message that is returned is confirmed after its return.
-//   - tx.select begins a transaction on its channel, and each commit and rollback the next
-//     one. No queue has its messages before tx.commit.
-//   - Delivery tags count the deliveries of a channel from 1; an ack carries nothing else.
-//   - The side that has closed a channel or a connection ignores everything except close-ok.
+//   - A frame consists of a type, a channel number, a length, the payload, and the byte 0xCE. A message consists of
+//     a method frame, a header frame with the body's length, and body frames. No other frame of the same channel
+//     may come between the frames of a message.
+//   - A client first sends "AMQP" and four version bytes. A server that does not support that version sends its own
+//     version and closes the connection.
+//   - After confirm.select, the broker numbers the publishes of a channel from 1. One confirm can cover all
+//     publishes up to a number. The broker confirms a returned message after it has returned the message.
+//   - The method tx.select starts a transaction on its channel. Each commit or rollback starts the next
+//     transaction. The messages of a transaction reach no queue before tx.commit.
+//   - The broker numbers the deliveries of a channel from 1, and calls these numbers delivery tags. An ack
+//     identifies a delivery only by its tag.
+//   - After one side has closed a channel or a connection, that side ignores everything except close-ok.
 package amqpwire

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxValues and maxDepth limit how much of one table is decoded. The names of nested tables are joined, so a
-	// small frame could otherwise produce a lot of text.
+	// maxValues and maxDepth limit how much of one AMQP table is decoded. Each nested field repeats the names of
+	// its parent tables, so a small frame could otherwise produce a lot of text.
 	maxValues = 1024
 	maxDepth  = 8
 )

@@ -6,10 +6,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// method is the class and the method that a method frame begins with.
+// method holds the class id and the method id at the start of a method frame.
 type method uint32
 
-// The methods that the codec handles specially.
+// The codec has special handling for these methods.
 const (
 	connectionTuneOk  method = 10<<16 | 31
 	connectionOpenOk  method = 10<<16 | 41
@@ -33,22 +33,22 @@ const (
 	txRollback        method = 90<<16 | 30
 )
 
-// Commit is the label with which a transaction commits.
+// Commit is the label of the request that commits an AMQP transaction.
 const Commit = "tx.commit"
 
-// call is a client's method that the server answers.
+// call describes an AMQP method that the client sends and the server answers.
 type call struct {
 	label string
 	reply method
-	// noWait is the bit by which a client asks for no answer, or 0 if the method has no such bit. The fields
-	// octets and names count the bytes and short strings before that bit.
+	// noWait is the mask of the method's no-wait flag, or 0 if the method has no such flag. The fields
+	// bytesBeforeFlags and stringsBeforeFlags give the flag's location in the arguments.
 	noWait byte
 	octets uint64
 	names  int
 }
 
-// callOf returns the label of m and the method that answers it. The label is empty if the server does not answer
-// m, or if m is part of another exchange.
+// callOf returns the label of m and the method that answers m. The label is empty if the server does not answer m,
+// or if m is only one step of a longer request such as the handshake.
 func callOf(m method) call {
 	const ticket = 2 // the length of the unused access ticket, which remains from version 0-8
 	ok := m + 1
@@ -118,7 +118,7 @@ func (c call) wantsNoAnswer(a *arguments) bool {
 // arguments are the fields of a frame's payload.
 type arguments = frame.Fields
 
-// readReason reads a reply-code and a reply-text: 404: NOT_FOUND - no queue 'x'.
+// readReason reads a reply-code and a reply-text, and formats them like "404: NOT_FOUND - no queue 'x'".
 func readReason(a *arguments) string {
 	code := a.Number(2)
 	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.ShortString(), frame.MaxText))

@@ -2,7 +2,7 @@ package amqpwire
 
 import "github.com/outboxtest/outboxtest/internal/wire/frame"
 
-// Refused is the error of a publish that at least one of its queues did not accept.
+// Refused is the error text for a published message that at least one destination queue rejected.
 const Refused = "nack"
 
 // closedBeforeAnswer is the error of a request that was still open when the client closed the channel or the connection.

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// The types of a frame.
+// These are the AMQP frame types.
 const (
 	methodFrame    = 1
 	headerFrame    = 2
@@ -21,8 +21,8 @@ const (
 	framePrefixLength = 7
 	// frameEnd is the byte after a payload.
 	frameEnd = 0xCE
-	// maxPayload is the longest message that RabbitMQ takes; without a frame-max
-	// all of it may be one frame.
+	// maxPayload is the size of the largest message that RabbitMQ accepts. Without a frame-max limit, one frame
+	// can hold a whole message.
 	maxPayload = 512 << 20
 	// protocolHeaderLength is the length of a protocol header: AMQP and four numbers.
 	protocolHeaderLength = 8
@@ -32,8 +32,8 @@ const (
 
 var errTLS = errors.New("amqp: the connection is in TLS, which cannot be read; use amqp:// and a listener without tls")
 
-// Split finds the end of the first frame in p from its first bytes, and checks the frame's last byte if that has
-// arrived. It keeps no state.
+// Split returns the length of the first frame in p. If the whole frame has arrived, Split also checks its end
+// byte. Split keeps no state.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -61,8 +61,8 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	return n, nil
 }
 
-// splitProtocolHeader returns the length of a protocol header. It checks only the client's version, because a server sends
-// a header only to refuse the client's.
+// splitProtocolHeader returns the length of a protocol header. It checks the version only in a client's header,
+// because a server sends a header only to reject the client's version.
 func splitProtocolHeader(dir frame.Direction, p []byte) (int, error) {
 	if n := min(len(p), 4); string(p[:n]) != "AMQP"[:n] {
 		return 0, fmt.Errorf("amqp: %.20q begins no frame", p)
@@ -83,16 +83,16 @@ func splitProtocolHeader(dir frame.Direction, p []byte) (int, error) {
 // versionOf returns the version in a protocol header, written as in the specification.
 func versionOf(p []byte) string {
 	if p[5] == 1 && p[6] == 0 && p[7] == 0 {
-		return "1.0" // its first number names the layer
+		return "1.0" // in AMQP 1.0, the first number is a protocol id and not part of the version
 	}
 	return fmt.Sprintf("%d-%d-%d", p[5], p[6], p[7])
 }
 
-// parsedFrame is a parsed frame.
+// parsedFrame holds the header fields and the payload of one AMQP frame.
 type parsedFrame struct {
 	kind    byte
 	channel uint16
-	size    int    // of the payload
+	size    int    // the full length of the payload
 	payload []byte // truncated for a frame longer than [frame.MaxRead]
 }
 

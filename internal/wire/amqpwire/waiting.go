@@ -2,8 +2,8 @@ package amqpwire
 
 import "slices"
 
-// maxWaiting limits the exchanges that wait for an answer. Beyond it the codec forgets the oldest and ignores its
-// answer.
+// maxWaiting is the maximum number of requests that wait for a reply. Above this limit, the codec forgets the
+// oldest request and ignores its reply.
 const maxWaiting = 1 << 14
 
 // pending is an exchange that waits for its answer.
@@ -16,7 +16,7 @@ type pending struct {
 	writes bool
 	// transaction is the transaction that the request ends, if any.
 	transaction string
-	// For a publish: its delivery tag, its fingerprint, and the reason if the broker returned it.
+	// These fields are set only for a publish. returnReason is set if the broker returned the message.
 	tag          uint64
 	fingerprint  uint64
 	returnReason string

@@ -1,12 +1,13 @@
 package frame
 
-// Batch names messages that a broker confirms together. The broker's answer to one message confirms only the
-// messages that the answer's Batch names.
+// Batch identifies a range of messages that a broker confirms together. A reply from the broker confirms only the
+// messages in that reply's Batch.
 type Batch struct {
-	// ID is what the client calls the batch.
+	// ID is the id that the client gave to the batch.
 	ID string
-	// First and Last are message numbers within the batch. On a publish, both are the number of that message. On
-	// an answer, they span the messages that the server has stored or, with an error, has not stored.
+	// First and Last are message numbers within the batch. On a publish, both are the number of that message. On a
+	// successful reply, they are the range of stored messages. On an error reply, they are the range of rejected
+	// messages.
 	First, Last uint64
 	// Key is the id by which the broker recognizes a duplicate of a publish.
 	Key string

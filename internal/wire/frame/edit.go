@@ -2,25 +2,27 @@ package frame
 
 import "bytes"
 
-// Editor replaces parts of a byte stream that arrives in chunks of any size. It buffers the bytes that it cannot
-// decide on yet. The zero value is ready to use.
+// Editor replaces parts of a byte stream that arrives in chunks of any size. It buffers bytes until enough have
+// arrived to decide whether they must change. The zero value is ready to use.
 type Editor struct {
 	buffer   []byte
-	approved int // bytes that were approved before they arrived
+	approved int // the number of upcoming bytes that may pass without another check
 }
 
-// Edit takes the bytes that have arrived and returns the bytes that may pass. If nothing changes, it returns p or
-// a prefix of p.
+// Edit takes the bytes that have arrived and returns the bytes to forward. If nothing changes, it returns p or a
+// prefix of p.
 //
-// Edit calls next with the stream from the first undecided byte on. Next returns how many bytes it has decided on,
-// or 0 if it needs more, and their replacement if they change. It may approve unchanged bytes that have not
-// arrived yet. Neither function keeps a reference to p.
+// Edit calls the function next with all bytes that have not been checked yet. That function returns how many bytes
+// it has checked, or 0 if it needs more input. If the checked bytes must change, it also returns their
+// replacement. To skip an unchanged message, it may return a count that includes bytes that have not arrived yet.
+// Neither function keeps a reference to p.
 func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []byte {
 	in, own := p, len(e.buffer) > 0
 	if own {
 		in, e.buffer = append(e.buffer, p...), nil
 	}
-	// out holds the stream up to the last change. The unchanged bytes after it begin at from.
+	// out holds the stream up to the last replacement. The variable from is the offset of the unchanged bytes
+	// after it.
 	var out []byte
 	from, at := 0, 0
 	for at < len(in) {

@@ -1,7 +1,7 @@
 package frame
 
-// EventBuffer numbers the exchanges of a conversation and collects the events of the current frame. Each direction
-// reuses its memory. The zero value is ready to use.
+// EventBuffer collects the events of the current frame and assigns numbers to new requests. It reuses one slice
+// for each direction. The zero value is ready to use.
 type EventBuffer struct {
 	// Exchanges is the number of the latest exchange.
 	Exchanges uint64
@@ -11,8 +11,8 @@ type EventBuffer struct {
 	scratch [2][]Event
 }
 
-// Collect calls read and returns the events that it added, as [Conversation.Read] does. A frame without events
-// becomes a Part.
+// Collect calls read and returns the events that read added. If read added no event, Collect returns one event of
+// the kind [Part].
 func (t *EventBuffer) Collect(dir Direction, read func() error) ([]Event, error) {
 	clear(t.scratch[dir])
 	t.Events = t.scratch[dir][:0]

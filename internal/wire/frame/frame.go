@@ -4,44 +4,42 @@ package frame
 
 import "time"
 
-// Direction tells who sent the bytes.
+// Direction says whether the client or the server sent the bytes.
 type Direction uint8
 
-// The two directions of a connection.
+// Bytes come either from the client or from the server.
 const (
 	FromClient Direction = iota
 	FromServer
 )
 
-// Conversation follows one connection in one protocol. It is not safe for
-// concurrent use. It never changes bytes; it keeps no reference to the slices
-// it is given.
+// Conversation is a codec: it decodes the traffic of one connection in one protocol. It is not safe for concurrent
+// use. It never changes its input slices and keeps no reference to them.
 type Conversation interface {
-	// Split returns the length of the first frame that starts at p[0], or 0
-	// when p is too short to tell. The length may exceed len(p): the rest of
-	// the frame has not arrived. An error means the stream cannot be read (TLS,
-	// a broken frame): the connection is opaque from here on.
+	// Split returns the length of the first frame in p, or 0 if p is too short to know the length. The length
+	// exceeds len(p) if the rest of the frame has not arrived yet. An error means that the stream cannot be
+	// decoded, for example because it uses TLS. The proxy then forwards the rest of the connection without
+	// decoding it.
 	Split(dir Direction, p []byte) (n int, err error)
-	// Read decodes a whole frame that is about to pass. The caller passes the frames of one direction in order,
-	// each exactly once, when they pass and not when they arrive. Of a longer frame, Read gets only the first
-	// MaxRead bytes. The next Read of the same direction may reuse the returned slice, but not the data that the
-	// events point to.
+	// Read decodes a whole frame just before the proxy forwards it. The caller must pass each frame of a direction
+	// exactly once and in order. If a frame is longer than MaxRead, Read gets only the first MaxRead bytes. The
+	// next Read of the same direction may reuse the returned slice, but not the data that the events point to.
 	Read(dir Direction, f []byte) ([]Event, error)
 }
 
-// Heartbeater is a conversation that knows whether its client gives up a silent connection by itself.
+// Heartbeater is a codec that knows whether its client detects a dead connection without help.
 type Heartbeater interface {
 	// Heartbeats reports whether the client notices a silent connection, by the protocol's heartbeats or timeouts.
 	Heartbeats() bool
 }
 
-// MaxRead is the number of bytes of a frame that a conversation gets to see.
+// MaxRead is the maximum number of bytes of one frame that a codec receives.
 const MaxRead = 1 << 20
 
-// Kind says what a frame does to an exchange.
+// Kind says whether a frame is a request, a reply, a message without a reply, or only a part of one of these.
 type Kind uint8
 
-// The kinds of an Event.
+// Every [Event] has one of these kinds.
 const (
 	// Part is a frame that neither starts nor ends an exchange, such as Parse, DataRow or PING. It belongs to an
 	// exchange if Exchange is not 0.
@@ -52,29 +50,29 @@ const (
 	Reply
 	// OneWay is a message from the client that gets no reply.
 	OneWay
-	// Push is a message that the server sends unasked: a delivery, a notification or WAL data.
+	// Push is a message that the server sends without a request: a delivery, a notification or WAL data.
 	Push
 )
 
-// Event is the meaning of one frame, or a part of its meaning: one frame can
-// end several exchanges.
+// Event is the decoded content of a frame. A frame can produce several events, for example when it answers several
+// requests.
 type Event struct {
 	Kind Kind
-	// Exchange numbers the exchanges of one connection from 1, in the order of
-	// their requests. One-way messages and pushes have numbers too.
+	// Exchange is the number of the request within its connection, starting at 1. One-way messages and pushes are
+	// numbered in the same sequence.
 	Exchange uint64
-	// Label is set on Request, OneWay and Push, and repeated on Reply. It has
-	// no suffix "idle"; see Idle.
+	// Label is the short name of the request, such as "publish". It is set on every kind of event except Part. It
+	// never has the suffix "idle", because the field Idle carries that information.
 	Label string
 	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as before (see
 	// Same). It is true on the Request of a commit or rollback if the transaction had only idle statements.
 	Idle bool
-	// Same is set on an idle Reply that has rows. It is the last exchange of this connection with the same request
-	// and the same reply, if the connection has seen nothing new since. The client's other connections are
-	// ignored.
+	// Same is the number of the latest earlier request on this connection that was identical and returned
+	// identical rows. It is set only on an idle Reply that has rows. It is not set if this connection saw a change
+	// or new data between the two requests. The client's other connections are ignored.
 	Same uint64
-	// Begin is true on a Request that opens a transaction block. Only the end of the block shows whether it was
-	// idle.
+	// Begin is true on a Request that opens a transaction block. Whether the block did any work is known only when
+	// it ends.
 	Begin bool
 	// End is true on a Request that ends a transaction block.
 	End bool
@@ -83,11 +81,11 @@ type Event struct {
 	Ended string
 	// InTransaction is true on a Reply if the connection is inside an open transaction.
 	InTransaction bool
-	// Transaction is the client's name for the broker transaction that a publish belongs to, or that a request
-	// ends.
+	// Transaction is the client's id for a broker transaction. It is set on a publish inside the transaction, and
+	// on the request that ends the transaction.
 	Transaction string
-	// Stored is the broker's name for a published message, on the Reply of a broker that gives no position. For a
-	// duplicate, the broker answers with the name of the first message.
+	// Stored is the id that the broker gave to a published message. It is set on the Reply if the broker reports
+	// no position in its log. For a duplicate, the broker returns the id of the original message.
 	Stored string
 	// Write is true on a Reply if the request changed rows.
 	Write bool
@@ -101,7 +99,7 @@ type Event struct {
 	Batch *Batch
 	// Member is set on a message by which a client joins, or stays in, a consumer group.
 	Member *Member
-	// Fetch is set on a fetch that starts reading at a new position.
+	// Fetch is set on a fetch request that starts reading at a new offset.
 	Fetch *Fetch
 	// Missed is set on every fetch. It lists the topics that the client asked for before they existed.
 	Missed []string
@@ -115,22 +113,22 @@ type Event struct {
 	Cancel bool
 }
 
-// Message is what a broker carries. The slices belong to the event.
+// Message is one message that is sent through a broker. Its slices are copies that belong to the event.
 type Message struct {
-	// Delay is the time after which the broker is to redeliver a message that the consumer gives back.
+	// Delay is how long the broker should wait before it redelivers a message that the consumer rejected.
 	Delay   time.Duration
 	Subject string
-	// Key is what the broker orders or routes by, where that is not the subject.
+	// Key is the partition key or routing key, if the broker has one apart from the subject.
 	Key    string
 	Reply  string
 	Header map[string][]string
 	Data   []byte
 	// Sequence is the message's position in the broker's log, or 0 if the frame does not carry it.
 	Sequence uint64
-	// Tag numbers a delivery within its connection, for brokers that give no position. The consumer's ack has the
-	// same tag.
+	// Tag is a number that identifies a delivery within its connection. It is used for brokers that report no
+	// position in their log. The consumer's ack has the same tag.
 	Tag uint64
-	// Consumer is the name of the broker's consumer, when a delivery tells it.
+	// Consumer is the consumer's name at the broker, if the delivery includes it.
 	Consumer string
 }
 
@@ -140,10 +138,10 @@ type Member struct{ Group, ID string }
 
 // Fetch says where a client starts reading from a broker that has partitions and offsets.
 type Fetch struct {
-	// Consumer is the name of the broker's consumer; empty where that is not known.
+	// Consumer is the consumer's name at the broker, or empty if the name is unknown.
 	Consumer string
-	// From lists the positions where the connection starts reading: in a partition that is new to it, or in which
-	// it moves back.
+	// From lists the offsets at which the connection starts reading. A partition is listed when the connection
+	// reads it for the first time or seeks back in it.
 	From []Place
 }
 
@@ -158,12 +156,13 @@ type Place struct {
 type Replication struct {
 	// Slot is the name of the stream's slot, if it has one. It is set on the reply that starts the stream.
 	Slot string
-	// Position is a position in the server's log. On WAL data with a row, it is where the commit record of the
-	// row's transaction begins. On a status update, the client confirms everything up to it, so that the server
-	// may discard that part of the log.
+	// Position is a position in the Postgres write-ahead log (WAL). For a row, it is the start of the commit
+	// record of the row's transaction. In a status update, the client confirms the WAL up to this position, and
+	// the server may then discard that WAL.
 	Position uint64
 	// Text holds the columns of the row, joined by newlines. A long row is truncated.
 	Text string
-	// Unread says why the codec stops decoding the stream. It is set on the event where that happens.
+	// Unread is the reason why the codec cannot decode the rest of the stream. It is set only on the event at
+	// which decoding stops.
 	Unread string
 }

@@ -12,8 +12,8 @@ type committedOffset struct {
 	offset int64
 }
 
-// ack begins the exchange of an offset commit. The event's message is the last record that the client has
-// finished, in the first partition whose offset changed.
+// ack adds the request event for an offset commit. The event's message identifies the last record that the client
+// has processed. If several partitions have a new offset, only the first is used.
 func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 	c.link.join(r.Group)
 	var m *frame.Message
@@ -25,7 +25,8 @@ func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 			}
 			p.offsets = append(p.offsets, committedOffset{at, partition.Offset})
 			if m == nil {
-				// The offset is that of the next record.
+				// A committed offset points to the next record to read, so the last processed record is at
+				// offset-1.
 				topic := c.link.topic(t.Topic, t.TopicID)
 				m = &frame.Message{Subject: topic, Consumer: r.Group, Tag: tag(topic, at.partition, partition.Offset-1)}
 			}
@@ -34,8 +35,8 @@ func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
 	c.out.Begin(frame.Request, p.label, m)
 }
 
-// endAck ends the exchange of an offset commit. A commit that changes no offset is idle, because clients commit on
-// a timer.
+// endAck adds the reply event for an offset commit. Clients commit on a timer, so a commit that changes no offset
+// is marked as idle.
 func (c *Conversation) endAck(r kmsg.Response, p *pending) {
 	e := p.reply(errorOf(r))
 	if e.Error == "" {

@@ -13,8 +13,7 @@ import (
 
 var errRawSASL = errors.New("kafka: the client authenticates as it did before Kafka 1.0, in messages without a header")
 
-// Conversation follows one Kafka connection. The zero value is not ready: use
-// [New] or [Link.Conversation].
+// Conversation decodes the traffic of one Kafka connection. Create it with [New] or [Link.Conversation].
 type Conversation struct {
 	link      *Link
 	redirect  redirector
@@ -27,8 +26,8 @@ type Conversation struct {
 
 var _ frame.Rewriter = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection. It does not know what the client learned on other
-// connections; see [Link].
+// New returns a decoder for a new connection. This decoder shares no state with the client's other connections.
+// Use [Link] to share topic names and the consumer group.
 func New() *Conversation { return new(Link).newConversation() }
 
 // Read decodes one message. The returned slice is valid until the next Read of the same direction.

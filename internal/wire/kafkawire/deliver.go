@@ -26,8 +26,8 @@ func (c *Conversation) pull(r *kmsg.FetchRequest) {
 	}
 }
 
-// deliver adds an event for each fetched record that the client hands to its application. A nil response was too
-// long to decode, which means that it has records.
+// deliver adds an event for each fetched record that the client hands to its application. If r is nil, the
+// response was too long to decode, so it must have contained records.
 func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	if r == nil {
 		c.out.Begin(frame.Push, deliverLabel, nil)
@@ -37,7 +37,8 @@ func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	for _, t := range r.Topics {
 		topic := c.link.topic(t.Topic, t.TopicID)
 		for _, partition := range t.Partitions {
-			// The broker sends a whole batch, and the client skips the records before its position.
+			// The broker sends a whole batch, and the client skips the records before the offset that it asked
+			// for.
 			all.from = c.positions[topicPartition{t.Topic, t.TopicID, partition.Partition}]
 			all.aborted = partition.AbortedTransactions
 			all.add(topic, partition.Partition, partition.RecordBatches)
@@ -53,7 +54,8 @@ func (c *Conversation) deliver(r *kmsg.FetchResponse) {
 	}
 }
 
-// remember stores an offset. It clears a full map, because no client under test has that many partitions.
+// remember stores the offset of a partition. If the map is full, it is cleared first. No client under test has
+// enough partitions to fill the map.
 func remember(offsets map[topicPartition]int64, at topicPartition, offset int64) {
 	if len(offsets) >= maxTopics {
 		clear(offsets)

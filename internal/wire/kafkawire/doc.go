@@ -1,72 +1,70 @@
-// Package kafkawire reads the Kafka protocol on one connection: where a message
-// ends, which request and response make one exchange, and what became of it. It changes two things in the responses
-// of the single broker behind the proxy. The addresses become that of the proxy, and the supported
-// versions of requests are lowered to those that the codec knows. It does no I/O;
-// [Link.Conversation] gives a [frame.Rewriter].
+// Package kafkawire decodes the Kafka protocol. It splits the traffic of one connection into messages, and matches
+// each request with its response. It does no I/O. [Link.Conversation] returns a [frame.Rewriter].
 //
-// The exchanges:
-//   - publish: a record that is produced. A request may carry several, each an exchange
-//     of its own with what the broker says of its partition: how a client puts them
-//     together depends on the moment, so that only their own numbers are the same in
-//     each run. With acks=0 nothing answers it. One within a transaction is part of it
-//     until its "txn commit", which may be on another connection.
-//   - pull: a fetch. It waits at the broker for records, and nothing but a delivery
-//     answers it: an empty response is a part.
-//   - deliver: a record that a fetch brings, unless the client reads what is committed and
-//     the record's transaction was aborted.
-//   - ack: an offset commit. It is idle when it repeats the one before it, as clients
-//     send them by the clock.
-//   - txn ack, txn commit, txn abort.
-//   - connect: the first request of a connection that is none of these.
-//   - api and what it is in small letters (api join group, api create topics): what
-//     prepares, or administers.
+// The codec assumes that there is one broker behind the proxy, and changes two things in that broker's responses.
+// It replaces the broker's address with the proxy's address. It also lowers the advertised API versions to versions
+// that it can decode.
 //
-// A request that has no lasting effect, and that a client sends on a timer or on demand, is a Part:
-// metadata, find coordinator, heartbeats,
-// telemetry, the rest of the start of a connection. Their number differs from run to run.
+// The codec uses these labels:
 //
-// A message is a record: its subject is the topic, its key the record's. It has no
-// sequence, for Kafka counts by partition; its tag is made of topic, partition and
-// offset, and the ack of a record has the same one. The consumer is the group.
+//   - "publish" is one produced record. Each record of a produce request counts as a separate request and gets the
+//     result of its partition. Batching depends on timing, so only the record count is the same in every run. With
+//     acks=0, a publish has no reply. A transactional publish belongs to its transaction until the "txn commit",
+//     which may use another connection.
+//   - "pull" is a fetch request, which waits at the broker for records. A pull has no reply event. Fetched records
+//     become "deliver" events, and an empty response becomes a [frame.Part].
+//   - "deliver" is one fetched record. For a client that uses read_committed, the records of aborted transactions
+//     are left out.
+//   - "ack" is an offset commit. Clients commit on a timer, so a commit that repeats the previous offsets is marked
+//     as idle.
+//   - "txn ack", "txn commit" and "txn abort" are a transactional offset commit and the two ways to end a
+//     transaction.
+//   - "connect" is the first request of a connection, if that request has no other label.
+//   - Setup and admin requests get "api" and their name in lower case, such as "api join group" or "api create
+//     topics".
 //
-// The codec does not decode the records of a frame beyond [frame.MaxRead] bytes, of share
-// groups, and in the formats before Kafka 0.11. Where a frame has nothing but such
-// records it is one exchange without a message.
+// Some requests have no lasting effect, and their number differs from run to run. Examples are metadata requests,
+// coordinator lookups, heartbeats, telemetry, and the rest of the connection handshake. Each of these requests
+// becomes a [frame.Part] without a label.
 //
-// The codec relies on these facts, from the Kafka protocol guide (kafka.apache.org/protocol), the
-// Kafka improvement proposals named, and where they are silent from the broker's
-// message schemas and KafkaApis.scala:
+// Each record becomes a [frame.Message] with the topic as its Subject and the record's key as its Key. Sequence is
+// not set, because Kafka has a separate sequence of offsets for each partition. Tag is a hash of the topic,
+// partition and offset, and the record's ack has the same Tag. Consumer is the consumer group.
 //
-//   - Every message has its size in front, in four bytes. A request goes on with the
-//     API's key and version, a correlation id and the client's id, and from the API's
-//     first flexible version on (KIP-482) with tagged fields. A response goes on with
-//     the correlation id and the same, save that of ApiVersions, which never has tagged
-//     fields there, and is of version 0 when the broker does not know the version that
-//     it was asked in (KIP-511).
-//   - A broker takes one request of a connection at a time, so responses come in the
-//     order of the requests. Nothing answers a produce with acks=0; when it fails the
-//     broker closes the connection.
-//   - Addresses to connect to are in Metadata, FindCoordinator and DescribeCluster, and
-//     from Produce v10 and Fetch v16 on beside the error that a partition has another
-//     leader or a newer epoch, as after a restart (KIP-951). Share groups have them too
-//     (KIP-932). Those of raft are of controllers, which clients do not follow.
-//   - There they are the last thing in the response, and its size is the first. So a
-//     response that can have them is kept back until it is whole, and then passes as
-//     it is if it has none. That costs memory and no time: no client can use a part of
-//     a response.
-//   - A fetch since v13 and a produce since v13 name a topic by its id, which Metadata
-//     tells (KIP-516), mostly on another connection.
-//   - A batch with the sequence numbers of one of its producer's last five is not stored. It is
-//     answered with the offset of that one, whatever its records say (KIP-98).
-//   - A producer that asks for its id with a transactional id ends what was open under that
-//     name. The records of an aborted transaction stay in the log, and a fetch brings them
-//     with a list by which a client that reads what is committed drops them (KIP-98).
-//   - A heartbeat of the newer groups also joins (epoch 0) and leaves (below 0) them
-//     (KIP-848, KIP-932, KIP-1071).
-//   - A client speaks the newest version that it and the broker know, by the broker's
-//     ApiVersions (KIP-35). With the lowered versions it behaves like an older client. The codec cannot
-//     follow a client that does not ask and uses newer versions for addresses or records. Its
-//     connection is opaque, and its next connections bypass the proxy, which the harness detects.
-//   - After a SaslHandshake v0 the client sends bare tokens (KIP-152). Such a connection
-//     cannot be followed either.
+// The codec does not decode records in frames longer than [frame.MaxRead] bytes, in share groups, or in formats
+// older than Kafka 0.11. A frame that has only such records produces one event without a message.
+//
+// The codec relies on the following facts. They come from the Kafka protocol guide (kafka.apache.org/protocol), the
+// named KIPs, the broker's message schemas and KafkaApis.scala.
+//
+//   - Every message starts with its size in four bytes. A request header then has the API key, the API version, a
+//     correlation id and the client id. A response header has only the correlation id. In flexible API versions,
+//     both headers also have tagged fields (KIP-482).
+//   - The header of an ApiVersions response never has tagged fields. If the broker does not know the version of an
+//     ApiVersions request, it responds in version 0 (KIP-511).
+//   - A broker processes one request per connection at a time, so responses come in the order of the requests. A
+//     produce request with acks=0 gets no response. If such a request fails, the broker closes the connection.
+//   - The responses to Metadata, FindCoordinator and DescribeCluster contain broker addresses. From Produce v10 and
+//     Fetch v16 on, an error about a new leader or a newer epoch contains addresses too (KIP-951). That error can
+//     occur after a broker restart. Share group responses also contain addresses (KIP-932). Raft responses contain
+//     only controller addresses, which clients do not use.
+//   - In error and share group responses, the addresses come last, but the size comes first. So the codec buffers
+//     the whole of any response that can contain addresses. A response without addresses is then forwarded
+//     unchanged. The buffering costs memory but adds no delay, because no client can use an incomplete response.
+//   - From v13 on, Fetch and Produce identify a topic by its id (KIP-516). The client learns the id from a Metadata
+//     response, usually on another connection.
+//   - The broker treats a batch as a duplicate if its sequence numbers match one of the producer's last five
+//     batches. The broker does not store the duplicate, even if its records differ, and responds with the original
+//     batch's offset (KIP-98).
+//   - When a producer requests its producer id with a transactional id, the broker ends any open transaction with
+//     that transactional id. The records of an aborted transaction stay in the log. A fetch response lists the
+//     aborted transactions, so that a read_committed client can skip their records (KIP-98).
+//   - In the newer group protocols, a heartbeat with epoch 0 joins the group, and a heartbeat with a negative epoch
+//     leaves it (KIP-848, KIP-932, KIP-1071).
+//   - A client uses the newest API version that both sides support, according to the ApiVersions response (KIP-35).
+//     When the codec lowers the versions, the client behaves like an older client. A client that skips ApiVersions
+//     may use newer formats for addresses or records, which the codec cannot decode. The later connections of such
+//     a client bypass the proxy, and the harness detects the bypass.
+//   - After a SaslHandshake v0, the client sends SASL tokens without a Kafka header (KIP-152). The codec cannot
+//     decode such a connection.
 package kafkawire

@@ -16,8 +16,8 @@ const (
 	apiPrefix = "api "
 )
 
-// labelOf labels the exchange that a request begins. It returns "" for a request that has no lasting effect and
-// that a client sends on a timer or on demand.
+// labelOf returns the label of a request. It returns "" for housekeeping requests without a lasting effect, such
+// as heartbeats and metadata requests.
 func labelOf(q request, r kmsg.Request) string {
 	switch q.api {
 	case kmsg.Produce:
@@ -48,8 +48,8 @@ func labelOf(q request, r kmsg.Request) string {
 	return apiPrefix + splitCamelCase(q.api.Name())
 }
 
-// memberLabel labels a heartbeat that also joins or leaves a group. The member's epoch shows which of the two it
-// does.
+// memberLabel returns the label of a heartbeat that also joins or leaves a group. The member epoch is 0 for a join
+// and negative for a leave.
 func memberLabel(r kmsg.Request) string {
 	var epoch int32 = 1
 	switch r := r.(type) {

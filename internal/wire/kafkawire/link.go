@@ -9,13 +9,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxTopics limits the map from topic ids to names. A full map is cleared; a client asks for the names again every
-// few minutes.
+// maxTopics is the maximum size of the map from topic ids to names. Clearing a full map is safe, because a client
+// asks for the names again every few minutes.
 const maxTopics = 1 << 14
 
-// Link holds what the connections of one link share: the names of the topics and the client's consumer group.
-// Since Kafka 4 a client learns a topic's id on one connection, uses the id on another, and joins its group on a
-// third. A Link is safe for concurrent use, and its zero value is ready to use.
+// Link holds the state that all Kafka connections of one client share: the topic names and the consumer group. In
+// Kafka 4 and later, a client learns a topic's id on one connection and uses it on another. It joins its group on
+// a third connection. A Link is safe for concurrent use, and its zero value is ready to use.
 type Link struct {
 	mu              sync.Mutex
 	topics          map[[16]byte]string
@@ -24,8 +24,7 @@ type Link struct {
 	inSeveralGroups bool // the client is in several groups
 }
 
-// Conversation returns the conversation of a fresh connection of the link, a
-// [*Conversation].
+// Conversation returns a [*Conversation] that decodes a new connection of this client.
 func (l *Link) Conversation() frame.Conversation { return l.newConversation() }
 
 func (l *Link) newConversation() *Conversation {
@@ -47,8 +46,8 @@ func (l *Link) recordTopicNames(decoded *kmsg.MetadataResponse) {
 	}
 }
 
-// topic returns the name of a topic that a message gives by name or by id. An unknown id is formatted as Kafka
-// formats it.
+// topic returns the name of a topic, given either its name or its id. If the id is unknown, the result is the id
+// in base64, as Kafka prints it.
 func (l *Link) topic(name string, id [16]byte) string {
 	if id == [16]byte{} {
 		return name
@@ -61,7 +60,7 @@ func (l *Link) topic(name string, id [16]byte) string {
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
-// join notes a group that the client is in.
+// join records that the client is a member of a consumer group.
 func (l *Link) join(group string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,8 +68,8 @@ func (l *Link) join(group string) {
 	l.group = group
 }
 
-// consumer returns the group that records are delivered to. It returns "" if the client is in no known group or in
-// several, because a fetch does not name its group.
+// consumer returns the client's consumer group. A fetch request does not name its group, so the result is ""
+// unless the client is in exactly one known group.
 func (l *Link) consumer() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

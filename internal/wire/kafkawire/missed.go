@@ -17,9 +17,9 @@ func createsNoTopics(r kmsg.Request) bool {
 	return ok && m.Version >= 4 && !m.AllowAutoTopicCreation
 }
 
-// recordMissingTopics records the topics that a client asked for and that did not exist. librdkafka does not tell its group about
-// a subscription to such a topic, and asks again after five minutes. So this is the only sign that the client will
-// read the topic.
+// recordMissingTopics records the topics that a client asked for and that did not exist. librdkafka does not tell
+// its consumer group that it subscribes to a missing topic. It only asks for the topic again after five minutes.
+// So the metadata request is the only sign that the client will read the topic.
 func (l *Link) recordMissingTopics(decoded *kmsg.MetadataResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -30,8 +30,8 @@ func (l *Link) recordMissingTopics(decoded *kmsg.MetadataResponse) {
 	}
 }
 
-// recordCreatedTopics removes the topics that a request creates from the missing ones: the client only checked whether it had to
-// create them.
+// recordCreatedTopics removes the topics that a request creates from the list of missing topics. The client had
+// asked for those topics only to check whether it had to create them.
 func (l *Link) recordCreatedTopics(r kmsg.Request) {
 	create, ok := r.(*kmsg.CreateTopicsRequest)
 	if !ok {

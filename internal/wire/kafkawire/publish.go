@@ -15,14 +15,15 @@ type topicPartition struct {
 	partition int32
 }
 
-// partitionBatch counts the exchanges of a produce request whose records go to one partition.
+// partitionBatch is the part of a produce request that goes to one partition.
 type partitionBatch struct {
 	topicPartition
 	exchanges int
 }
 
-// publish begins one exchange for each record of a produce request, and one for a partition whose records cannot
-// be read. How a client groups its records into requests depends on timing, but the number of records does not.
+// publish adds one request event for each record of a produce request. If the records of a partition cannot be
+// decoded, it adds one event for that partition. The codec counts records and not requests, because the client's
+// batching depends on timing.
 func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 	kind := frame.Request
 	if r.Acks == 0 {
@@ -53,7 +54,8 @@ func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
 	}
 }
 
-// endPublishes ends the exchanges of a produce request, each with the result of its partition.
+// endPublishes adds one reply event for each record of a produce request. Each event carries the result of the
+// record's partition.
 func (c *Conversation) endPublishes(r *kmsg.ProduceResponse, p *pending) {
 	answers := map[topicPartition]kmsg.ProduceResponseTopicPartition{}
 	if r != nil {

@@ -23,8 +23,8 @@ const (
 	// maxUnpacked limits the size of a decompressed batch.
 	maxUnpacked = 8 * frame.MaxRead
 
-	// A batch begins with an offset and the length of the rest. The format version is at the same place in every
-	// format.
+	// A record batch begins with an offset and the length of the rest. The byte that gives the format version is
+	// at the same offset in all versions.
 	batchPrefix = 12
 	formatAt    = 16
 	format      = 2
@@ -70,7 +70,7 @@ func (c *recordCollector) add(topic string, partition int32, batches []byte) {
 
 // read decodes the records of a batch, and reports whether it could decode all of them.
 func (c *recordCollector) read(topic string, partition int32, batch *kmsg.RecordBatch) bool {
-	// For a batch that is too long or damaged, unpack still returns the beginning.
+	// If a batch is too long or damaged, decompress still returns its beginning.
 	records, err := unpack(batch.Records, batch.Attributes&compression)
 	for len(records) > 0 {
 		length, n := kbin.Varint(records)
@@ -89,7 +89,7 @@ func (c *recordCollector) read(topic string, partition int32, batch *kmsg.Record
 	return err == nil
 }
 
-// message copies a record.
+// message converts a Kafka record to a [frame.Message] and copies its data.
 func message(topic string, r *kmsg.Record) *frame.Message {
 	m := &frame.Message{Subject: topic, Key: string(r.Key), Data: bytes.Clone(r.Value)}
 	if len(r.Headers) > 0 {
@@ -101,15 +101,15 @@ func message(topic string, r *kmsg.Record) *frame.Message {
 	return m
 }
 
-// tag hashes a record's position into one number, which is the same on its deliveries and on its ack. The number
-// has 53 bits, because histories are JSON.
+// tag hashes a record's topic, partition and offset into one number. The record's deliveries and its ack get the
+// same number. The number has only 53 bits, so that JSON can store it exactly.
 func tag(topic string, partition int32, offset int64) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(topic), uint32(partition)), uint64(offset)))
 	return h.Sum64()>>11 | 1
 }
 
-// unpack returns the records of a batch, of at most maxUnpacked bytes.
+// unpack decompresses the records of a batch. It returns at most maxDecompressedBytes bytes.
 func unpack(packed []byte, codec int16) ([]byte, error) {
 	var r io.Reader
 	switch codec {

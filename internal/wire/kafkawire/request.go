@@ -33,14 +33,14 @@ func (q request) known() bool {
 	return r != nil && q.version >= 0 && q.version <= r.MaxVersion()
 }
 
-// mustBeDecoded reports whether the codec must decode this request to follow the connection, because it carries records
-// or its response has addresses.
+// mustBeDecoded reports whether the request is a produce, a fetch, or a request whose response contains broker
+// addresses. The codec cannot continue if it fails to decode such a request.
 func (q request) mustBeDecoded() bool {
 	return q.api == kmsg.Produce || q.api == kmsg.Fetch || q.hasAddresses()
 }
 
-// body decodes the body of a request. For a truncated message it returns an error, and the fields up to the end of
-// f.
+// body decodes the body of a request. For a truncated request, it returns an error together with the fields that
+// it could decode.
 func (q request) body(f []byte) (kmsg.Request, error) {
 	r := q.api.Request()
 	r.SetVersion(q.version)
@@ -69,8 +69,8 @@ func (q request) response(f []byte) (r kmsg.Response, head int, err error) {
 	return r, len(f) - len(b.Src), nil
 }
 
-// maxWaiting limits the requests that wait for a response. Beyond it the codec forgets the oldest. Real clients
-// have only a few.
+// maxWaiting is the maximum number of requests that wait for a response. Above this limit, the codec forgets the
+// oldest request. Real clients have only a few open requests.
 const maxWaiting = 4096
 
 // pending is a request that waits for its response.
@@ -112,6 +112,6 @@ func (w pendingList) find(correlation int32) (at int, found bool) {
 // drop removes an answered request and all earlier ones, which will never be answered.
 func (w *pendingList) drop(at int) { *w = slices.Delete(*w, 0, at+1) }
 
-// startsRawSASL reports whether the client continues with messages that have no header. Before Kafka 1.0, authentication
-// tokens were sent that way.
+// startsRawSASL reports whether the client will send SASL tokens without a Kafka header after this request.
+// Clients authenticated in that way before Kafka 1.0.
 func (q request) startsRawSASL() bool { return q.api == kmsg.SASLHandshake && q.version == 0 }

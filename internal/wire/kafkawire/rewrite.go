@@ -11,12 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBufferedResponse is the longest response that is buffered until it is complete. It is more than a broker with the default
-// fetch.max.bytes sends.
+// maxBufferedResponse is the size of the largest response that the codec buffers completely. A broker with the
+// default fetch.max.bytes sends smaller responses.
 const maxBufferedResponse = 1 << 26
 
-// redirector replaces the addresses in a broker's responses. It follows both directions as the bytes arrive, which
-// is earlier than [Conversation.Read] sees them.
+// redirector replaces the broker addresses in responses with the proxy's address. It processes the bytes of both
+// directions as they arrive, before [Conversation.Read] sees them.
 type redirector struct {
 	// host and port are the address at which clients reach the proxy.
 	host string
@@ -24,10 +24,11 @@ type redirector struct {
 	err  error // the proxy's address is invalid
 
 	open pendingList
-	// undecodable is true when the stream cannot be decoded. All of it then passes unchanged.
+	// undecodable is true if the stream cannot be decoded. The rest of the stream is then forwarded unchanged.
 	undecodable bool
 
-	// start holds the first begun bytes of the current request, and rest counts its remaining bytes.
+	// start buffers the header of the current request, and headerBytesRead is how much of the header has arrived.
+	// bodyBytesLeft is the number of bytes of the request that are still to come.
 	start [minRequest]byte
 	begun int
 	rest  int
@@ -35,8 +36,8 @@ type redirector struct {
 	edit frame.Editor // edits the responses
 }
 
-// SetProxyAddress sets the address that replaces the broker's. With an invalid address the connection passes unchanged and
-// is not decoded.
+// SetProxyAddress sets the address that replaces the broker's address. If addr is invalid, the traffic is
+// forwarded unchanged and is not decoded.
 func (c *Conversation) SetProxyAddress(addr string) {
 	r := &c.redirect
 	host, port, err := net.SplitHostPort(addr)
@@ -62,7 +63,7 @@ func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	return c.redirect.edit.Edit(p, c.redirect.next)
 }
 
-// Rest returns the beginning of a response whose end never came.
+// Rest returns the buffered start of an incomplete response.
 func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir == frame.FromClient {
 		return nil
@@ -93,8 +94,8 @@ func (r *redirector) trackRequests(p []byte) {
 	}
 }
 
-// next returns how many bytes at the start of p it has decided on, and their replacement if they change. It
-// returns 0 if it needs more bytes.
+// next checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
+// it needs more bytes.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
 	if r.undecodable {
 		return len(p), nil
@@ -139,7 +140,7 @@ func (q request) hasAddresses() bool {
 	return false
 }
 
-// change returns the changed response f, or nil if it needs no change or cannot be decoded.
+// change returns a rewritten copy of the response f. It returns nil if f needs no change or cannot be decoded.
 func (r *redirector) change(q request, f []byte) []byte {
 	if r.host == "" {
 		return nil
@@ -161,8 +162,8 @@ func withBody(f []byte, head int, body kmsg.Response) []byte {
 	return out
 }
 
-// replace puts the proxy's address into a response, and reports whether that changed anything. A coordinator that
-// was not found has no host, and keeps none.
+// replace puts the proxy's address into a response, and reports whether the response changed. An empty host stays
+// empty, because it means that the broker found no coordinator.
 func (r *redirector) replace(response kmsg.Response) (changed bool) {
 	set := func(host *string, port *int32) {
 		if *host != "" && (*host != r.host || *port != r.port) {

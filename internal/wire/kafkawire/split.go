@@ -11,18 +11,18 @@ import (
 const (
 	// sizeLength is the length of the size in front of every message.
 	sizeLength = 4
-	// maxSize is more than a broker takes (socket.request.max.bytes, by default
-	// 100 MiB) or sends (fetch.max.bytes, by default 55 MiB).
+	// maxSize is larger than any message that a broker accepts or sends by default. The defaults are 100 MiB for
+	// socket.request.max.bytes and 55 MiB for fetch.max.bytes.
 	maxSize = 1 << 28
-	// The shortest messages: a request has its API's key and version and a
-	// correlation id, a response has a correlation id.
+	// These are the minimum lengths of a request and a response. A request has at least an API key, a version and
+	// a correlation id. A response has at least a correlation id.
 	minRequest  = sizeLength + 8
 	minResponse = sizeLength + 4
 )
 
 var errTLS = errors.New("kafka: the connection is in TLS, which cannot be read; use a PLAINTEXT listener")
 
-// Split finds the end of the first message of p from its size alone.
+// Split returns the length of the first message in p. It reads only the size field.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if c.redirect.err != nil {
 		return 0, c.redirect.err

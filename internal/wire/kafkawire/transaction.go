@@ -23,8 +23,9 @@ func transactionEndedBy(r kmsg.Request) string {
 // client with the isolation level read_committed.
 type abortedTransactions []kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// hides reports whether the client hides a batch from its application. It must be called for each batch in order,
-// because the list shows where a transaction begins and a marker in the log shows where it ends.
+// hides reports whether the client skips a batch, because the batch is a control batch or was aborted. Call it for
+// each batch in order. The list gives only the start of each aborted transaction, and a later control batch marks
+// its end.
 func (a *abortedTransactions) hides(b *kmsg.RecordBatch) bool {
 	begun := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 		return t.ProducerID == b.ProducerID && t.FirstOffset <= b.FirstOffset

@@ -11,7 +11,7 @@ import (
 const unsupportedVersion = 35
 
 // limitVersions lowers the versions in the ApiVersions response f to the newest that the codec can decode. A newer
-// version could carry addresses that lead the client past the proxy. It returns nil if nothing changes.
+// version could contain addresses that let the client bypass the proxy. The result is nil if nothing changes.
 func limitVersions(q request, f []byte) []byte {
 	if len(f) < minResponse+2 {
 		return nil

@@ -11,13 +11,15 @@ import (
 // answer is JetStream's response to a publish or to an API call.
 type answer struct {
 	Stream string `json:"stream"`
-	// Seq is a position in the stream or, with a Type, a number within a batch.
+	// Seq is the message's sequence number in the stream. If Type is set, Seq is the message's number within its
+	// batch instead.
 	Seq       uint64 `json:"seq"`
 	Duplicate bool   `json:"duplicate"`
-	// Batch is the id of a batch that has ended with Count messages.
+	// Batch is the id of a batch that has ended. Count is the number of messages in that batch.
 	Batch string `json:"batch"`
 	Count uint64 `json:"count"`
-	// Type is ack, gap or err during a fast batch. A gap begins at Expected.
+	// Type is "ack", "gap" or "err" in an answer to a JetStream fast batch. For a gap, Expected is the number of
+	// the first missing message.
 	Type     string `json:"type"`
 	Expected uint64 `json:"last_seq"`
 	Error    *struct {
@@ -44,7 +46,8 @@ func readAnswer(body []byte, status string) (a answer) {
 	return a
 }
 
-// reply returns the event that ends the exchange p with the message m and its parsed answer a.
+// reply returns the reply event for the pending request p. The parameter m is the server's message, and a is its
+// parsed body.
 func reply(p pending, m *frame.Message, a answer) frame.Event {
 	event := frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Message: m, Error: a.refusal}
 	stored := p.label == "publish" && a.Stream != "" && a.refusal == ""
@@ -54,7 +57,7 @@ func reply(p pending, m *frame.Message, a answer) frame.Event {
 	if p.batch != nil {
 		event.Batch = a.covers(p.batch.ID, p.batch.Last)
 		if event.Batch == nil || event.Batch.Last != p.batch.Last {
-			m.Sequence = 0 // the position belongs to an earlier message
+			m.Sequence = 0 // the sequence number belongs to an earlier message
 		}
 	}
 	return event

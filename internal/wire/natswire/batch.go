@@ -7,7 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// The operations in the reply subject of a fast batch. The operation 0 starts the batch.
+// These operation codes appear in the reply subject of a message in a JetStream fast batch. The code 0 starts the
+// batch.
 const (
 	fastAppend = "1"
 	fastCommit = "2"
@@ -37,12 +38,12 @@ func readFast(subject string) (s fastSubject, found bool) {
 
 func (s fastSubject) commits() bool { return s.operation == fastCommit || s.operation == fastEnd }
 
-// commitKey returns the key under which the batch's commit waits for its answer. The key is not a subject, because a
+// commitKey returns the map key for the batch's pending commit. The key is not the reply subject, because a
 // replicated stream may answer the commit on the reply subject of an earlier message.
 func (s fastSubject) commitKey() string { return "end of " + s.id }
 
-// assignBatch adds the batch, if there is one, to the event of a publish. It returns the key under which the publish
-// waits for its answer, or "" if no answer is due.
+// assignBatch sets e.Batch if the published message is part of a batch. It returns the map key for the pending
+// publish, or "" if the server will not answer.
 func assignBatch(e *frame.Event) (awaits string) {
 	m := e.Message
 	member := func(id string, number uint64, stored bool) {
@@ -73,8 +74,8 @@ func assignBatch(e *frame.Event) (awaits string) {
 	return m.Reply
 }
 
-// readFastBatchAnswer decodes a server message about a fast batch. Only the start and the commit are always answered, so
-// every other message counts as a push.
+// readFastBatchAnswer decodes a server message about a JetStream fast batch. The server always answers only the
+// start and the commit of a batch. Any other message from the server becomes a [frame.Push] event.
 func (c *Conversation) readFastBatchAnswer(s fastSubject, m *frame.Message, status string) frame.Event {
 	a := readAnswer(m.Data, status)
 	p, found := c.waiting.take(m.Subject)
@@ -89,8 +90,8 @@ func (c *Conversation) readFastBatchAnswer(s fastSubject, m *frame.Message, stat
 	return event
 }
 
-// covers returns the messages of a batch that this answer confirms or refuses, or nil if there are none. The
-// parameter number is that of the answered message.
+// covers returns the range of batch messages that this answer confirms or rejects, or nil if the range is empty.
+// The parameter number identifies the message that the server is answering.
 func (a answer) covers(id string, number uint64) *frame.Batch {
 	b := &frame.Batch{ID: id, First: 1}
 	switch {

@@ -7,9 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// clusterHider hides the addresses of a cluster from the client. A client that knows them would connect there after a
-// broken connection, and bypass the proxy. The server sends them again whenever they change, so every server
-// message is checked.
+// clusterHider hides the addresses of a NATS cluster from the client. Otherwise the client could reconnect to one
+// of these addresses and bypass the proxy. The server resends the addresses whenever they change, so clusterHider
+// checks every server message.
 type clusterHider struct {
 	edit        frame.Editor
 	undecodable bool // the stream cannot be decoded, and passes unchanged
@@ -28,7 +28,7 @@ func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	return c.hider.edit.Edit(p, c.hider.next)
 }
 
-// Rest returns a control line of the server whose end never came.
+// Rest returns the buffered start of an incomplete control line from the server.
 func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromServer {
 		return nil
@@ -36,7 +36,8 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.hider.edit.Rest()
 }
 
-// next decides on the message at the start of p, as [frame.Editor.Edit] asks.
+// next is the callback for [frame.Editor.Edit]. It returns the length of the first message in p and its
+// replacement, if any.
 func (s *clusterHider) next(p []byte) (n int, changed []byte) {
 	if s.undecodable {
 		return len(p), nil

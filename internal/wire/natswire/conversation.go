@@ -9,11 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Conversation follows one NATS connection. The zero value is not ready: use
-// [New].
+// Conversation decodes the traffic of one NATS connection. Create it with [New].
 type Conversation struct {
 	exchanges uint64
-	// connecting is the exchange of a CONNECT that is not confirmed yet.
+	// connecting is the request number of a CONNECT that the server has not confirmed yet.
 	connecting uint64
 	library    bool
 	waiting    pendingBySubject
@@ -23,7 +22,7 @@ type Conversation struct {
 
 var _ frame.Conversation = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection.
+// New returns a decoder for a new connection.
 func New() *Conversation { return &Conversation{waiting: newWaiting()} }
 
 // Read decodes one message. The returned slice is valid until the next Read of the same direction.
@@ -69,7 +68,7 @@ func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) frame
 	return frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m}
 }
 
-// readConnectAnswer handles PONG, +OK or -ERR. The first of these ends the exchange of CONNECT.
+// readConnectAnswer handles PONG, +OK or -ERR. The first of these messages counts as the reply to CONNECT.
 func (c *Conversation) readConnectAnswer(l controlLine) frame.Event {
 	if c.connecting == 0 {
 		return frame.Event{Kind: frame.Part}

@@ -2,8 +2,9 @@ package natswire
 
 import "encoding/json"
 
-// Heartbeats reports whether the client is a NATS library. Every library sends PINGs and closes a connection that
-// does not answer them. By default that takes minutes, which is too long for a trial to observe.
+// Heartbeats reports whether the client uses a NATS client library. Every such library sends PINGs and closes a
+// connection that does not answer them. The default timeout is several minutes, which is too long for a trial to
+// wait.
 func (c *Conversation) Heartbeats() bool { return c.library }
 
 // isLibrary reports whether the options of a CONNECT name a language and a version, as libraries do.

@@ -12,12 +12,12 @@ import (
 
 const (
 	ackPrefix = "$JS.ACK."
-	// pullWords begins the API subject of a pull.
+	// pullWords is the prefix of the JetStream API subject for a pull request.
 	pullWords = "CONSUMER.MSG.NEXT"
 )
 
-// labelOf labels a message that a client publishes. The result answered is true if the message's reply subject, if
-// it has one, expects exactly one answer.
+// labelOf returns the label of a message that a client publishes. The result answered is true if such a message
+// gets exactly one answer when it has a reply subject.
 func labelOf(m *frame.Message) (label string, answered bool) {
 	if strings.HasPrefix(m.Subject, ackPrefix) {
 		m.Sequence, m.Consumer = parseAckSubject(m.Subject)
@@ -42,7 +42,7 @@ func labelOf(m *frame.Message) (label string, answered bool) {
 	return "publish", true
 }
 
-// ackLabel names an acknowledgement by its payload.
+// ackLabel returns the label of an acknowledgement, such as "ack" or "nak", based on its payload.
 func ackLabel(data []byte) (label string, answered bool) {
 	switch {
 	case bytes.HasPrefix(data, []byte("+NXT")):
@@ -90,7 +90,7 @@ func parseAckSubject(subject string) (sequence uint64, consumer string) {
 	return sequence, tokens[consumerAt+shift]
 }
 
-// apiOf cuts $JS.API. or $JS.<domain>.API. off.
+// apiOf removes the prefix "$JS.API." or "$JS.<domain>.API." from a subject.
 func apiOf(subject string) (api string, found bool) {
 	rest, found := strings.CutPrefix(subject, "$JS.")
 	if !found {
@@ -141,7 +141,8 @@ func apiWords(words []string) int {
 	case "INFO":
 		return 1
 	}
-	// This is an API of a newer server. Its first word may be a name, so the label leaves it out.
+	// This subject belongs to an unknown API of a newer server. Its first word may be a user-defined name, so the
+	// label leaves that word out.
 	words[0] = "other"
 	return 1
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Login is a conversation that adds credentials to the client's CONNECT if that has none. Some clients, such as
-// nats.js, ignore the user and password in a URL. Login changes nothing else that the client sends.
+// Login is a decoder that also adds credentials to a CONNECT message that has none. Some clients, such as nats.js,
+// ignore the user and password in a URL. Login changes nothing else that the client sends.
 type Login struct {
 	*Conversation
 	user, password string
@@ -18,13 +18,13 @@ type Login struct {
 
 var _ frame.Rewriter = (*Login)(nil)
 
-// NewLogin returns the conversation of a fresh connection, and the credentials to log in
-// with where the client has none.
+// NewLogin returns a decoder for a new connection. If the client sends no credentials, the decoder adds user and
+// password.
 func NewLogin(user, password string) *Login {
 	return &Login{Conversation: New(), user: user, password: password}
 }
 
-// Rewrite keeps the client's first line back until it is whole.
+// Rewrite buffers the client's first line until it is complete, and then adds the credentials if needed.
 func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromClient || l.done {
 		return l.Conversation.Rewrite(dir, p)
@@ -42,7 +42,7 @@ func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 	return append(l.withCredentials(first[:end+1]), first[end+1:]...)
 }
 
-// Rest returns a first line whose end never came.
+// Rest returns the buffered start of an incomplete line.
 func (l *Login) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromClient {
 		return l.Conversation.Rest(dir)

@@ -31,11 +31,11 @@ func message(l controlLine, f []byte) *frame.Message {
 	return m
 }
 
-// headerVersion begins a block of headers.
+// headerVersion is the text at the start of every block of headers.
 const headerVersion = "NATS/1.0"
 
-// parseHeader reads a block of headers, which ends with an empty line. Keys
-// keep their case, as NATS compares them. A malformed block has no headers.
+// parseHeader parses a block of headers, which ends with an empty line. Keys keep their case, because NATS header
+// keys are case-sensitive. For a malformed block, the result is nil.
 func parseHeader(b []byte) map[string][]string {
 	first, rest, found := strings.Cut(string(b), "\r\n")
 	if !found || !strings.HasPrefix(first, headerVersion) {
@@ -62,7 +62,8 @@ func parseHeader(b []byte) map[string][]string {
 	return header
 }
 
-// statusOf is the status of an HMSG, "503" or "404 No Messages", or empty.
+// statusOf returns the status of an HMSG, such as "503" or "404 No Messages". It returns "" if the message has no
+// status.
 func statusOf(l controlLine, f []byte) string {
 	body := f[min(l.size, len(f)):]
 	body = body[:min(l.header, len(body))]

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// maxLine bounds a control line. A server's default for a client is 4 KiB, but
-	// INFO and CONNECT can be longer.
+	// maxLine is the maximum length of a control line. By default a server accepts 4 KiB from a client, but INFO
+	// and CONNECT lines can be longer.
 	maxLine = frame.MaxRead
-	// maxPayload is more than any server allows (max_payload, by default 1 MiB,
-	// at most 64 MiB).
+	// maxPayload is larger than any payload that a server allows. The server option max_payload is 1 MiB by
+	// default and at most 64 MiB.
 	maxPayload = 1 << 28
 	// tlsHandshake is the first byte of a TLS record that carries a ClientHello.
 	tlsHandshake = 0x16
@@ -22,7 +22,7 @@ const (
 
 var errTLS = errors.New("nats: the connection goes on in TLS, which cannot be read; use a server without tls")
 
-// verb is what a control line begins with.
+// verb is the first word of a control line, such as PUB or MSG.
 type verb uint8
 
 const (
@@ -41,7 +41,7 @@ const (
 	fail
 )
 
-// spelling is a verb as it is written, in upper case.
+// spelling pairs a verb with its upper-case text in the protocol.
 type spelling struct {
 	text string
 	verb verb
@@ -55,8 +55,8 @@ func verbsOf(dir frame.Direction) []spelling {
 	return []spelling{{"MSG", msg}, {"HMSG", hmsg}, {"PING", ping}, {"PONG", pong}, {"INFO", info}, {"+OK", ok}, {"-ERR", fail}}
 }
 
-// verbOf reads the verb at the start of p. It returns none if there is no verb, and also sets maybe if more bytes
-// could still complete one.
+// verbOf parses the verb at the start of p, and returns verbNone if there is no verb. The result maybe is true if
+// p could be the incomplete start of a verb.
 func verbOf(dir frame.Direction, p []byte) (v verb, rest []byte, maybe bool) {
 	for _, s := range verbsOf(dir) {
 		n := min(len(p), len(s.text))
@@ -78,7 +78,7 @@ func verbOf(dir frame.Direction, p []byte) (v verb, rest []byte, maybe bool) {
 	return none, nil, maybe
 }
 
-// sameVerb compares letters without case.
+// sameVerb compares p with an upper-case verb, ignoring case.
 func sameVerb(p []byte, upper string) bool {
 	for i, b := range p {
 		if b >= 'a' && b <= 'z' {
@@ -91,18 +91,18 @@ func sameVerb(p []byte, upper string) bool {
 	return true
 }
 
-// controlLine is a parsed control line.
+// controlLine is the parsed first line of a NATS message.
 type controlLine struct {
 	verb   verb
 	fields [6][]byte
 	count  int
 	text   []byte // the text after the verb, trimmed
 	size   int    // the length of the line, including its line break
-	header int    // bytes of headers, counted in data
+	header int    // the length of the headers, which payloadBytes includes
 	data   int    // bytes after the line, without their CR LF
 }
 
-// last returns the field that is n from the end, or nil.
+// last returns the field at index n, counted from the end of the line. It returns nil if there is no such field.
 func (l *controlLine) last(n int) []byte {
 	if i := l.count - 1 - n; i >= 0 {
 		return l.fields[i]
@@ -148,7 +148,7 @@ func parseControlLine(dir frame.Direction, p []byte) (l controlLine, err error) 
 	return l, nil
 }
 
-// split reads the fields of a line that announces data. The reply subject is optional.
+// split parses the fields of a PUB, HPUB, MSG or HMSG line. The reply subject is optional.
 func (l *controlLine) split(least int) error {
 	bad := func() error { return fmt.Errorf("nats: the control line %.80q cannot be read", l.text) }
 	for rest := l.text; len(rest) > 0; {
@@ -192,8 +192,7 @@ func parseByteCount(b []byte) (n int, good bool) {
 	return n, n <= maxPayload
 }
 
-// Split finds the end of the first message of p from its control line alone.
-// It keeps no state.
+// Split returns the length of the first message in p. It reads only the control line and keeps no state.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	l, err := parseControlLine(dir, p)
 	if err != nil || l.size == 0 {

@@ -2,9 +2,9 @@ package natswire
 
 import "github.com/outboxtest/outboxtest/internal/wire/frame"
 
-// maxWaiting limits the exchanges that wait for a reply. Beyond it the codec forgets the oldest, and takes its
-// reply for a delivery. The codec also ignores a reply subject longer than maxSubject, which a server with the
-// default max_control_line refuses.
+// maxWaiting is the maximum number of requests that wait for a reply. Above this limit, the codec forgets the
+// oldest request and treats its reply as a delivery. The codec also ignores a reply subject longer than
+// maxSubjectBytes. A server with the default max_control_line rejects such a subject anyway.
 const (
 	maxWaiting = 4096
 	maxSubject = 4096
@@ -17,11 +17,12 @@ type pending struct {
 	batch    *frame.Batch // set for a publish that is part of a batch
 }
 
-// pendingBySubject finds exchanges by their reply subject. Several may wait on one
-// subject; they are answered in order.
+// pendingBySubject holds the pending requests, indexed by reply subject. Requests that share a reply subject are
+// answered in order.
 type pendingBySubject struct {
 	bySubject map[string][]pending
-	// ring holds the last maxWaiting subjects, the oldest at next.
+	// ring is a ring buffer of the latest maxPendingRequests reply subjects. oldestIndex is the index of its
+	// oldest entry.
 	ring []slot
 	next int
 }

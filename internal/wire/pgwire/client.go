@@ -8,14 +8,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// The codes of the packets that may come in place of a startup message.
+// These codes identify the packets that a client may send instead of a startup message.
 const (
 	codeCancel = 80877102
 	codeSSL    = 80877103
 	codeGSS    = 80877104
 )
 
-// readStartup reads an untyped packet.
+// readStartup decodes a startup packet, which has no type byte.
 func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	if len(f) < 8 {
 		return nil, fmt.Errorf("postgres: a start-up packet of %d bytes", len(f))
@@ -37,7 +37,7 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	}
 }
 
-// readClientMessage reads a typed message of the client.
+// readClientMessage decodes a client message that has a type byte.
 func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 	c.started = true
 	switch tag {
@@ -120,8 +120,8 @@ func (c *Conversation) newPortal(s *Statement, parameters []byte) portal {
 	return p
 }
 
-// request starts an exchange. The parameter asked is a hash of the statement and its parameters, or 0 if they are
-// not known.
+// request records a new request and returns its event. The parameter requestHash is a hash of the statement and
+// its parameters, or 0 if they are unknown.
 func (c *Conversation) request(k requestKind, s *Statement, requestHash uint64, label string) []frame.Event {
 	if s != nil && s.execute != "" && len(s.parts) == 1 && c.statements[s.execute] != nil {
 		s = c.statements[s.execute]
@@ -159,8 +159,8 @@ func (c *Conversation) request(k requestKind, s *Statement, requestHash uint64, 
 	return c.singleEvent(frame.FromClient, event)
 }
 
-// updatePrepared updates the list of prepared statements for a PREPARE or DEALLOCATE. It runs in the order of the requests,
-// as the server does.
+// updatePrepared updates the map of prepared statements for a PREPARE or DEALLOCATE. The updates happen in the
+// order of the requests, just as on the server.
 func (c *Conversation) updatePrepared(s *Statement) {
 	if s.prepared != nil {
 		remember(c.statements, []byte(s.prepare), s.prepared)
@@ -191,7 +191,7 @@ func (c *Conversation) transactionIsIdle() bool {
 	return true
 }
 
-// sync notes a Sync and returns the exchange that it commits.
+// sync records a Sync message, and returns the number of the request that the Sync commits.
 func (c *Conversation) sync() uint64 {
 	if c.copyIn {
 		return c.copyExchange()
@@ -205,8 +205,9 @@ func (c *Conversation) sync() uint64 {
 	return exchange
 }
 
-// startSyncExchange starts an exchange for a Sync whose statements have all been answered. A driver with a fetch size
-// sends such a Sync. It commits the statements, and the server answers it with ReadyForQuery.
+// startSyncExchange records a Sync as a separate request, when all statements before it have been answered. A
+// driver that uses a fetch size sends such a Sync. The Sync commits the statements, and the server answers with
+// ReadyForQuery.
 func (c *Conversation) startSyncExchange() []frame.Event {
 	events := c.request(querying, nil, 0, "sync")
 	events[0].End, events[0].Idle = true, !c.worked

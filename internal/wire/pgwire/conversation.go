@@ -8,19 +8,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxRemembered limits how many statements and portals a conversation remembers. A client that has more gets some
-// generic labels, and memory stays bounded.
+// maxRemembered limits how many statements and portals the codec remembers, so that its memory stays bounded. If a
+// client has more, some of its requests get a generic label.
 const maxRemembered = 1 << 14
 
-// Conversation follows one PostgreSQL connection. The zero value is not ready:
-// use [New].
+// Conversation decodes the traffic of one PostgreSQL connection. Create it with [New].
 //
-// The slice that Read returns is good until the next Read of the same direction,
-// so that a result set of a million rows costs no allocation.
+// The slice that Read returns is valid only until the next Read of the same direction. Reusing the slice avoids an
+// allocation for each row of a result.
 type Conversation struct {
 	exchanges uint64
 	started   bool
-	// encryptionRequests counts the SSLRequests and GSSENCRequests that wait for their byte.
+	// encryptionRequests is the number of SSLRequests and GSSENCRequests that wait for the server's one-byte
+	// answer.
 	encryptionRequests int
 	queue              queue
 
@@ -31,20 +31,23 @@ type Conversation struct {
 	inBlock bool
 	// wrote is true when the implicit transaction has changed rows.
 	wrote bool
-	// unsynced is true when an Execute of the implicit transaction was answered before its Sync. worked is true
-	// when such an Execute was not idle.
+	// unsynced is true if the server answered an Execute of the implicit transaction before the client sent Sync.
+	// didWorkBeforeSync is true if such an Execute was not idle.
 	unsynced, worked bool
-	// skipping is true while the server discards messages until the next Sync, because of skipError.
+	// skipping is true after an error, while the server discards all messages until the next Sync. skipError is
+	// the text of that error.
 	skipping  bool
 	skipError string
-	// copying is the exchange that last asked for COPY data. copyIn is true while the server receives that data.
+	// copying is the number of the latest request that started a COPY FROM. isReceivingCopyData is true while the
+	// server receives the data for that COPY.
 	copying uint64
 	copyIn  bool
 	// streaming is true while the connection is in CopyBoth mode.
 	streaming bool
 	replication
 
-	// These fields follow the transaction by its requests, so that its end can say whether it was idle.
+	// These fields track the transaction as the client's requests show it. The codec uses them to decide at a
+	// COMMIT or ROLLBACK whether the transaction did any work.
 	open        bool
 	transaction uint64
 	busy        bool
@@ -59,13 +62,13 @@ type Conversation struct {
 
 var _ frame.Conversation = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection.
+// New returns a decoder for a new connection.
 func New() *Conversation {
 	return &Conversation{statements: map[string]*Statement{}, portals: map[string]portal{}}
 }
 
-// Read decodes one message. It fails only for bytes that cannot belong to the protocol. An unusual message becomes
-// a Part.
+// Read decodes one message. It returns an error only for bytes that are not valid in the protocol. An unusual
+// message produces a [frame.Part] event.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	if dir == frame.FromClient {
 		if len(f) > 0 && f[0] == 0 {
@@ -122,8 +125,8 @@ func isTruncated(f []byte) bool { return uint64(binary.BigEndian.Uint32(f[1:]))+
 // portal is a statement and its parameters.
 type portal struct {
 	statement *Statement
-	// requestHash is a hash of the statement and its parameters. It is 0 if they are not known, and after the first
-	// Execute, because fetching more rows is not the same request.
+	// requestHash is a hash of the statement and its parameters, or 0 if they are unknown. The first Execute
+	// resets it to 0, because a second Execute fetches further rows and does not repeat the request.
 	requestHash uint64
 }
 
@@ -138,8 +141,8 @@ func remember[T any](in map[string]T, name []byte, s T) {
 	in[string(name)] = s
 }
 
-// cstring splits a zero-terminated string off b. It accepts a missing zero, because the codec sees only the start
-// of a long message.
+// cstring returns the zero-terminated string at the start of b, and the remaining bytes. The zero may be missing,
+// because the codec sees only the start of a long message.
 func cstring(b []byte) (s, rest []byte) {
 	end := bytes.IndexByte(b, 0)
 	if end < 0 {

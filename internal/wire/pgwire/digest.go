@@ -12,8 +12,9 @@ const (
 	maxCachedDigests = 1 << 8
 )
 
-// statementCache caches the statements of a connection by their digest. A client that puts its values into the SQL never
-// sends the same text twice, but most of its texts differ only in numbers, which no label contains.
+// statementCache caches parsed statements by their digest, which is the SQL text with every number replaced by 0.
+// A client that puts its values into the SQL never sends the same text twice. Most of its texts differ only in
+// numbers, and numbers do not affect the label.
 type statementCache struct {
 	statements map[string]Statement // by digest
 	digest     []byte               // the digest of the latest text
@@ -27,8 +28,8 @@ func (m *statementCache) lookUp(sql string) (s Statement, known bool) {
 	return s, known
 }
 
-// store caches the statement for the latest digest. A PREPARE is not cached, because its result belongs to one
-// exact text.
+// store caches the statement under the digest from the latest lookUp. A PREPARE is not cached, because its parsed
+// form depends on the exact SQL text.
 func (m *statementCache) store(s Statement) {
 	if len(m.digest) == 0 || s.prepared != nil || len(m.statements) == maxCachedDigests {
 		return
@@ -39,8 +40,8 @@ func (m *statementCache) store(s Statement) {
 	m.statements[string(m.digest)] = s
 }
 
-// digest appends sql to d, with each number replaced by 0. Digits in names, parameters and dollar-quote tags stay.
-// It returns nothing for a text that is long or may contain a quoted name.
+// digest appends sql to d, with each number replaced by 0. It keeps the digits in names, parameters and
+// dollar-quote tags. The result is empty if sql is too long or may contain a quoted name.
 func digest(d []byte, sql string) []byte {
 	if len(sql) > maxDigestedSQL || strings.IndexByte(sql, '"') >= 0 {
 		return d[:0]

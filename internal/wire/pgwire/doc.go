@@ -1,44 +1,39 @@
-// Package pgwire reads the PostgreSQL protocol on one connection: where a
-// message ends, which messages make one exchange, and what became of it. It
-// does no I/O, keeps no bytes, and changes none; [New] gives a
+// Package pgwire decodes the PostgreSQL protocol. It splits the traffic of one connection into messages, and
+// matches each request with its reply. It does no I/O, and neither keeps nor changes the bytes. [New] returns a
 // [frame.Conversation].
 //
-// The codec relies on these facts, from the PostgreSQL manual, part VII "Frontend/Backend
-// Protocol" (chapters "Message Flow", "Message Formats", "Streaming Replication
-// Protocol"), and where the manual is silent from the server's
-// backend/tcop/postgres.c, backend_startup.c and commands/copyfromparse.c:
+// The codec relies on the following facts. Most come from the PostgreSQL manual, part VII "Frontend/Backend
+// Protocol" (chapters "Message Flow", "Message Formats" and "Streaming Replication Protocol"). The rest come from
+// the server's backend/tcop/postgres.c, backend_startup.c and commands/copyfromparse.c.
 //
-//   - A message is a type byte and a big-endian int32 length that counts itself.
-//     Until the startup message the client's packets have no type byte. A start-up
-//     packet has at most 10000 bytes, so its first byte is always 0, and no type
-//     byte is 0: the two cannot be confused, and Split needs no state for them.
-//   - SSLRequest and GSSENCRequest are answered by one byte without a length: N
-//     refuses, S and G mean that TLS or GSS follows. An old or overloaded server
-//     answers with a whole ErrorResponse instead. A client that starts TLS without
-//     asking (sslnegotiation=direct) sends 0x16 first, which is no type byte.
-//   - CancelRequest comes alone on a connection of its own and is not answered.
-//   - Extended queries outside a transaction block run in an implicit transaction
-//     that commits at Sync. So the last Execute ahead of a Sync is answered only by
-//     ReadyForQuery; an earlier one by its own CommandComplete, EmptyQueryResponse,
-//     PortalSuspended or ErrorResponse. Where a Flush has brought all of those
-//     before the client sends the Sync, the Sync is an exchange of its own.
-//   - After an error in an extended query the server discards everything, simple
-//     queries included, until a Sync. An error in a simple query discards only the
-//     rest of that query.
-//   - A COMMIT of a failed transaction is answered with the tag ROLLBACK; ROLLBACK
-//     TO SAVEPOINT has that tag too and ends nothing.
-//   - While the server takes COPY data it ignores Sync and Flush, so libpq sends
-//     another Sync behind CopyDone.
-//   - In CopyBoth mode CopyData carries its own type byte: w and k from the server
-//     (XLogData, keepalive), r and h from the client (status, hot standby feedback).
-//     What XLogData carries is the plugin's: of pgoutput's messages it is read which
-//     rows a transaction has and where it committed, of others nothing.
-//   - Protocol 3.2 (PostgreSQL 18) lengthens the secret of BackendKeyData and of
-//     CancelRequest; the process id stays in the first four bytes.
+//   - A message starts with a type byte and a big-endian int32 length, which includes the four length bytes. The
+//     client's startup packets have no type byte. A startup packet has at most 10000 bytes, so the first byte of
+//     its length is always 0. No type byte is 0, so Split can recognize a startup packet without keeping state.
+//   - The server answers SSLRequest and GSSENCRequest with a single byte. N means that the server refuses, S means
+//     that TLS follows, and G means that GSS follows. An old or overloaded server answers with a whole
+//     ErrorResponse instead. A client with sslnegotiation=direct starts TLS at once with the byte 0x16, which is
+//     not a valid type byte.
+//   - A client sends a CancelRequest on a separate connection, and the server does not answer it.
+//   - Outside a transaction block, extended queries run in an implicit transaction that commits at Sync. So the
+//     reply to the last Execute before a Sync is complete only at ReadyForQuery. The reply to an earlier Execute
+//     ends with its own CommandComplete, EmptyQueryResponse, PortalSuspended or ErrorResponse. A client can use
+//     Flush to get all these replies before it sends Sync. In that case, the codec treats the Sync as a separate
+//     request.
+//   - After an error in an extended query, the server discards all messages until a Sync, including simple queries.
+//     After an error in a simple query, the server discards only the rest of that query.
+//   - The server answers the COMMIT of a failed transaction with the command tag ROLLBACK. ROLLBACK TO SAVEPOINT
+//     has the same tag, but does not end the transaction.
+//   - While the server receives COPY data, it ignores Sync and Flush. So libpq sends another Sync after CopyDone.
+//   - In CopyBoth mode, each CopyData message has an inner type byte. The server sends w (XLogData) and k
+//     (keepalive), and the client sends r (status) and h (hot standby feedback). The format of XLogData depends on
+//     the output plugin. The codec decodes only the plugin pgoutput, from which it reads each transaction's rows
+//     and commit position.
+//   - Protocol 3.2 (PostgreSQL 18) has a longer secret in BackendKeyData and CancelRequest. The process id stays in
+//     the first four bytes.
 //
-// The event of a request says whether it begins or ends a transaction block, and whether the
-// transaction was idle so far, judged by the replies that have passed. All else is on the reply.
+// A request event says whether the request begins or ends a transaction block. It also says whether the transaction
+// has done any work, based on the replies so far. All other information is in the reply event.
 //
-// [Label] names SQL. It knows words, names, strings, comments and parentheses, and only as much
-// grammar as a label needs. It names an unknown statement by its first word.
+// [Label] gives an SQL text a short name, such as "update outbox". Its parser knows only as much SQL grammar as
+// these labels need. An unknown statement gets its first word as its label.
 package pgwire

@@ -2,8 +2,8 @@ package pgwire
 
 import "strings"
 
-// firstFunction returns the first function that an expression calls. If there is none, it stores the first table of a
-// sub-query in q.
+// firstFunction returns the name of the first function that an expression calls. If the expression calls no
+// function, the first table of a sub-query is stored in q instead.
 func (p *parser) firstFunction(q *query, i, end int, known []withEntry) string {
 	if p.depth++; p.depth > maxDepth {
 		return ""
@@ -33,8 +33,8 @@ func (p *parser) firstFunction(q *query, i, end int, known []withEntry) string {
 	return q.function
 }
 
-// isTypeName reports whether the name at i is that of a type: x::numeric(10, 2),
-// cast(x as numeric(10, 2)).
+// isTypeName reports whether the token at i is a type name, like numeric in x::numeric(10, 2) or cast(x as
+// numeric(10, 2)).
 func (p *parser) isTypeName(i int) bool {
 	if p.is(i-1, otherToken) {
 		t := p.tokens[i-1]

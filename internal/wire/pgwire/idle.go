@@ -9,28 +9,30 @@ import (
 // maxRememberedReads is the number of requests for which a connection remembers the last reply.
 const maxRememberedReads = 64
 
-// idleReadDetector recognizes a poll that finds the same rows as before. Some relays never get an empty reply, because
-// their poll is an aggregate, a function or a cursor, or because they read a stuck row again and again. Their
-// polls are idle all the same.
+// idleReadDetector recognizes a poll that finds the same rows as before. Some relays never get an empty result,
+// for example because they poll with an aggregate, a function or a cursor. Other relays read a stuck row again and
+// again. Such polls do no work either, so they must count as idle.
 //
-// A read is idle if the same statement with the same parameters returned exactly the same rows and tag last time
-// on this connection, and the connection has seen nothing new since. Client and server are then in the same state
-// as at that earlier reply, so a fault here tests nothing new.
+// A read is idle under two conditions. First, the same statement with the same parameters returned the same rows
+// and command tag last time on this connection. Second, no new activity happened on the connection between the two
+// reads. Client and server are then in the same state as before, so a fault at this read would test nothing new.
 //
-// Three things count as new. The first is a change: a command that changed rows, a query with a change in its
-// text, the end of a transaction that changed rows, an error, or anything that is not known to be a read. A change
-// makes the codec forget all earlier reads. The second is a read that is asked for the first time or gets another
-// reply, because the client may act on it next. The third is a call of an unknown function after something new,
-// because that function may have done work.
+// There are three kinds of new activity. The first kind is a possible write, which makes the codec forget all
+// earlier reads. Possible writes are commands that changed rows, queries that contain a write, the end of a
+// transaction that changed rows, errors, and unknown statements. The second kind is a read that runs for the first
+// time or returns a different result, because the client may act on that result. The third kind is a call of an
+// unknown function after other new activity, because the function may have done work.
 //
-// An unknown function may write. If it takes rows, its reply shows them and differs from the last. If it writes
-// and returns the same, like a heartbeat, the wire shows the same state again. A query without a table, such as
-// now() or an advisory lock, is nothing new, and neither is an empty reply that was empty before. Three requests
-// are never idle by this rule: the rest of a partly executed portal, a message of more than [frame.MaxRead] bytes,
-// and a text that begins or ends a transaction block.
+// An unknown function may write data. If the function claims rows, it returns them, so its result differs from the
+// previous result. If the function writes but returns the same result, like a heartbeat, the call counts as idle.
+// A query without a table, such as now() or an advisory lock, is not new activity. A repeated empty result is not
+// new activity either.
+//
+// The detector never marks three kinds of request as idle. These are a further fetch from a partly executed
+// portal, a message longer than [frame.MaxRead] bytes, and SQL that begins or ends a transaction block.
 type idleReadDetector struct {
 	hash maphash.Hash
-	// novelties counts the new things that the connection has seen.
+	// novelties increases each time the connection sees a write or a new result.
 	novelties uint64
 	// wrote is true when the open transaction block has changed rows.
 	wrote     bool
@@ -40,12 +42,12 @@ type idleReadDetector struct {
 // lastRead is the last reply to a request.
 type lastRead struct {
 	requestHash, replyHash uint64
-	novelties              uint64 // the value of idleReadDetector.novelties at that reply
+	novelties              uint64 // the value of idleReadDetector.activityCount at that reply
 	exchange               uint64
 }
 
-// onlyReads reports whether the reply to s shows all that s did. That holds if s only reads, or changes data only
-// inside a function.
+// onlyReads reports whether the result of s is enough to decide whether s did any work. This is true if s only
+// reads, or changes data only inside a function.
 func (s *Statement) onlyReads() bool {
 	if s == nil || s.Begin || s.End {
 		return false
@@ -60,11 +62,12 @@ func (s *Statement) onlyReads() bool {
 	return found
 }
 
-// empty reports whether e touched no row and read none.
+// empty reports whether the request neither changed nor read any row.
 func (e *pendingRequest) empty() bool { return e.rows == 0 && !e.active }
 
-// recordReply records the reply to e. If the reply has the same rows as an earlier one, it returns that earlier
-// exchange, and otherwise 0. The parameter block says whether a transaction block is open after the reply.
+// recordReply records the reply to the request e. If an earlier request returned the same rows, recordReply
+// returns that request's number, and otherwise 0. The parameter block is true if a transaction block is open after
+// the reply.
 func (r *idleReadDetector) recordReply(e *pendingRequest, block bool) (last uint64) {
 	ended := e.ended != "" && r.wrote
 	r.wrote = (r.wrote || e.requestHash == 0 && e.write) && block

@@ -9,19 +9,20 @@ import (
 )
 
 const (
-	// maxLabel bounds a label, in bytes.
+	// maxLabel is the maximum length of a label.
 	maxLabel = 120
 	// maxName is the longest name that Postgres keeps (NAMEDATALEN - 1).
 	maxName = 63
-	// maxListed is how many statements a label lists at most, and how many changes of one statement.
+	// maxListed is the maximum number of statements that one label lists. The same limit applies to the writes
+	// listed for one statement.
 	maxListed = 4
 )
 
 // Statement holds the label of an SQL text, and what is known about its effect before the server runs it.
 type Statement struct {
-	// Label is in lower case, without quotes, schema or alias. It is one line of valid UTF-8, at most 120 bytes
-	// long and never empty. For several statements it joins up to four labels with "; ", and leaves out a label
-	// that equals the one before.
+	// Label is the short name of the SQL, such as "update outbox". It is in lower case and has no quotes, schema
+	// or alias. It is one non-empty line of valid UTF-8, at most 120 bytes long. For several statements, up to
+	// four labels are joined with "; ", and consecutive duplicates are removed.
 	Label string
 	// Begin is true if the text opens a transaction block and leaves it open.
 	Begin bool
@@ -37,15 +38,15 @@ type Statement struct {
 	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
 	// parts are the traits of the single statements.
 	parts []trait
-	// prepare is the name under which an SQL PREPARE stores prepared. execute is the name that an SQL EXECUTE
-	// runs, and forgets are the names that a DEALLOCATE drops.
+	// prepare is the name that an SQL PREPARE gives to the statement in prepared. executeName is the name that an
+	// SQL EXECUTE runs. deallocatedNames are the names that a DEALLOCATE drops.
 	prepare     string
 	prepared    *Statement
 	execute     string
 	deallocates []string
-	// stream is what START_REPLICATION asks for.
+	// stream describes the replication stream that a START_REPLICATION command requests.
 	stream *stream
-	// sqlHash is a hash of the SQL, 0 when it is not known whole.
+	// sqlHash is a hash of the SQL text, or 0 if the codec saw only a part of the text.
 	sqlHash uint64
 }
 
@@ -71,14 +72,14 @@ func (s *Statement) traitsAt(i int) trait {
 	return s.parts[i]
 }
 
-// Label labels an SQL text. It never fails: an unknown statement is named by its first word, and a text without a
-// word is named "statement" or "empty".
+// Label parses an SQL text and returns its label and its effects. It never fails. An unknown statement gets its
+// first word as its label, and a text without any word gets "statement" or "empty".
 func Label(sql string) Statement { return new(labeller).read(sql) }
 
-// keepTokens is how many tokens a labeller keeps room for.
+// keepTokens is the largest token buffer that a labeller keeps for reuse.
 const keepTokens = 1 << 10
 
-// labeller labels one text after another and reuses its memory.
+// labeller computes the labels of SQL texts, and reuses its buffers between calls.
 type labeller struct {
 	tokens []token
 	cache  statementCache
@@ -136,7 +137,7 @@ func (r *labeller) read(sql string) Statement {
 	return all
 }
 
-// labels collects up to maxListed labels, and leaves out a label that equals the one before.
+// labels is a list of up to maxLabelParts labels without consecutive duplicates.
 type labels struct {
 	list [maxListed]string
 	n    int
@@ -174,7 +175,7 @@ func truncate(s string, limit int) string {
 	return s[:i] + "..."
 }
 
-// lowerASCII lowers the ASCII letters of s and leaves every byte where it is.
+// lowerASCII converts the ASCII letters of s to lower case. All byte offsets stay the same.
 func lowerASCII(s string) string {
 	upper := func(b byte) bool { return b >= 'A' && b <= 'Z' }
 	for i := range len(s) {

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind classifies a token as far as a label needs it.
+// tokenKind is the type of an SQL token. It distinguishes only the types that matter for labels.
 type tokenKind uint8
 
 const (
@@ -22,20 +22,20 @@ const (
 type token struct {
 	kind       tokenKind
 	start, end int
-	// match is the index of the closing parenthesis for an opening one, or the number of tokens if it is never
-	// closed.
+	// match is set for an opening parenthesis, and is the index of the matching closing parenthesis. If there is
+	// no matching one, it is the total number of tokens.
 	match int
 }
 
-// lexer cuts SQL into statements of tokens, by the lexical rules of the manual,
-// "SQL Syntax", with standard_conforming_strings on.
+// lexer splits SQL into statements and tokens. It follows the chapter "SQL Syntax" of the PostgreSQL manual, with
+// standard_conforming_strings on.
 type lexer struct {
 	sql string
 	at  int
 }
 
-// statement returns the tokens up to the next semicolon, and false at the end
-// of the text. The tokens are good until the next call.
+// statement returns the tokens up to the next semicolon. It returns false at the end of the text. The tokens are
+// valid until the next call.
 func (l *lexer) statement(tokens []token) ([]token, bool) {
 	tokens = tokens[:0]
 	var open []int // the openings that are not closed yet
@@ -77,8 +77,8 @@ func (l *lexer) statement(tokens []token) ([]token, bool) {
 	return tokens, len(tokens) > 0
 }
 
-// routineDepth is what a word adds to the depth of a routine's SQL body, inside
-// which semicolons do not end the statement (PostgreSQL 14 and later).
+// routineDepth returns how the word w changes the nesting depth inside a BEGIN ATOMIC function body (PostgreSQL 14
+// and later). A semicolon inside such a body does not end the statement.
 func routineDepth(sql string, tokens []token, w string, depth int) int {
 	if len(tokens) == 0 {
 		return 0

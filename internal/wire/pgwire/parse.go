@@ -13,8 +13,8 @@ type parser struct {
 	depth  int
 }
 
-// word is the i-th token in lower case when it is a word, else empty. A long
-// word is no keyword and is empty too.
+// word returns the token at i in lower case. It returns "" if the token is not a word, or is too long to be a
+// keyword.
 func (p *parser) word(i int) string {
 	if i < 0 || i >= len(p.tokens) || p.tokens[i].kind != word {
 		return ""
@@ -30,7 +30,7 @@ func (p *parser) is(i int, k tokenKind) bool {
 	return i >= 0 && i < len(p.tokens) && p.tokens[i].kind == k
 }
 
-// skip returns the first index from i on whose word is none of words.
+// skip skips the given words, starting at index i, and returns the index of the next token.
 func (p *parser) skip(i int, words ...string) int {
 	for slices.Contains(words, p.word(i)) {
 		i++
@@ -54,7 +54,8 @@ func (p *parser) name(i int) (text string, next int, bare bool) {
 	return text, i, bare
 }
 
-// verbAndName joins a verb and the name at i; without a name the verb stands alone.
+// verbAndName joins a verb and the name at i, such as "lock outbox". If there is no name at i, it returns only the
+// verb.
 func (p *parser) verbAndName(verb string, i int) string {
 	text, _, _ := p.name(i)
 	if text == "" {
@@ -63,8 +64,8 @@ func (p *parser) verbAndName(verb string, i int) string {
 	return verb + " " + text
 }
 
-// statement labels the statement that begins at i. It records in all which prepared statements are created or
-// dropped.
+// statement returns the label and the traits of the statement that begins at i. If the statement creates or drops
+// prepared statements, their names are stored in the parameter all.
 func (p *parser) statement(i int, all *Statement) (string, trait) {
 	switch w := p.word(i); w {
 	case "":
@@ -103,7 +104,7 @@ func (p *parser) statement(i int, all *Statement) (string, trait) {
 	}
 }
 
-// transaction names the statements that begin, end and divide transactions.
+// transaction returns the label of a transaction control statement, such as BEGIN, COMMIT or SAVEPOINT.
 func (p *parser) transaction(i int, w string) (string, trait) {
 	switch w {
 	case "start":
@@ -133,7 +134,7 @@ func (p *parser) transaction(i int, w string) (string, trait) {
 	return label, ends | quiet
 }
 
-// copy names COPY t FROM, COPY t TO and COPY (query) TO.
+// copy returns the label of a COPY statement.
 func (p *parser) copy(i int) (string, trait) {
 	j := p.skip(i+1, "binary")
 	if p.is(j, opening) {
@@ -157,7 +158,7 @@ func (p *parser) copy(i int) (string, trait) {
 	return label, 0
 }
 
-// definition names CREATE, ALTER and DROP by what they define.
+// definition returns the label of a CREATE, ALTER or DROP statement, such as "create table outbox".
 func (p *parser) definition(i int, verb string) (string, trait) {
 	i = p.skip(i+1, "or", "replace", "global", "local", "temp", "temporary", "unlogged",
 		"unique", "recursive", "trusted", "procedural", "constraint")
@@ -246,8 +247,8 @@ func (p *parser) preparedCommand(i int, w string, all *Statement) (string, trait
 	return w, quiet
 }
 
-// exactName is the name at i as the server keeps it, to be compared with the names
-// of the protocol's own prepared statements.
+// exactName returns the name at i exactly as the server stores it. The result can be compared with the statement
+// names in Parse and Bind messages.
 func (p *parser) exactName(i int) string {
 	switch {
 	case p.is(i, word):

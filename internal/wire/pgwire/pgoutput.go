@@ -9,8 +9,8 @@ import (
 // maxText is how many bytes of a row an event carries at most.
 const maxText = 64 << 10
 
-// walHeader is the length of the header before the plugin's message in WAL data: w, two positions and a time
-// ("Streaming Replication Protocol").
+// walHeader is the length of the header of an XLogData message. The header holds the byte 'w', two WAL positions
+// and a timestamp ("Streaming Replication Protocol").
 const walHeader = 25
 
 const (
@@ -19,15 +19,16 @@ const (
 )
 
 // pgoutput decodes the messages of the plugin pgoutput ("Logical Replication Message Formats"). It remembers only
-// the commit position of the current transaction.
+// the WAL position of the current transaction's commit.
 //
-// The "final" position in Begin is where the commit record begins. The server uses it to decide what to send again
-// after a restart: it skips a transaction whose position is below the confirmed one (replication/logical/decode.c,
-// DecodeCommit; snapbuild.c, SnapBuildXactNeedsSkip). Clients confirm the end of the transaction, which Commit
-// carries too.
+// The "final" position in a Begin message is the WAL position where the commit record starts. After a restart, the
+// server does not resend a transaction whose final position is below the position that the client confirmed. See
+// DecodeCommit in replication/logical/decode.c and SnapBuildXactNeedsSkip in snapbuild.c. Clients confirm the end
+// position of the transaction, which they get from the Commit message.
 //
-// Protocol version 2 can stream a transaction before it commits, and version 3 can send a prepared one. Such rows
-// arrive before their commit position is known and have another format, so the codec stops there.
+// Protocol version 2 can stream a transaction before it commits, and version 3 can send a prepared transaction.
+// The rows of such transactions have another format and arrive before their commit position is known. The codec
+// stops decoding the stream at the first such transaction.
 type pgoutput struct {
 	commit uint64 // the commit position of the current transaction, or 0 between transactions
 	ended  bool   // the codec has stopped decoding this stream
@@ -67,8 +68,8 @@ func (p *pgoutput) read(b []byte) *frame.Replication {
 	return p.end(unreadMessage)
 }
 
-// message decodes what pg_logical_emit_message wrote. A transactional message counts as a row of its transaction,
-// and any other as a transaction of its own.
+// message decodes a message that pg_logical_emit_message wrote. A transactional message is treated as a row of its
+// transaction. A non-transactional message is treated as a separate transaction.
 func (p *pgoutput) message(r *frame.Fields) *frame.Replication {
 	flags := r.Number(1)
 	position := r.Number(8)
@@ -89,8 +90,8 @@ func (p *pgoutput) end(why string) *frame.Replication {
 	return &frame.Replication{Unread: why}
 }
 
-// rowText returns the columns of an insert, update or delete. After the table's number come one or two lists of
-// columns: the old row and the new row.
+// rowText returns the columns of an insert, update or delete as text. The message has the table's OID, followed by
+// the old row, the new row, or both.
 func rowText(r *frame.Fields) string {
 	var text strings.Builder
 	r.Take(4)

@@ -7,14 +7,14 @@ const maxDepth = 64
 // sub-queries.
 type query struct {
 	verb string
-	// table is the first table of FROM, or "f()".
+	// table is the first table in the FROM clause. For a call of a function f, it is "f()".
 	table   string
 	changes []string // the data-changing parts, in the order of the text
 	// hasHiddenChanges is true if a part changes rows that the command tag does not count.
 	hasHiddenChanges bool
 	// into is true for SELECT INTO, which creates a table.
 	into bool
-	// function is the name of the function when table is one.
+	// function is the function's name if the query reads from a function instead of a table.
 	function string
 }
 
@@ -64,7 +64,8 @@ func (p *parser) query(i int) (string, trait) {
 	return q.label(), t
 }
 
-// readQuery reads the query in tokens[i:end]. outer are the WITH names around it.
+// readQuery parses the query in tokens[i:end]. The parameter outer lists the WITH entries of the enclosing
+// queries.
 func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
 	if p.depth++; p.depth > maxDepth {
 		return query{verb: "select"}
@@ -106,9 +107,8 @@ func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
 	return q
 }
 
-// change names the data-changing statement at i: "update outbox". It is empty
-// when the words there are no such statement: insert, update and delete are
-// fine names for columns.
+// change returns the label of the data-changing statement at i, such as "update outbox". It returns "" if no such
+// statement starts at i. For example, insert, update and delete are also valid column names.
 func (p *parser) change(i int) string {
 	verb := p.word(i)
 	i++
@@ -146,7 +146,7 @@ func (p *parser) readSelect(q *query, i, end int, known []withEntry) {
 		case "into":
 			q.into = true
 		case "from":
-			// x IS DISTINCT FROM y
+			// This FROM is part of "x IS DISTINCT FROM y" and does not start a FROM clause.
 			if p.word(j-1) == "distinct" && (p.word(j-2) == "is" || p.word(j-2) == "not") {
 				continue
 			}

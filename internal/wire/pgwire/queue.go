@@ -20,7 +20,7 @@ type pendingRequest struct {
 	statement *Statement
 	// next is the index of the statement in a simple query that completes next.
 	next int
-	// transaction tells apart the replies of successive transactions.
+	// transaction is a counter value that identifies the transaction that the request belongs to.
 	transaction uint64
 
 	rows     int64 // -1 until a command tag gives a count
@@ -30,14 +30,15 @@ type pendingRequest struct {
 	ended    string
 	err      string
 
-	// requestHash is a hash of the request, or 0 if the reply does not show the request's effect. sum is a hash of the
-	// rows and tags of the reply. See [idleReadDetector].
+	// requestHash is a hash of the request, or 0 if the reply does not show the request's effect. replyHash is a
+	// hash of the rows and command tags of the reply. See [idleReadDetector].
 	requestHash, replyHash uint64
 	// truncated is true if a part of the reply was too long for the codec to see all of it.
 	truncated bool
 }
 
-// exchangeID returns the exchange that a frame from the server belongs to while e is first in the queue.
+// exchangeID returns the number of the request e, for use in the events of its reply. It returns 0 for a Sync and
+// for a request that is already answered.
 func (e *pendingRequest) exchangeID() uint64 {
 	if e == nil || e.kind == syncing || e.kind == alreadyAnswered {
 		return 0
@@ -45,8 +46,8 @@ func (e *pendingRequest) exchangeID() uint64 {
 	return e.exchange
 }
 
-// withholdableExchangeID is like number, but returns 0 during authentication. Authentication is a dialogue, so the server
-// would never become ready if the proxy withheld its messages until then.
+// withholdableExchangeID is like exchangeID, but returns 0 during authentication, so that the proxy withholds
+// nothing then. The client must answer the server's authentication messages before the server can become ready.
 func (e *pendingRequest) withholdableExchangeID() uint64 {
 	if e != nil && e.kind == connecting {
 		return 0
@@ -54,11 +55,11 @@ func (e *pendingRequest) withholdableExchangeID() uint64 {
 	return e.exchangeID()
 }
 
-// endsAtReadyForQuery reports whether ReadyForQuery ends e.
+// endsAtReadyForQuery reports whether the reply to the request ends with a ReadyForQuery message.
 func (e *pendingRequest) endsAtReadyForQuery() bool { return e.kind != executing }
 
-// queue holds what the server has yet to answer, in the order it was asked.
-// The pointers it gives are good until the next push or drop.
+// queue holds the unanswered requests in the order in which they were sent. Pointers to its entries are valid
+// until the next push or drop.
 type queue struct {
 	entries []pendingRequest
 	first   int

@@ -8,20 +8,21 @@ import (
 
 // replication is the state of a connection in CopyBoth mode.
 type replication struct {
-	// unconfirmed is true if the server has sent data since the client last confirmed a position.
+	// unconfirmed is true if the server has sent WAL data after the client's latest confirmation.
 	unconfirmed bool
 	confirmed   uint64
 	wal         pgoutput
 }
 
-// startStream starts a stream, and returns its description for the reply.
+// startStream resets the state for a new replication stream, and returns the stream's description for the reply
+// event.
 func (r *replication) startStream(s stream) *frame.Replication {
 	*r = replication{wal: pgoutput{ended: s.unread != ""}}
 	return &frame.Replication{Slot: s.slot, Unread: s.unread}
 }
 
-// readReplication decodes a server message in CopyBoth mode: WAL data or a keepalive. A keepalive only says how far the
-// server has read.
+// readReplication decodes a server message in CopyBoth mode: WAL data or a keepalive. A keepalive only says how
+// far the server has read its WAL.
 func (c *Conversation) readReplication(body []byte) (event frame.Event, ok bool) {
 	switch body[0] {
 	case 'w':
@@ -37,10 +38,10 @@ func (c *Conversation) readReplication(body []byte) (event frame.Event, ok bool)
 	return frame.Event{}, false
 }
 
-// readStatusUpdate decodes a standby status update: 'r', then the written, flushed and applied positions, 8 bytes each
-// ("Streaming Replication Protocol"). The server may discard its log up to the flushed position. An update is idle
-// if it confirms no new data. Clients send such updates to show that they are alive, and to follow the keepalives
-// of an idle server.
+// readStatusUpdate decodes a standby status update ("Streaming Replication Protocol"). The update has the byte 'r'
+// and three WAL positions of 8 bytes each: written, flushed and applied. The server may discard its WAL up to the
+// flushed position. An update is idle if it confirms no new data. Clients send idle updates to show that they are
+// alive, and in response to the keepalives of an idle server.
 func (c *Conversation) readStatusUpdate(body []byte) frame.Event {
 	const flushed, end = 9, 17
 	event := frame.Event{Kind: frame.OneWay, Label: "status", Idle: true}

@@ -6,7 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// readServerMessage reads a typed message of the server.
+// readServerMessage decodes a server message that has a type byte.
 func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 	first := c.queue.at(0)
 	switch tag {
@@ -73,16 +73,15 @@ func (c *Conversation) completeStatement(tag string) []frame.Event {
 		return c.partEvent(frame.FromServer, number)
 	}
 	event := c.replyEvent(first)
-	// Outside a block the implicit transaction stays open until a Sync, unless
-	// this statement ended it.
+	// Outside a transaction block, the implicit transaction stays open until a Sync, unless this statement ended
+	// it.
 	event.InTransaction = c.inBlock || first.ended == ""
 	c.unsynced, c.worked = event.InTransaction && !c.inBlock, c.worked || !event.Idle
 	c.queue.drop(1)
 	return c.singleEvent(frame.FromServer, event)
 }
 
-// recordOutcome adds the outcome of one statement to its exchange, and to what is
-// known of the transaction.
+// recordOutcome records the result of one statement in its request, and updates the transaction state.
 func (c *Conversation) recordOutcome(e *pendingRequest, tag string) {
 	t := e.statement.traitsAt(e.next)
 	e.next++
@@ -219,7 +218,8 @@ func (c *Conversation) failAll(text string) []frame.Event {
 	return events
 }
 
-// readReadyForQuery handles a ReadyForQuery. It answers one Sync or one simple query, and all unanswered requests before that.
+// readReadyForQuery handles a ReadyForQuery message. That message completes one Sync or one simple query, and all
+// unanswered requests before it.
 func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 	n := c.countAnswered()
 	wasBlock, wrote := c.inBlock, c.wrote

@@ -22,8 +22,8 @@ var (
 	errGSS = errors.New("postgres: the connection goes on in GSS encryption, which cannot be read; connect with gssencmode=disable")
 )
 
-// Split finds the end of the first message in p. It changes no state: Read remembers whether an SSLRequest waits
-// for its answer.
+// Split returns the length of the first message in p. It changes no state. Only Read records that an SSLRequest
+// waits for its answer.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -80,8 +80,9 @@ func splitTyped(p []byte) (int, error) {
 }
 
 // splitBind joins a Bind and the Execute after it into one frame. The server takes the snapshot of a SELECT at the
-// Bind (PortalStart in tcop/pquery.c), so an Execute that was held back alone would not see later commits. Some
-// message always follows a Bind, because the server answers only at a Sync or a Flush.
+// Bind (PortalStart in tcop/pquery.c). If the proxy delayed only the Execute, the SELECT would not see the commits
+// made during the delay. Waiting for the message after a Bind is safe, because the client gets no answer until it
+// sends Sync or Flush.
 func splitBind(p []byte) (int, error) {
 	bind, err := splitTyped(p)
 	if bind == 0 || err != nil {

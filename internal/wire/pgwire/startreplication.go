@@ -2,10 +2,10 @@ package pgwire
 
 import "strings"
 
-// stream is what START_REPLICATION asks for.
+// stream describes the replication stream that a START_REPLICATION command requests.
 type stream struct {
 	slot string // empty for none
-	// unread says why the codec cannot decode the stream. It is empty if the codec can.
+	// unread is the reason why the codec cannot decode the stream, or empty if the stream can be decoded.
 	unread string
 }
 
@@ -16,7 +16,8 @@ const (
 	unreadPlugin   = "the stream does not show itself as one of the plugin pgoutput, by the options proto_version and publication_names"
 )
 
-// requestedStream is the stream that s asks for, as far as that is known.
+// requestedStream returns the replication stream that the statement requests. If the statement was not parsed, the
+// stream is marked as undecodable.
 func (s *Statement) requestedStream() stream {
 	if s == nil || s.stream == nil {
 		return stream{unread: unreadPlugin}
@@ -24,19 +25,18 @@ func (s *Statement) requestedStream() stream {
 	return *s.stream
 }
 
-// parseStartReplication reads the command with which a stream begins ("Streaming
-// Replication Protocol"; its words are those of the server's
-// replication/repl_scanner.l):
+// parseStartReplication parses a START_REPLICATION command. The syntax follows "Streaming Replication Protocol" and
+// the server's replication/repl_scanner.l:
 //
 //	START_REPLICATION [SLOT name] [PHYSICAL] X/X [TIMELINE n]
 //	START_REPLICATION SLOT name LOGICAL X/X [(option ['value'], ...)]
 //
-// The plugin was named when the slot was made. But pgoutput refuses to start without
-// proto_version and publication_names ("Logical Streaming Replication Parameters"),
-// and test_decoding, wal2json and their like refuse options that they do not know.
+// The command does not name the output plugin, so the codec recognizes pgoutput by its options. The plugin pgoutput
+// requires proto_version and publication_names ("Logical Streaming Replication Parameters"). Other plugins, such as
+// test_decoding and wal2json, reject options that they do not know.
 //
-// X/X, from where on the client wants what was committed, is not looked at. It
-// confirms nothing: who asks without it gets what it had left out.
+// The codec ignores the start position X/X, because that position confirms nothing. A client that later connects
+// without a start position still receives the transactions that it skipped.
 func parseStartReplication(sql string) *stream {
 	s := &stream{unread: unreadPhysical}
 	words := commandWords{sql: sql}
@@ -67,15 +67,14 @@ func parseStartReplication(sql string) *stream {
 	return s
 }
 
-// commandWords cuts a command of the replication protocol into words.
+// commandWords splits a command of the replication protocol into words.
 type commandWords struct {
 	sql string
 	at  int
 }
 
-// next returns the next word: a name in lower case, a quoted one or a literal
-// without its quotes, or a single character of another kind. It is empty at the
-// end.
+// next returns the next word, or "" at the end of the command. An unquoted name is converted to lower case. A
+// quoted name or a literal is returned without its quotes. Any other character is a word of its own.
 func (c *commandWords) next() (text string, literal bool) {
 	rest := strings.TrimLeft(c.sql[c.at:], " \t\r\n\f\v")
 	c.at = len(c.sql) - len(rest)

@@ -25,7 +25,7 @@ func readTag(tag string) (verb string, rows int64) {
 	return verb, n
 }
 
-// tagCountsChanges reports whether the rows that a tag counts were changed.
+// tagCountsChanges reports whether the row count in a command tag means changed rows, as for INSERT or UPDATE.
 func tagCountsChanges(verb string) bool {
 	switch verb {
 	case "INSERT", "UPDATE", "DELETE", "MERGE":
@@ -34,8 +34,8 @@ func tagCountsChanges(verb string) bool {
 	return false
 }
 
-// quietTag reports whether a tag belongs to a statement that has no effect on data. It is for statements whose SQL
-// is not known.
+// quietTag reports whether a command tag belongs to a statement that has no effect on data. The codec needs this
+// check when it does not know the statement's SQL.
 func quietTag(verb string) bool {
 	switch verb {
 	case "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "SHOW":
@@ -44,8 +44,8 @@ func quietTag(verb string) bool {
 	return false
 }
 
-// errorText reads an ErrorResponse: "23505: duplicate key ...". A fatal error
-// is the last message of the connection.
+// errorText formats an ErrorResponse like "23505: duplicate key ...". The result fatal is true if the server
+// closes the connection after this error.
 func errorText(body []byte) (text string, fatal bool) {
 	var code, message, severity, local []byte
 	for len(body) > 1 && body[0] != 0 {

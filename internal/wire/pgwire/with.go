@@ -1,13 +1,13 @@
 package pgwire
 
-// maxWiths bounds how much of a WITH list is read.
+// maxWiths is the maximum number of entries of a WITH list that the parser reads.
 const maxWiths = 64
 
 // withEntry is one entry of a WITH list.
 type withEntry struct {
 	name       string
 	query      query
-	start, end int // its body
+	start, end int // the token range of the entry's query
 }
 
 // readWithList parses a WITH list, starting after the word WITH, and returns where the main statement begins.
@@ -50,9 +50,9 @@ func (p *parser) readWithList(i, end int, outer []withEntry) (list []withEntry, 
 	return list, end
 }
 
-// hidesChanges reports whether a WITH list can change rows that the main statement's row count does not show. If the main
-// statement reads from every changing entry, directly or through other entries, then zero rows mean that nothing
-// changed. ON CONFLICT breaks that rule, because it can skip rows.
+// hidesChanges reports whether a WITH list can change rows that the main statement's row count does not show.
+// Suppose that the main statement reads, directly or indirectly, from every WITH entry that writes. A row count of
+// zero then means that nothing changed. ON CONFLICT is an exception, because it can skip rows.
 func (p *parser) hidesChanges(list []withEntry, main, end int) bool {
 	for j := main; j < end; j++ {
 		if p.word(j) == "conflict" {
@@ -82,7 +82,7 @@ func (p *parser) hidesChanges(list []withEntry, main, end int) bool {
 	return false
 }
 
-// mentions reports whether a name stands anywhere in tokens[i:end].
+// mentions reports whether a name appears anywhere in tokens[i:end].
 func (p *parser) mentions(i, end int, text string) bool {
 	for ; i < end && i < len(p.tokens); i++ {
 		if t := p.tokens[i]; (t.kind == word || t.kind == quoted) && normalizeName(p.lower[t.start:t.end]) == text {

@@ -9,8 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxWaiting is how many requests may wait for their responses. Clients send one at a
-// time.
+// maxWaiting is the maximum number of requests that wait for a response. Real clients send one request at a time.
 const maxWaiting = 1 << 10
 
 const (
@@ -21,7 +20,8 @@ const (
 	nackLabel    = "nack"
 )
 
-// Conversation follows one SQS connection. The zero value is ready to use, and leaves the server's URLs unchanged.
+// Conversation decodes the traffic of one SQS connection. The zero value is ready to use, and leaves the server's
+// URLs unchanged.
 type Conversation struct {
 	redirect redirector
 	out      frame.EventBuffer
@@ -31,10 +31,10 @@ type Conversation struct {
 
 var _ frame.Rewriter = (*Conversation)(nil)
 
-// New returns the conversation of a fresh connection.
+// New returns a decoder for a new connection.
 func New() *Conversation { return new(Conversation) }
 
-// chunkedMessage holds the incomplete message of one direction, whose body comes in chunks.
+// chunkedMessage holds an incomplete HTTP message that uses chunked transfer encoding.
 type chunkedMessage struct {
 	chunks    bool
 	head      head
@@ -46,14 +46,14 @@ type chunkedMessage struct {
 type pending struct {
 	label string
 	queue string
-	// The request has one exchange for each id, numbered from first. A batch has one id for each entry, and any
-	// other request has one empty id.
+	// Each entry id gets its own request number, starting at firstExchangeID. A batch request has one id for each
+	// entry, and any other request has one empty id.
 	first uint64
 	ids   []string
 }
 
-// noteError returns err. After an error in a request, the responses can no longer be matched to their requests, so
-// they pass unchanged.
+// noteError stops the rewriting of responses if a request could not be decoded, and returns err. After such an
+// error, the codec can no longer match responses to requests.
 func (c *Conversation) noteError(dir frame.Direction, err error) error {
 	if err != nil && dir == frame.FromClient {
 		c.redirect.undecodable = true
@@ -73,8 +73,8 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	})
 }
 
-// addPart adds the events for a chunk that completes no message. A chunk of a response belongs to the exchanges of
-// the oldest open request.
+// addPart adds the events for a chunk that does not complete its message. A chunk of a response belongs to the
+// oldest unanswered request.
 func (c *Conversation) addPart(dir frame.Direction) {
 	if dir == frame.FromServer && len(c.waiting) > 0 {
 		p := &c.waiting[0]
@@ -197,7 +197,7 @@ func (c *Conversation) readResponse(h head, body []byte, whole bool) {
 	c.waiting = append(c.waiting[:0], c.waiting[1:]...)
 }
 
-// tag hashes a receipt handle into a number. The number has 53 bits, because histories are JSON.
+// tag hashes a receipt handle into a number. The number has only 53 bits, so that JSON can store it exactly.
 func tag(receipt string) uint64 {
 	if receipt == "" {
 		return 0

@@ -1,40 +1,39 @@
-// Package sqswire reads the API of Amazon SQS on one HTTP/1.1 connection: where a
-// message ends, which request and response make one exchange, and what became of it.
-// It puts the proxy's address into the
-// queue URLs that the server returns, because clients connect to them. It does no I/O; [New] gives a [frame.Rewriter].
+// Package sqswire decodes the Amazon SQS API. It splits the traffic of one HTTP/1.1 connection into messages, and
+// matches each request with its response. Clients connect to the queue URLs that the server returns, so the codec
+// puts the proxy's address into these URLs. The package does no I/O. [New] returns a [frame.Rewriter].
 //
-// The exchanges:
-//   - publish: a message that is sent. A batch may carry several, each an exchange of its
-//     own with what became of it: how a client puts them together depends on the moment.
-//   - pull: a request for messages. As with other brokers nothing but a delivery answers
-//     it: an empty response is a part.
-//   - deliver: a message that a response brings.
-//   - ack: the deletion of a message. A batch may carry several.
-//   - nack: the change of a message's visibility timeout to nothing.
-//   - api and the action in small letters (api create queue): everything else.
+// The codec uses these labels:
 //
-// A message has the queue's name as its subject and as its consumer, the message group as
-// its key, and the message attributes as its header: of a binary one the bytes. Its tag is
-// made of the receipt handle, which a delivery and its deletion share. It has no sequence:
-// SQS tells one in FIFO queues alone, and it has more bits than fit. The reply to a publish
-// tells the message's id, which for a duplicate in a FIFO queue is that of the first.
+//   - "publish" is one sent message. Each message of a batch counts as a separate request with its own result,
+//     because the client's batching depends on timing.
+//   - "pull" is a ReceiveMessage request. As with other brokers, a pull has no reply event. Received messages
+//     become "deliver" events, and an empty response becomes a [frame.Part].
+//   - "deliver" is one received message.
+//   - "ack" is the deletion of one message. One batch request can contain several acks.
+//   - "nack" is a request that sets a message's visibility timeout to 0.
+//   - Any other request gets "api" and its action in lower case, such as "api create queue".
 //
-// The codec does not decode the messages of a request or response beyond [frame.MaxRead] bytes. It is
-// one exchange without a message then.
+// Each SQS message becomes a [frame.Message] with the queue's name as its Subject and its Consumer. Key is the
+// message group, and Header holds the message attributes. A binary attribute is stored as its raw bytes. Tag is a
+// hash of the receipt handle, so a delivery and its deletion have the same Tag. Sequence is not set, because only
+// FIFO queues have sequence numbers, and those numbers do not fit into 64 bits. The reply to a publish carries the
+// message id. For a duplicate in a FIFO queue, the server returns the id of the original message.
 //
-// The codec relies on these facts, from RFC 9112 (HTTP/1.1) and the API reference of Amazon SQS with
-// its pages on the AWS JSON protocol and the AWS query protocol:
+// The codec does not decode the messages in a request or response longer than [frame.MaxRead] bytes. Such a request
+// or response produces one event without a message.
 //
-//   - A connection carries requests one after the other, and their responses in the same
-//     order. A body has its length in front of it (Content-Length), or comes in chunks,
-//     each with its length, of which the last is empty. Responses with a status of 1xx
-//     come ahead of the response.
-//   - In the JSON protocol the header X-Amz-Target names the action (AmazonSQS.SendMessage)
-//     and the body is an object. An error has its name in __type, behind a #.
-//   - In the older query protocol a form has everything: Action, and for what is in a list
-//     or a map names with a number in them (MessageAttribute.1.Name). The answer is XML.
-//   - A batch request succeeds even if all its entries fail: the response has a result for each id.
-//   - The URL of a queue is in the responses of CreateQueue, GetQueueUrl, ListQueues and
-//     ListDeadLetterSourceQueues. Its last part is the queue's name. Some clients send
-//     their requests to it, others to their endpoint.
+// The codec relies on the following facts. They come from RFC 9112 (HTTP/1.1) and the Amazon SQS API reference,
+// including its pages on the AWS JSON protocol and the AWS query protocol.
+//
+//   - Responses come in the same order as the requests. A body either has a Content-Length or is sent in chunks.
+//     Each chunk starts with its length, and the last chunk is empty. Responses with a 1xx status may come before
+//     the final response.
+//   - In the JSON protocol, the header X-Amz-Target names the action, such as AmazonSQS.SendMessage. The body is a
+//     JSON object. The name of an error is in the field __type, after a "#".
+//   - In the older query protocol, the action and all parameters are form fields. The elements of lists and maps
+//     have numbered field names, such as MessageAttribute.1.Name. The response is XML.
+//   - A batch request succeeds even if all its entries fail. The response has a separate result for each entry id.
+//   - The responses to CreateQueue, GetQueueUrl, ListQueues and ListDeadLetterSourceQueues contain queue URLs. The
+//     last part of a queue URL is the queue's name. Some clients send their requests to the queue URL, and others
+//     to their configured endpoint.
 package sqswire

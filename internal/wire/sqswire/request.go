@@ -20,17 +20,18 @@ const (
 
 	// maxAction is longer than the name of any action.
 	maxAction = 64
-	// maxEntries and maxAttributes are above the limit of SQS, which is 10 of each.
+	// maxEntries and maxAttributes are safely above the SQS limits of 10 entries per batch and 10 attributes per
+	// message.
 	maxEntries    = 100
 	maxAttributes = 100
 )
 
-// request is what a client asks for, in either protocol.
+// request is a decoded SQS request in the JSON protocol or the query protocol.
 type request struct {
 	action string
 	queue  string // the queue's name
-	// entries has the entries of a batch, or one entry for any other request. It is empty if they could not be
-	// decoded.
+	// entries holds the entries of a batch request, or a single entry for any other request. It is empty if the
+	// request body could not be decoded.
 	entries []entry
 }
 
@@ -166,7 +167,7 @@ func nameOf(address, name string) string {
 	return name
 }
 
-// labelOf names what a client asks for.
+// labelOf returns the label of a request, such as "publish" or "api create queue".
 func labelOf(r request) string {
 	switch strings.TrimSuffix(r.action, batch) {
 	case sendAction:

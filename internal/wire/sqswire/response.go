@@ -12,16 +12,16 @@ import (
 // maxText limits the length of a server's error text.
 const maxText = 200
 
-// response is what a server answers, in either protocol.
+// response is a decoded SQS response in the JSON protocol or the query protocol.
 type response struct {
 	// failure is the error if the whole request failed.
 	failure string
 	// unread is true if the body could not be decoded.
 	unread bool
-	// entries maps the id of each batch entry to its error, which is empty on success.
+	// entries is a map from the id of a batch entry to its error text, which is empty on success.
 	entries map[string]string
-	// stored maps entry ids to the ids that the server gave to the sent messages. A message outside a batch has
-	// the empty entry id.
+	// stored is a map from the id of a batch entry to the message id that the server assigned. A message outside a
+	// batch has the key "".
 	stored   map[string]string
 	messages []message
 }

@@ -15,19 +15,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBufferedResponse is the longest response that is buffered until it is complete. It is enough for the thousand queue URLs
-// that a server lists at once.
+// maxBufferedResponse is the size of the largest response that the codec buffers completely. The limit is enough
+// for 1000 queue URLs, which is the most that a server lists at once.
 const maxBufferedResponse = 1 << 22
 
-// redirector replaces the queue URLs in a server's responses. It sees the responses as they arrive, which is
-// earlier than [Conversation.Read] sees them.
+// redirector puts the proxy's address into the queue URLs in a server's responses. It processes the responses as
+// they arrive, before [Conversation.Read] sees them.
 type redirector struct {
 	addr        string // the address at which clients reach the proxy
 	undecodable bool   // the connection cannot be decoded, and passes unchanged
 	edit        frame.Editor
 }
 
-// SetProxyAddress sets the address that replaces the server's.
+// SetProxyAddress sets the address that replaces the server's address in queue URLs.
 func (c *Conversation) SetProxyAddress(addr string) { c.redirect.addr = addr }
 
 // Rewrite changes the responses that contain the URL of a queue. The caller owns the returned bytes.
@@ -38,7 +38,7 @@ func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	return c.redirect.edit.Edit(p, c.redirect.next)
 }
 
-// Rest returns the beginning of a response whose end never came.
+// Rest returns the buffered start of an incomplete response.
 func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir == frame.FromClient {
 		return nil
@@ -46,8 +46,8 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.redirect.edit.Rest()
 }
 
-// next returns how many bytes at the start of p it has decided on, and their replacement if they change. It
-// returns 0 if it needs more bytes.
+// next checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
+// it needs more bytes.
 func (r *redirector) next(p []byte) (n int, changed []byte) {
 	if r.undecodable || r.addr == "" {
 		return len(p), nil
@@ -110,7 +110,8 @@ func (r *redirector) redirect(body []byte) []byte {
 	return r.redirectXML(body)
 }
 
-// redirectJSON changes only top-level fields, because a message may contain the same field names.
+// redirectJSON rewrites the queue URLs in a JSON response. It changes only top-level fields, because a queued
+// message may contain the same field names.
 func (r *redirector) redirectJSON(body []byte) []byte {
 	var decoded map[string]json.RawMessage
 	if json.Unmarshal(body, &decoded) != nil {
@@ -156,7 +157,8 @@ func (r *redirector) redirectJSON(body []byte) []byte {
 	return out
 }
 
-// redirectXML changes only the responses that return queue URLs, because a message may contain the same tags.
+// redirectXML rewrites the queue URLs in an XML response. It changes only the response types that return queue
+// URLs, because a queued message may contain the same tags.
 func (r *redirector) redirectXML(body []byte) []byte {
 	switch rootOf(body) {
 	case "CreateQueueResponse", "GetQueueUrlResponse", "ListQueuesResponse", "ListDeadLetterSourceQueuesResponse":
@@ -181,7 +183,7 @@ func (r *redirector) redirectXML(body []byte) []byte {
 	return out
 }
 
-// rootOf is the name of the outermost element.
+// rootOf returns the name of the root element of an XML document.
 func rootOf(body []byte) string {
 	for d := xml.NewDecoder(bytes.NewReader(body)); ; {
 		t, err := d.RawToken()

@@ -14,7 +14,7 @@ import (
 const (
 	// maxHead limits the length of the start line and headers. Real servers accept less.
 	maxHead = 1 << 16
-	// maxBody is above the limit of SQS, which is 1 MiB for the messages of one request.
+	// maxBody is safely above the SQS limit of 1 MiB for all messages of one request together.
 	maxBody = 1 << 28
 	// maxLine limits the length of the line before a chunk.
 	maxLine = 1 << 10
@@ -36,7 +36,7 @@ type head struct {
 	header  http.Header
 }
 
-// headOf reads the head at the start of p. It keeps nothing of p.
+// headOf parses the HTTP start line and headers at the start of p. It keeps no reference to p.
 func headOf(dir frame.Direction, p []byte) (h head, err error) {
 	if len(p) > 0 && p[0] == 0x16 { // a TLS handshake
 		return h, errTLS
@@ -81,8 +81,8 @@ func headOf(dir frame.Direction, p []byte) (h head, err error) {
 	return h, nil
 }
 
-// chunkOf finds the first chunk in p. It returns the chunk's length with its framing, or 0 if p is too short, and
-// the range of its data. The last chunk has no data.
+// chunkOf finds the first HTTP chunk in p. The result n is the chunk's total length, or 0 if p is too short. The
+// chunk's data is p[from:to], which is empty for the last chunk.
 func chunkOf(p []byte) (n, from, to int, err error) {
 	end := bytes.Index(p[:min(len(p), maxLine)], []byte(lineEnd))
 	if end < 0 {
