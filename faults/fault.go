@@ -89,7 +89,7 @@ func (f Fault) String() string {
 	var b strings.Builder
 	b.WriteString(string(f.Do))
 	if f.On.Role != "" {
-		b.WriteString(" " + f.onText())
+		b.WriteString(" " + f.targetText())
 	}
 	if f.At != nil {
 		b.WriteString(" at " + f.At.String())
@@ -119,7 +119,7 @@ func (f Fault) String() string {
 	return b.String()
 }
 
-func (f Fault) onText() string {
+func (f Fault) targetText() string {
 	if f.On.Server == "" {
 		return f.On.Instance.String()
 	}
@@ -170,7 +170,7 @@ func (f Fault) Validate() error {
 		bad("%s needs for: a time that is longer than a lease, such as 5s (on one line: \", for 5s\")", f.Do)
 	case f.For == 0:
 	case traits.For == Forbidden:
-		bad("for belongs to %s, not to %s", kindNames("and", func(t Traits) bool { return t.For != Forbidden }), f.Do)
+		bad("for belongs to %s, not to %s", formatKindNames("and", func(t Traits) bool { return t.For != Forbidden }), f.Do)
 	case f.For < 0 || f.For > ForMost:
 		bad("for: %v is not between 0s and %v", f.For, ForMost)
 	}
@@ -186,7 +186,7 @@ func (f Fault) Validate() error {
 	}
 	for _, p := range f.Drop {
 		if !traits.BreaksConnections {
-			bad("drop belongs to %s, not to %s", kindNames("and", func(t Traits) bool { return t.BreaksConnections }), f.Do)
+			bad("drop belongs to %s, not to %s", formatKindNames("and", func(t Traits) bool { return t.BreaksConnections }), f.Do)
 		}
 		if p.Link.Role != f.Instance().Role {
 			bad("drop %s: only messages of the faulted instance %s can be dropped with it", p, f.Instance())

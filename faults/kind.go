@@ -143,11 +143,11 @@ func (k Kind) Validate() error {
 	if k != "" && k.Traits().Kind == k {
 		return nil
 	}
-	return fmt.Errorf("%q is not a fault: use %s", k, kindNames("or", func(Traits) bool { return true }))
+	return fmt.Errorf("%q is not a fault: use %s", k, formatKindNames("or", func(Traits) bool { return true }))
 }
 
-// kindNames formats the kinds that meet a condition as text for an error message, such as "kill, cut or hang".
-func kindNames(conjunction string, condition func(Traits) bool) string {
+// formatKindNames formats the kinds that meet a condition as text for an error message, such as "kill, cut or hang".
+func formatKindNames(conjunction string, condition func(Traits) bool) string {
 	var names []string
 	for _, k := range KindsWhere(condition) {
 		names = append(names, string(k))

@@ -9,20 +9,20 @@ import (
 	"unicode/utf8"
 )
 
-// faultSyntax is what a fault looks like on one line.
-const faultSyntax = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
+// faultSyntaxHint is what a fault looks like on one line.
+const faultSyntaxHint = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
 
 // ParseFault parses the text that [Fault.String] writes. The text may be wrapped over several indented lines, as
 // in a report. ParseFault checks only the syntax, and [Fault.Validate] checks the rest. An error says which part
 // of the text is wrong and what was expected.
 func ParseFault(text string) (Fault, error) {
-	l := line{rest: joinLines(text)}
-	f, err := l.fault()
+	l := faultParser{unparsed: joinLines(text)}
+	f, err := l.parseFault()
 	if err != nil {
 		return Fault{}, err
 	}
-	if l.skipSpace(); l.rest != "" {
-		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, for, or restart", f, l.rest)
+	if l.skipSpace(); l.unparsed != "" {
+		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, for, or restart", f, l.unparsed)
 	}
 	return f, nil
 }
@@ -30,18 +30,18 @@ func ParseFault(text string) (Fault, error) {
 // ParseFaults reads several faults with "; then " between them.
 func ParseFaults(text string) ([]Fault, error) {
 	var list []Fault
-	l := line{rest: joinLines(text)}
+	l := faultParser{unparsed: joinLines(text)}
 	for {
-		f, err := l.fault()
+		f, err := l.parseFault()
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, f)
-		if l.skipSpace(); l.rest == "" {
+		if l.skipSpace(); l.unparsed == "" {
 			return list, nil
 		}
-		if !l.takeBoth(";", "then ") {
-			return nil, fmt.Errorf("after the fault %s there is %q: the next one comes after \"; then \"", f, l.rest)
+		if !l.consumeBoth(";", "then ") {
+			return nil, fmt.Errorf("after the fault %s there is %q: the next one comes after \"; then \"", f, l.unparsed)
 		}
 	}
 }
@@ -68,15 +68,15 @@ func joinLines(text string) string {
 	return strings.Join(lines, " ")
 }
 
-// line is the part of a text that the parser has not read yet.
-type line struct{ rest string }
+// faultParser is the part of a text that the parser has not read yet.
+type faultParser struct{ unparsed string }
 
-func (l *line) skipSpace() { l.rest = strings.TrimLeftFunc(l.rest, unicode.IsSpace) }
+func (l *faultParser) skipSpace() { l.unparsed = strings.TrimLeftFunc(l.unparsed, unicode.IsSpace) }
 
-// take consumes text if it comes next, after any white space. A space at the end of text matches any white space.
-func (l *line) take(text string) bool {
+// consume consumes text if it comes next, after any white space. A space at the end of text matches any white space.
+func (l *faultParser) consume(text string) bool {
 	word, spaced := strings.CutSuffix(text, " ")
-	rest, ok := strings.CutPrefix(strings.TrimLeftFunc(l.rest, unicode.IsSpace), word)
+	rest, ok := strings.CutPrefix(strings.TrimLeftFunc(l.unparsed, unicode.IsSpace), word)
 	if !ok {
 		return false
 	}
@@ -85,55 +85,55 @@ func (l *line) take(text string) bool {
 			return false
 		}
 	}
-	l.rest = rest
+	l.unparsed = rest
 	return true
 }
 
-// word reads what comes next up to a space, a comma or a semicolon.
-func (l *line) word() string {
+// nextWord reads what comes next up to a space, a comma or a semicolon.
+func (l *faultParser) nextWord() string {
 	l.skipSpace()
-	end := strings.IndexFunc(l.rest, func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' })
+	end := strings.IndexFunc(l.unparsed, func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' })
 	if end < 0 {
-		end = len(l.rest)
+		end = len(l.unparsed)
 	}
-	word := l.rest[:end]
-	l.rest = l.rest[end:]
+	word := l.unparsed[:end]
+	l.unparsed = l.unparsed[end:]
 	return word
 }
 
-func (l *line) fault() (f Fault, err error) {
-	f.Do = Kind(l.word())
+func (l *faultParser) parseFault() (f Fault, err error) {
+	f.Do = Kind(l.nextWord())
 	if err := f.Do.Validate(); err != nil {
-		return f, fmt.Errorf("%w; %s", err, faultSyntax)
+		return f, fmt.Errorf("%w; %s", err, faultSyntaxHint)
 	}
-	if !l.take("at ") {
-		if f.On, err = parseOn(l.word()); err != nil {
-			return f, fmt.Errorf("the target of %s: %w; %s", f.Do, err, faultSyntax)
+	if !l.consume("at ") {
+		if f.On, err = parseInstanceOrLink(l.nextWord()); err != nil {
+			return f, fmt.Errorf("the target of %s: %w; %s", f.Do, err, faultSyntaxHint)
 		}
-		if !l.take("at ") {
-			return f, fmt.Errorf("%s does not say when it fires: %s", f.Do, faultSyntax)
+		if !l.consume("at ") {
+			return f, fmt.Errorf("%s does not say when it fires: %s", f.Do, faultSyntaxHint)
 		}
 	}
-	if l.take("clock ") {
-		clock := l.word()
+	if l.consume("clock ") {
+		clock := l.nextWord()
 		if f.Clock, err = time.ParseDuration(clock); err != nil {
 			return f, fmt.Errorf("clock %q is not a time: want clock 120ms", clock)
 		}
 	} else {
-		p, err := l.point()
+		p, err := l.parsePoint()
 		if err != nil {
 			return f, err
 		}
 		f.At = &p
 	}
-	return f, l.tail(&f)
+	return f, l.parseOptions(&f)
 }
 
-// tail parses the options that may follow a fault's point, such as ", for 5s".
-func (l *line) tail(f *Fault) error {
-	if l.takeBoth(",", "dropping ") {
-		for more := true; more; more = l.take("and ") {
-			p, err := l.exchange()
+// parseOptions parses the options that may follow a fault's point, such as ", for 5s".
+func (l *faultParser) parseOptions(f *Fault) error {
+	if l.consumeBoth(",", "dropping ") {
+		for more := true; more; more = l.consume("and ") {
+			p, err := l.parsePointWithoutMoment()
 			if err != nil {
 				return err
 			}
@@ -142,48 +142,48 @@ func (l *line) tail(f *Fault) error {
 			f.Drop = append(f.Drop, p)
 		}
 	}
-	if l.take("until ") {
-		p, err := l.point()
+	if l.consume("until ") {
+		p, err := l.parsePoint()
 		if err != nil {
 			return err
 		}
 		f.Until = &p
 	}
-	if l.takeBoth(",", "later by ") {
-		by := l.word()
+	if l.consumeBoth(",", "later by ") {
+		by := l.nextWord()
 		var err error
 		if f.Later, err = time.ParseDuration(by); err != nil {
 			return fmt.Errorf("later by %q is not a time: want later by 5s", by)
 		}
 	}
-	if l.takeBoth(",", "for ") {
-		long := l.word()
+	if l.consumeBoth(",", "for ") {
+		long := l.nextWord()
 		var err error
 		if f.For, err = time.ParseDuration(long); err != nil {
 			return fmt.Errorf("for %q is not a time: want for 8s", long)
 		}
 	}
-	if l.takeBoth(",", "restart ") {
-		return l.restart(f)
+	if l.consumeBoth(",", "restart ") {
+		return l.parseRestart(f)
 	}
 	return nil
 }
 
-// takeBoth consumes two texts if both come next. Otherwise it consumes nothing.
-func (l *line) takeBoth(first, second string) bool {
-	before := l.rest
-	if l.take(first) && l.take(second) {
+// consumeBoth consumes two texts if both come next. Otherwise it consumes nothing.
+func (l *faultParser) consumeBoth(first, second string) bool {
+	before := l.unparsed
+	if l.consume(first) && l.consume(second) {
 		return true
 	}
-	l.rest = before
+	l.unparsed = before
 	return false
 }
 
-func (l *line) restart(f *Fault) error {
+func (l *faultParser) parseRestart(f *Fault) error {
 	for _, r := range []Restart{Immediately, BackendsGone, BackendsLinger, Never} {
-		before, all := l.rest, true
+		before, all := l.unparsed, true
 		for word := range strings.FieldsSeq(string(r)) {
-			all = all && l.word() == word
+			all = all && l.nextWord() == word
 		}
 		if all {
 			if r != Immediately {
@@ -191,17 +191,17 @@ func (l *line) restart(f *Fault) error {
 			}
 			return nil
 		}
-		l.rest = before
+		l.unparsed = before
 	}
-	return fmt.Errorf("restart%s: use %q, %q, %q or %q", l.rest, Immediately, BackendsGone, BackendsLinger, Never)
+	return fmt.Errorf("restart%s: use %q, %q, %q or %q", l.unparsed, Immediately, BackendsGone, BackendsLinger, Never)
 }
 
-func (l *line) point() (Point, error) {
-	p, err := l.exchange()
+func (l *faultParser) parsePoint() (Point, error) {
+	p, err := l.parsePointWithoutMoment()
 	if err != nil {
 		return p, err
 	}
-	moment := l.word()
+	moment := l.nextWord()
 	switch p.Moment = Moment(moment); p.Moment {
 	case Before, Unanswered, After:
 		return p, nil
@@ -209,33 +209,33 @@ func (l *line) point() (Point, error) {
 	return p, fmt.Errorf("point %s %q #%d: the moment is before, unanswered or after, not %q", p.Link, p.Label, p.N, moment)
 }
 
-// exchange parses a link, a label and a number, such as relay.0/postgres "commit" #1.
-func (l *line) exchange() (p Point, err error) {
+// parsePointWithoutMoment parses a link, a label and a number, such as relay.0/postgres "commit" #1.
+func (l *faultParser) parsePointWithoutMoment() (p Point, err error) {
 	p.N = 1
-	if p.Link, err = ParseLink(l.word()); err != nil {
+	if p.Link, err = ParseLink(l.nextWord()); err != nil {
 		return p, err
 	}
 	l.skipSpace()
-	quoted, err := strconv.QuotedPrefix(l.rest)
+	quoted, err := strconv.QuotedPrefix(l.unparsed)
 	if err != nil || quoted[0] != '"' {
-		return p, fmt.Errorf("after %s comes the label in double quotes: %s", p.Link, faultSyntax)
+		return p, fmt.Errorf("after %s comes the label in double quotes: %s", p.Link, faultSyntaxHint)
 	}
 	if p.Label, err = strconv.Unquote(quoted); err != nil || p.Label == "" {
-		return p, fmt.Errorf("the label %s after %s cannot be read: %s", quoted, p.Link, faultSyntax)
+		return p, fmt.Errorf("the label %s after %s cannot be read: %s", quoted, p.Link, faultSyntaxHint)
 	}
-	l.rest = l.rest[len(quoted):]
-	if !l.take("#") {
+	l.unparsed = l.unparsed[len(quoted):]
+	if !l.consume("#") {
 		return p, nil
 	}
-	number := l.word()
+	number := l.nextWord()
 	if p.N, err = strconv.Atoi(number); err != nil || p.N < 1 {
 		return p, fmt.Errorf("point %s %q: the occurrence #%s is not a whole number from 1", p.Link, p.Label, number)
 	}
 	return p, nil
 }
 
-// parseOn reads the instance or the link that a fault acts on.
-func parseOn(text string) (l Link, err error) {
+// parseInstanceOrLink reads the instance or the link that a fault acts on.
+func parseInstanceOrLink(text string) (l Link, err error) {
 	if strings.Contains(text, "/") {
 		return ParseLink(text)
 	}

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// blackhole makes the kernel drop every packet for the connections that this process has accepted at an address.
+// dropAllPacketsAt makes the kernel drop every packet for the connections that this process has accepted at an address.
 // To the client, the host then seems to be down, so its TCP keepalives and its tcp_user_timeout expire. Toxiproxy
 // does not expose its sockets, so blackhole finds them among the process's open files.
-func blackhole(listen string) error {
+func dropAllPacketsAt(listen string) error {
 	addr, err := netip.ParseAddrPort(listen)
 	if err != nil {
 		return fmt.Errorf("read the proxy's address: %w", err)
@@ -25,14 +25,14 @@ func blackhole(listen string) error {
 	}
 	var errs []error
 	for _, file := range files {
-		if fd, err := strconv.Atoi(file.Name()); err == nil && acceptedAt(fd, addr) {
+		if fd, err := strconv.Atoi(file.Name()); err == nil && isConnAcceptedAt(fd, addr) {
 			errs = append(errs, dropPackets(fd, addr))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func acceptedAt(fd int, addr netip.AddrPort) bool {
+func isConnAcceptedAt(fd int, addr netip.AddrPort) bool {
 	name, _ := unix.Getsockname(fd) // a file that is no socket has no name
 	local, ok := name.(*unix.SockaddrInet4)
 	if !ok || local.Port != int(addr.Port()) || netip.AddrFrom4(local.Addr) != addr.Addr() {
@@ -54,7 +54,7 @@ func dropPackets(owners int, addr netip.AddrPort) error {
 		return fmt.Errorf("copy a socket: %w", err)
 	}
 	defer unix.Close(fd)
-	if !acceptedAt(fd, addr) {
+	if !isConnAcceptedAt(fd, addr) {
 		return nil
 	}
 	keepNothing := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}

@@ -29,20 +29,20 @@ type Options struct {
 // Board manages all proxies of one trial and injects faults into their traffic. One lock covers all traffic, so
 // all messages have one total order. A Board is safe for concurrent use.
 type Board struct {
-	options Options
-	server  *toxiproxy.ApiServer
-	setup   sync.Mutex     // held by Link and Close while they start or stop proxies
-	pipes   sync.WaitGroup // the goroutines that forward bytes, two for each connection
-	timers  sync.WaitGroup // the timers of faults that fire later
+	options              Options
+	toxiproxyServer      *toxiproxy.ApiServer
+	setupMu              sync.Mutex     // held by Link and Close while they start or stop proxies
+	forwardingGoroutines sync.WaitGroup // the goroutines that forward bytes, two for each connection
+	faultTimers          sync.WaitGroup // the timers of faults that fire later
 
-	mu      sync.Mutex // guards all that follows, and every link and connection
-	closed  bool
-	started bool
-	conns   int
-	waiters chan struct{}
-	network network
-	faults  []*armedFault
-	watches watchList
+	mu            sync.Mutex // guards all that follows, and every link and connection
+	closed        bool
+	timersStarted bool
+	connCount     int
+	changeSignal  chan struct{}
+	network       linkRegistry
+	faults        []*armedFault
+	triggers      triggerIndex
 }
 
 // New returns a Board that has no proxies yet. The caller must close it.
@@ -53,9 +53,9 @@ func New(o Options) *Board {
 	return &Board{
 		options: o,
 		// This server has no listener and no metrics. Toxiproxy only needs one to create proxies.
-		server:  toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
-		network: network{map[faults.Link]*link{}, map[faults.Instance]*instance{}, map[faults.Link]labelCounters{}},
-		watches: newWatchList(),
+		toxiproxyServer: toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
+		network:         linkRegistry{map[faults.Link]*link{}, map[faults.Instance]*instance{}, map[faults.Link]labelCounters{}},
+		triggers:        newTriggerIndex(),
 	}
 }
 
@@ -67,11 +67,11 @@ func (b *Board) Arm(fs []faults.Fault) error {
 	if len(b.faults) > 0 {
 		return errors.New("arm: this board has its faults already")
 	}
-	if err := b.validateAll(fs); err != nil {
+	if err := b.validateFaults(fs); err != nil {
 		return err
 	}
 	for _, f := range fs {
-		b.arm(f, func(faults.Point) int { return 0 })
+		b.scheduleFault(f, func(faults.Point) int { return 0 })
 	}
 	return nil
 }
@@ -82,32 +82,32 @@ func (b *Board) Arm(fs []faults.Fault) error {
 //
 // Toxiproxy's own goroutines end when their sockets close. All these sockets are closed when Close returns.
 func (b *Board) Close() error {
-	b.setup.Lock()
-	defer b.setup.Unlock()
+	b.setupMu.Lock()
+	defer b.setupMu.Unlock()
 	b.mu.Lock()
 	b.closed = true
 	var links []*link
 	for _, l := range b.network.links {
 		links = append(links, l)
 		for c := range l.conns {
-			c.linger, c.silent = false, false
-			c.sever()
-			c.wakePipes() // wake dead connections too, so that they stop writing
+			c.keepServerSideOpen, c.keepClientSideOpen = false, false
+			c.breakConnection()
+			c.wakeForwarders() // wake dead connections too, so that they stop writing
 		}
 	}
 	for _, f := range b.faults {
 		if f.timer != nil && f.timer.Stop() {
-			b.timers.Done()
+			b.faultTimers.Done()
 		}
 		f.timer = nil
 	}
 	b.notifyChange()
 	b.mu.Unlock()
 
-	b.timers.Wait()
+	b.faultTimers.Wait()
 	for _, l := range links {
 		l.proxy.Stop()
 	}
-	b.pipes.Wait()
+	b.forwardingGoroutines.Wait()
 	return nil
 }

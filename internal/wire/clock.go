@@ -2,21 +2,21 @@ package wire
 
 import "time"
 
-// Start starts the timers of the faults that fire at a fixed time. The trial calls Start when the workload begins.
+// Start starts the timers of the faults that fire at a fixed time. The trial calls this method when the workload begins.
 // A second call does nothing.
 func (b *Board) Start() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.started || b.closed {
+	if b.timersStarted || b.closed {
 		return
 	}
-	b.started = true
-	b.startClocks()
+	b.timersStarted = true
+	b.startFaultTimers()
 }
 
-// startClocks starts a timer for each time-based fault that has no timer yet.
-func (b *Board) startClocks() {
-	if !b.started || b.closed {
+// startFaultTimers starts a timer for each time-based fault that has no timer yet.
+func (b *Board) startFaultTimers() {
+	if !b.timersStarted || b.closed {
 		return
 	}
 	for _, f := range b.faults {
@@ -29,13 +29,13 @@ func (b *Board) startClocks() {
 // fireAfter fires the fault after a delay, unless the fault has fired or been cancelled in the meantime.
 func (f *armedFault) fireAfter(d time.Duration, c *conn, m *numberedEvent) {
 	b := f.board
-	b.timers.Add(1)
+	b.faultTimers.Add(1)
 	f.timer = time.AfterFunc(d, func() {
-		defer b.timers.Done()
+		defer b.faultTimers.Done()
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		if !b.closed && f.state == StateArmed && f.fire(c, m) {
-			f.announce()
+			f.reportFired()
 		}
 	})
 }

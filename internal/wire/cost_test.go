@@ -23,18 +23,18 @@ func socketless(tb testing.TB) (do func()) {
 		tb.Fatal(err)
 	}
 	l := &link{
-		board: b, name: never.Link, protocol: func() frame.Conversation { return pgwire.New() },
+		board: b, name: never.Link, newCodec: func() frame.Conversation { return pgwire.New() },
 		conns: make(map[*conn]struct{}),
 	}
-	if err := b.register(l); err != nil {
+	if err := b.registerLink(l); err != nil {
 		tb.Fatal(err)
 	}
-	up, down := l.attach(frame.FromClient), l.attach(frame.FromServer)
-	pass := func(h *direction, p []byte) {
+	up, down := l.attachConnDirection(frame.FromClient), l.attachConnDirection(frame.FromServer)
+	pass := func(h *connDirection, p []byte) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		h.receive(p)
-		if d := h.step(); len(d.bytes) != len(p) {
+		if d := h.planNextWrite(); len(d.bytes) != len(p) {
 			tb.Fatalf("%d bytes of %q passed", len(d.bytes), p)
 		}
 	}

@@ -6,141 +6,143 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBuffered is how many bytes one direction buffers at the proxy before it stops reading from the socket. The
+// maxBufferedBytes is how many bytes one direction buffers at the proxy before it stops reading from the socket. The
 // buffer is large enough for all bytes that a codec needs to decode one frame.
-const maxBuffered = 4 * frame.MaxRead
+const maxBufferedBytes = 4 * frame.MaxRead
 
-// direction is the state of one direction of a connection. Its pipe is the goroutine that forwards the bytes.
+// connDirection is the state of one direction of a connection. Its pipe is the goroutine that forwards the bytes.
 // Board.mu guards all fields, but the pipe writes to the socket without holding that lock.
-type direction struct {
+type connDirection struct {
 	conn        *conn
 	dir         frame.Direction
-	wake        chan struct{} // signals the pipe to check its state again
+	wakeSignal  chan struct{} // signals the pipe to check its state again
 	sourceEnded chan struct{} // closed when the source has ended
 
-	pending     []byte        // bytes at the proxy that have not passed yet
-	queue       []queuedFrame // the decoded frames at the start of buffer
-	queued      int           // the total length of the queued frames; a long frame may extend beyond buffer
-	eof         bool          // the source has ended
-	closed      bool          // the destination is being closed
-	undecodable bool          // discard can no longer decode the bytes that it drops
+	buffer         []byte        // bytes at the proxy that have not passed yet
+	frameQueue     []queuedFrame // the decoded frames at the start of buffer
+	queuedBytes    int           // the total length of the queued frames; a long frame may extend beyond buffer
+	senderClosed   bool          // the source has ended
+	receiverClosed bool          // the destination is being closed
+	undecodable    bool          // discard can no longer decode the bytes that it drops
 
-	out delivery // the bytes that may pass; only the pipe uses this field
+	currentWrite pendingWrite // the bytes that may pass; only the pipe uses this field
 }
 
 // queuedFrame is a frame that has been decoded but not yet forwarded.
 type queuedFrame struct {
-	remaining      int           // bytes still to pass
-	events         []frame.Event // the decoded content of the frame
-	complete       bool          // the whole frame is at the proxy, and numberedEvents is filled
-	numbered       []numberedEvent
-	holders        []*armedFault // faults that keep it back
-	observedAsHeld bool          // the observer was told that the frame is held
+	bytesLeft       int           // bytes still to pass
+	events          []frame.Event // the decoded content of the frame
+	isFullyReceived bool          // the whole frame is at the proxy, and numberedEvents is filled
+	numberedEvents  []numberedEvent
+	holdingFaults   []*armedFault // faults that keep it back
+	observedAsHeld  bool          // the observer was told that the frame is held
 }
 
-func (w *queuedFrame) held() bool { return slices.ContainsFunc(w.holders, (*armedFault).holds) }
+func (w *queuedFrame) isHeldByFault() bool {
+	return slices.ContainsFunc(w.holdingFaults, (*armedFault).isHoldingFrames)
+}
 
-func (h *direction) init(c *conn, dir frame.Direction) {
+func (h *connDirection) init(c *conn, dir frame.Direction) {
 	h.conn, h.dir = c, dir
-	h.wake = make(chan struct{}, 1)
+	h.wakeSignal = make(chan struct{}, 1)
 	h.sourceEnded = make(chan struct{})
 }
 
 // opposite returns the opposite direction of the connection.
-func (h *direction) opposite() *direction {
+func (h *connDirection) opposite() *connDirection {
 	if h.dir == frame.FromClient {
-		return &h.conn.down
+		return &h.conn.toClient
 	}
-	return &h.conn.up
+	return &h.conn.toServer
 }
 
-func (h *direction) wakePipe() {
+func (h *connDirection) wakeForwarder() {
 	select {
-	case h.wake <- struct{}{}:
+	case h.wakeSignal <- struct{}{}:
 	default:
 	}
 }
 
 // receive buffers bytes from the source. It keeps the slice, because Toxiproxy allocates a new one for each chunk.
-func (h *direction) receive(p []byte) {
+func (h *connDirection) receive(p []byte) {
 	if h.conn.rewriter != nil {
 		p = h.conn.rewriter.Rewrite(h.dir, p)
 	}
-	if len(h.pending) == 0 {
-		h.pending = p
+	if len(h.buffer) == 0 {
+		h.buffer = p
 		return
 	}
-	h.pending = append(h.pending, p...)
+	h.buffer = append(h.buffer, p...)
 }
 
-// finish records that the sender has closed its side of the connection.
-func (h *direction) finish() {
-	if h.eof {
+// markSenderClosed records that the sender has closed its side of the connection.
+func (h *connDirection) markSenderClosed() {
+	if h.senderClosed {
 		return
 	}
 	if h.conn.rewriter != nil {
-		h.pending = append(h.pending, h.conn.rewriter.Rest(h.dir)...)
+		h.buffer = append(h.buffer, h.conn.rewriter.Rest(h.dir)...)
 	}
-	h.eof = true
+	h.senderClosed = true
 	close(h.sourceEnded)
-	h.opposite().wakePipe()
+	h.opposite().wakeForwarder()
 }
 
-// full reports whether the proxy must stop reading from the sender because the buffer is full. While the proxy
+// isBufferFull reports whether the proxy must stop reading from the sender because the buffer is full. While the proxy
 // withholds a reply, it keeps reading from the server, because it needs the end of that reply.
-func (h *direction) full() bool {
-	return len(h.pending) > maxBuffered && !h.conn.dead && (h.dir == frame.FromClient || h.conn.withheld == 0)
+func (h *connDirection) isBufferFull() bool {
+	return len(h.buffer) > maxBufferedBytes && !h.conn.isBroken && (h.dir == frame.FromClient || h.conn.withheldReplyCount == 0)
 }
 
-// step decides which buffered bytes the proxy forwards now.
-func (h *direction) step() (d delivery) {
+// planNextWrite decides which buffered bytes the proxy forwards now.
+func (h *connDirection) planNextWrite() (d pendingWrite) {
 	c := h.conn
 	switch {
-	case h.closed:
-		h.discard()
-	case c.dead:
-		h.discard()
-		if h.dir == frame.FromClient && c.linger && !c.down.eof {
+	case h.receiverClosed:
+		h.discardBuffer()
+	case c.isBroken:
+		h.discardBuffer()
+		if h.dir == frame.FromClient && c.keepServerSideOpen && !c.toClient.senderClosed {
 			break // the server must not notice that the client is gone
 		}
-		if h.dir == frame.FromServer && c.silent && !c.up.eof {
+		if h.dir == frame.FromServer && c.keepClientSideOpen && !c.toServer.senderClosed {
 			break
 		}
 		h.close()
-	case c.frozen():
-	case h.opposite().eof:
+	case c.isBlockedByFault():
+	case h.opposite().senderClosed:
 		// The receiver has closed its side, so nothing can be delivered.
-		h.discard()
+		h.discardBuffer()
 		h.close()
 	default:
-		d.bytes, d.fires = h.pass()
-		if h.eof && len(h.pending) == 0 && len(d.fires) == 0 && !c.dead && !c.frozen() {
+		d.bytes, d.faultsToReport = h.takeForwardableBytes()
+		if h.senderClosed && len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !c.isBroken && !c.isBlockedByFault() {
 			h.close()
 		}
-		d.last = len(h.pending) == 0 && len(d.fires) == 0 && !h.eof
+		d.isLastBuffered = len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !h.senderClosed
 	}
-	d.close = h.closed
-	d.full = h.full()
+	d.closeAfterWrite = h.receiverClosed
+	d.isBufferFull = h.isBufferFull()
 	return d
 }
 
-func (h *direction) close() {
-	if !h.closed {
-		h.closed = true
-		if !(h.conn.linger && h.dir == frame.FromServer) {
-			h.conn.end()
+func (h *connDirection) close() {
+	if !h.receiverClosed {
+		h.receiverClosed = true
+		if !(h.conn.keepServerSideOpen && h.dir == frame.FromServer) {
+			h.conn.reportClose()
 		}
 	}
 }
 
-// pass returns the bytes that may be forwarded now. It also returns the faults to announce after these bytes are
+// takeForwardableBytes returns the bytes that may be forwarded now. It also returns the faults to announce after these bytes are
 // written.
-func (h *direction) pass() (out []byte, fires []*armedFault) {
-	c, start, n := h.conn, h.pending, 0
-	for !c.dead && !c.frozen() && len(fires) == 0 {
+func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault) {
+	c, start, n := h.conn, h.buffer, 0
+	for !c.isBroken && !c.isBlockedByFault() && len(fires) == 0 {
 		var k int
 		var more bool
-		k, more, fires = h.passNext()
+		k, more, fires = h.passNextFrame()
 		// Count the bytes and slice the original buffer at the end, because a fault may have cleared h.buffer.
 		n += k
 		if !more {
@@ -153,63 +155,63 @@ func (h *direction) pass() (out []byte, fires []*armedFault) {
 	return start[:n:n], fires
 }
 
-// passNext lets at most one frame through, and returns how many bytes it took from the buffer. The result more is
+// passNextFrame lets at most one frame through, and returns how many bytes it took from the buffer. The result more is
 // false when nothing else can be forwarded now.
-func (h *direction) passNext() (k int, more bool, fires []*armedFault) {
+func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) {
 	c := h.conn
-	if len(h.queue) > 0 && h.queue[0].held() {
+	if len(h.frameQueue) > 0 && h.frameQueue[0].isHeldByFault() {
 		return 0, false, nil
 	}
-	if c.opaque {
+	if c.isUndecodable {
 		return h.flush()
 	}
-	if len(h.queue) == 0 {
-		w, ok := h.read(0)
+	if len(h.frameQueue) == 0 {
+		w, ok := h.decodeFrameAt(0)
 		if !ok {
 			return h.awaitMoreBytes()
 		}
-		if w.remaining <= len(h.pending) && h.passesUnmatched(w.events) {
-			h.pending = h.pending[w.remaining:]
-			return w.remaining, true, nil
+		if w.bytesLeft <= len(h.buffer) && h.canForwardImmediately(w.events) {
+			h.buffer = h.buffer[w.bytesLeft:]
+			return w.bytesLeft, true, nil
 		}
 		h.enqueue(w)
 	}
-	w := &h.queue[0]
+	w := &h.frameQueue[0]
 	switch {
-	case !w.complete && w.remaining > len(h.pending):
+	case !w.isFullyReceived && w.bytesLeft > len(h.buffer):
 		// A long frame is forwarded in pieces. That is safe, because the receiver cannot act on an incomplete
 		// frame. The last byte waits until the whole frame has reached the proxy.
-		if h.eof {
+		if h.senderClosed {
 			return h.flush()
 		}
-		if !h.withholds(w) {
-			k = len(h.pending)
-			h.pending, w.remaining, h.queued = h.pending[k:], w.remaining-k, h.queued-k
+		if !h.mustWithholdFrame(w) {
+			k = len(h.buffer)
+			h.buffer, w.bytesLeft, h.queuedBytes = h.buffer[k:], w.bytesLeft-k, h.queuedBytes-k
 		}
 		return k, false, nil
-	case !w.complete:
+	case !w.isFullyReceived:
 		h.matchFaults(w)
 		return 0, true, nil
-	case h.withholds(w):
+	case h.mustWithholdFrame(w):
 		// The frame is part of a withheld answer, so read on until the whole reply is here.
-		if !h.readAhead() {
+		if !h.decodeNextFrameAhead() {
 			return h.awaitMoreBytes()
 		}
 		return 0, true, nil
 	}
-	k = w.remaining
-	h.pending, h.queued = h.pending[k:], h.queued-k
-	fires = h.observePassing(w)
+	k = w.bytesLeft
+	h.buffer, h.queuedBytes = h.buffer[k:], h.queuedBytes-k
+	fires = h.reportForwarded(w)
 	h.dequeue()
 	return k, true, fires
 }
 
 // awaitMoreBytes decides what passNextFrame returns when the buffer holds no further frame that can be decoded.
-func (h *direction) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
-	if h.conn.opaque {
+func (h *connDirection) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
+	if h.conn.isUndecodable {
 		return 0, true, nil
 	}
-	if h.eof {
+	if h.senderClosed {
 		return h.flush()
 	}
 	return 0, false, nil
@@ -217,39 +219,39 @@ func (h *direction) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
 
 // flush lets all buffered bytes through, even an incomplete frame. It is used when a connection has ended or can
 // no longer be decoded.
-func (h *direction) flush() (k int, more bool, fires []*armedFault) {
-	for i := range h.queue {
-		fires = append(fires, h.observePassing(&h.queue[i])...)
+func (h *connDirection) flush() (k int, more bool, fires []*armedFault) {
+	for i := range h.frameQueue {
+		fires = append(fires, h.reportForwarded(&h.frameQueue[i])...)
 	}
-	k = len(h.pending)
-	h.queue, h.queued, h.pending = nil, 0, nil
+	k = len(h.buffer)
+	h.frameQueue, h.queuedBytes, h.buffer = nil, 0, nil
 	return k, false, fires
 }
 
 // enqueue appends a decoded frame to the queue. It copies the events, because a codec may reuse its slice.
-func (h *direction) enqueue(w queuedFrame) {
-	n := len(h.queue)
-	if n == cap(h.queue) {
-		h.queue = append(h.queue, queuedFrame{})
+func (h *connDirection) enqueue(w queuedFrame) {
+	n := len(h.frameQueue)
+	if n == cap(h.frameQueue) {
+		h.frameQueue = append(h.frameQueue, queuedFrame{})
 	} else {
-		h.queue = h.queue[:n+1]
+		h.frameQueue = h.frameQueue[:n+1]
 	}
-	slot := &h.queue[n]
-	slot.remaining = w.remaining
+	slot := &h.frameQueue[n]
+	slot.bytesLeft = w.bytesLeft
 	slot.events = append(slot.events, w.events...)
-	h.queued += w.remaining
+	h.queuedBytes += w.bytesLeft
 }
 
 // dequeue removes the first frame after it has been forwarded. If the queue is then empty, the next frame reuses
 // the slot, which saves an allocation.
-func (h *direction) dequeue() {
-	if len(h.queue) > 1 {
-		h.queue = h.queue[1:]
+func (h *connDirection) dequeue() {
+	if len(h.frameQueue) > 1 {
+		h.frameQueue = h.frameQueue[1:]
 		return
 	}
-	w := &h.queue[0]
+	w := &h.frameQueue[0]
 	clear(w.events)
-	clear(w.numbered)
-	*w = queuedFrame{events: w.events[:0], numbered: w.numbered[:0]}
-	h.queue = h.queue[:0]
+	clear(w.numberedEvents)
+	*w = queuedFrame{events: w.events[:0], numberedEvents: w.numberedEvents[:0]}
+	h.frameQueue = h.frameQueue[:0]
 }

@@ -11,77 +11,77 @@ import (
 // of its instance or link. The rest of its effect follows when the fault is reported to [Options.Fired].
 // [Board.Heal] undoes the effect.
 
-func (f *armedFault) instance() *instance { return f.board.network.instance(f.firing.Instance) }
+func (f *armedFault) instance() *instance { return f.board.network.instance(f.firingReport.Instance) }
 
-func (f *armedFault) freezeInstance() {
+func (f *armedFault) blockInstanceTraffic() {
 	switch f.fault.Do {
 	case faults.Kill:
-		f.instance().pendingKills++
+		f.instance().pendingKillCount++
 	case faults.Pause:
-		f.instance().pauses++
+		f.instance().activePauseCount++
 	}
 }
 
-// freezeLink blocks the link's traffic for a cut, a silence or a hang. It returns false for a silence if the link
+// blockLinkTraffic blocks the link's traffic for a cut, a silence or a hang. It returns false for a silence if the link
 // has no open connection.
-func (f *armedFault) freezeLink() bool {
+func (f *armedFault) blockLinkTraffic() bool {
 	switch f.fault.Do {
 	case faults.Cut:
-		f.link.freezing++
+		f.link.pendingCutsAndSilences++
 		if f.fault.For > 0 {
-			f.link.outages++
+			f.link.activeOutageCount++
 		}
 	case faults.Silence:
 		if len(f.link.liveConns()) == 0 {
-			f.missReason = fmt.Sprintf("%s had no open connection", f.link.name)
+			f.notFiredReason = fmt.Sprintf("%s had no open connection", f.link.name)
 			return false
 		}
-		f.link.freezing++
+		f.link.pendingCutsAndSilences++
 	case faults.Hang:
-		f.link.hangs++
+		f.link.activeHangCount++
 	}
 	return true
 }
 
-// beforeAnnouncement silences the connections before a silence fault is reported, because the report includes the
+// applyEffectsBeforeReport silences the connections before a silence fault is reported, because the report includes the
 // number of clients that will never notice.
-func (f *armedFault) beforeAnnouncement() {
+func (f *armedFault) applyEffectsBeforeReport() {
 	if f.fault.Do == faults.Silence {
-		f.link.freezing--
+		f.link.pendingCutsAndSilences--
 		if !f.board.closed {
-			f.silence = f.link.silence()
-			f.firing.Unaware = len(f.silence.unaware)
+			f.silencedConns = f.link.silenceOpenConns()
+			f.firingReport.Unaware = len(f.silencedConns.connsWithoutHeartbeat)
 		}
 	}
 }
 
-// afterAnnouncement closes the connections of a cut, or releases a hold that is already over. These effects must
+// applyEffectsAfterReport closes the connections of a cut, or releases a hold that is already over. These effects must
 // appear in the history after the fault itself.
-func (f *armedFault) afterAnnouncement() {
+func (f *armedFault) applyEffectsAfterReport() {
 	switch f.fault.Do {
 	case faults.Cut:
-		f.link.freezing--
+		f.link.pendingCutsAndSilences--
 		for c := range f.link.conns {
-			c.sever()
+			c.breakConnection()
 		}
 		for _, l := range f.instance().links {
 			for c := range l.conns {
-				if c.up.heldBy(f) || c.down.heldBy(f) {
-					c.sever()
+				if c.toServer.hasFrameHeldBy(f) || c.toClient.hasFrameHeldBy(f) {
+					c.breakConnection()
 				}
 			}
 		}
 	case faults.Hold:
-		if f.untilSeen {
-			f.untilSeen = false
-			f.release()
+		if f.releasePointReached {
+			f.releasePointReached = false
+			f.releaseHeldRequest()
 		}
 	}
 }
 
-// heldBy reports whether the fault holds back a frame in this direction.
-func (h *direction) heldBy(f *armedFault) bool {
-	return slices.ContainsFunc(h.queue, func(w queuedFrame) bool { return slices.Contains(w.holders, f) })
+// hasFrameHeldBy reports whether the fault holds back a frame in this direction.
+func (h *connDirection) hasFrameHeldBy(f *armedFault) bool {
+	return slices.ContainsFunc(h.frameQueue, func(w queuedFrame) bool { return slices.Contains(w.holdingFaults, f) })
 }
 
 // undo ends the effect of a fault that has fired. It returns false if the fault has no lasting effect on the
@@ -89,13 +89,13 @@ func (h *direction) heldBy(f *armedFault) bool {
 func (f *armedFault) undo() bool {
 	switch do := f.fault.Do; {
 	case do == faults.Hang:
-		f.link.hangs--
+		f.link.activeHangCount--
 	case do == faults.Silence:
-		f.silence.heal()
+		f.silencedConns.heal()
 	case do == faults.Pause:
-		f.instance().pauses--
+		f.instance().activePauseCount--
 	case f.fault.For > 0:
-		f.link.outages--
+		f.link.activeOutageCount--
 	default:
 		return f.fault.Keeps()
 	}
@@ -111,17 +111,17 @@ func (b *Board) Sever(i faults.Instance, linger bool) {
 	in := b.network.instance(i)
 	for _, l := range in.links {
 		for c := range l.conns {
-			if c.dead {
+			if c.isBroken {
 				continue
 			}
 			c.clientKilled = true
-			c.linger = linger && !c.ended && !b.closed
-			c.sever()
+			c.keepServerSideOpen = linger && !c.closeReported && !b.closed
+			c.breakConnection()
 		}
-		l.wakePipes()
+		l.wakeForwarders()
 	}
-	if in.pendingKills > 0 {
-		in.pendingKills--
+	if in.pendingKillCount > 0 {
+		in.pendingKillCount--
 	}
 	b.notifyChange()
 }
@@ -132,8 +132,8 @@ func (b *Board) CloseLingering(i faults.Instance) {
 	defer b.mu.Unlock()
 	for _, l := range b.network.instance(i).links {
 		for c := range l.conns {
-			c.linger = false
+			c.keepServerSideOpen = false
 		}
-		l.wakePipes()
+		l.wakeForwarders()
 	}
 }

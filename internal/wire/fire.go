@@ -10,35 +10,35 @@ import (
 
 // armedFault is a scheduled fault together with its current state. Board.mu guards it.
 type armedFault struct {
-	board              *Board
-	index              int
-	fault              faults.Fault
-	state              State
-	untilSeen          bool   // the point that releases a hold has passed
-	missReason         string // why the fault found nothing to act on at its point
-	skippedOccurrences int    // how many earlier occurrences of its point's label do not count
-	link               *link
-	silence            silence
-	firing             Firing
-	timer              *time.Timer
+	board               *Board
+	index               int
+	fault               faults.Fault
+	state               State
+	releasePointReached bool   // the point that releases a hold has passed
+	notFiredReason      string // why the fault found nothing to act on at its point
+	skippedOccurrences  int    // how many earlier occurrences of its point's label do not count
+	link                *link
+	silencedConns       silencedConns
+	firingReport        Firing
+	timer               *time.Timer
 	// onFired, if set, is called instead of Options.Fired. Only [Board.HoldNext] sets it, because that hold is not
 	// one of the trial's faults.
 	onFired func()
 }
 
-// validateAll checks each of the new faults and returns all errors.
-func (b *Board) validateAll(fs []faults.Fault) error {
+// validateFaults checks each of the new faults and returns all errors.
+func (b *Board) validateFaults(fs []faults.Fault) error {
 	var errs []error
 	for i, f := range fs {
-		if err := validate(f); err != nil {
+		if err := validateFault(f); err != nil {
 			errs = append(errs, fmt.Errorf("fault %d (%s): %w", len(b.faults)+i, f, err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// validate returns the reasons why the proxies cannot inject the fault as it is written.
-func validate(f faults.Fault) error {
+// validateFault returns the reasons why the proxies cannot inject the fault as it is written.
+func validateFault(f faults.Fault) error {
 	errs := []error{f.Validate()}
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if f.On.Role != "" && f.On.Index == faults.Any && (f.At == nil || f.At.Link.Role != f.On.Role) {
@@ -47,7 +47,7 @@ func validate(f faults.Fault) error {
 	if f.Do == faults.Hold && f.On.Role != "" {
 		bad("hold keeps back the request of its own point: leave %s out", f.On.Instance)
 	}
-	for _, p := range pointsOf(f) {
+	for _, p := range triggersOfFault(f) {
 		if p.point.Link.Role == "" || p.point.Link.Server == "" || p.point.Label == "" || p.point.N < 0 {
 			bad("point %s is not complete", p.point)
 		}
@@ -55,26 +55,26 @@ func validate(f faults.Fault) error {
 	return errors.Join(errs...)
 }
 
-// arm schedules a fault. For each point of the fault, the function skipped returns how many earlier requests with
+// scheduleFault schedules a fault. For each point of the fault, the function skipped returns how many earlier requests with
 // the same label to ignore.
-func (b *Board) arm(f faults.Fault, skipped func(faults.Point) int) {
+func (b *Board) scheduleFault(f faults.Fault, skipped func(faults.Point) int) {
 	a := &armedFault{board: b, index: len(b.faults), fault: f, state: StateArmed}
 	b.faults = append(b.faults, a)
-	for _, w := range pointsOf(f) {
+	for _, w := range triggersOfFault(f) {
 		skip := skipped(w.point)
 		w.fault = a
 		w.point.N += skip
-		if w.use == useAt {
+		if w.purpose == purposeFire {
 			a.skippedOccurrences = skip
 		}
-		b.watches.add(&w)
+		b.triggers.add(&w)
 	}
 }
 
-// holds reports whether the fault still holds back the frames that it has matched.
-func (f *armedFault) holds() bool {
+// isHoldingFrames reports whether the fault still holds back the frames that it has matched.
+func (f *armedFault) isHoldingFrames() bool {
 	if f.fault.Keeps() {
-		return (f.state == stateFiring || f.state == StateFired) && !f.untilSeen
+		return (f.state == stateFiring || f.state == StateFired) && !f.releasePointReached
 	}
 	return f.state == StateArmed || f.state == stateFiring
 }
@@ -83,58 +83,58 @@ func (f *armedFault) holds() bool {
 // nothing to act on. For a time-based fault, c and m are nil.
 func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	target := f.fault.On
-	f.firing = Firing{Index: f.index, Fault: f.fault}
+	f.firingReport = Firing{Index: f.index, Fault: f.fault}
 	var pointLink faults.Link
 	if c != nil {
 		pointLink = c.link.name
-		f.firing.Conn, f.firing.Label, f.firing.N = c.id, m.label, m.n.link
+		f.firingReport.Conn, f.firingReport.Label, f.firingReport.N = c.id, m.label, m.number.onLink
 		if target.Role == "" {
 			target = pointLink
 		} else if target.Index == faults.Any {
 			target.Index = pointLink.Index
 		}
 	}
-	f.firing.Instance, f.firing.Link = target.Instance, target
+	f.firingReport.Instance, f.firingReport.Link = target.Instance, target
 	if f.fault.Do.OnProcess() && !f.fault.Keeps() {
 		if target.Server == "" {
-			f.firing.Link = pointLink
+			f.firingReport.Link = pointLink
 		}
-		f.freezeInstance()
+		f.blockInstanceTraffic()
 	} else if f.link = f.board.network.links[target]; f.link == nil {
-		f.missReason = fmt.Sprintf("there is no link %s", target)
+		f.notFiredReason = fmt.Sprintf("there is no link %s", target)
 		return false
-	} else if !f.freezeLink() {
+	} else if !f.blockLinkTraffic() {
 		return false
 	}
 	f.state = stateFiring
 	return true
 }
 
-// announce reports that the fault has fired, and completes its effect on the connections.
-func (f *armedFault) announce() {
+// reportFired reports that the fault has fired, and completes its effect on the connections.
+func (f *armedFault) reportFired() {
 	if f.state != stateFiring {
 		return
 	}
 	b := f.board
 	f.state = StateFired
 	b.notifyChange()
-	f.beforeAnnouncement()
+	f.applyEffectsBeforeReport()
 	switch {
 	case f.onFired != nil:
 		f.onFired()
 	case b.options.Fired != nil && !b.closed:
-		b.options.Fired(f.firing)
+		b.options.Fired(f.firingReport)
 	}
-	f.afterAnnouncement()
-	b.network.wakePipes()
+	f.applyEffectsAfterReport()
+	b.network.wakeForwarders()
 }
 
-// release forwards a held request, because the trial has reached the point in Fault.Until.
-func (f *armedFault) release() {
-	if f.untilSeen {
+// releaseHeldRequest forwards a held request, because the trial has reached the point in Fault.Until.
+func (f *armedFault) releaseHeldRequest() {
+	if f.releasePointReached {
 		return
 	}
-	f.untilSeen = true
+	f.releasePointReached = true
 	if f.state != StateFired {
 		return // the hold has not been announced yet, and announce will call release again
 	}
@@ -142,9 +142,9 @@ func (f *armedFault) release() {
 	f.state = StateReleased
 	b.notifyChange()
 	if b.options.Released != nil && !b.closed {
-		b.options.Released(f.firing)
+		b.options.Released(f.firingReport)
 	}
-	b.network.wakePipes()
+	b.network.wakeForwarders()
 }
 
 // Heal ends the fault that has the given index. Held messages are forwarded in their original order, and a link in
@@ -154,7 +154,7 @@ func (b *Board) Heal(index int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	f := b.faults[index]
-	f.announce() // the fault may have fired and still wait for its bytes to be written
+	f.reportFired() // the fault may have fired and still wait for its bytes to be written
 	switch {
 	case f.state == StateArmed:
 		f.state = StateDisarmed
@@ -164,5 +164,5 @@ func (b *Board) Heal(index int) {
 		return
 	}
 	b.notifyChange()
-	b.network.wakePipes()
+	b.network.wakeForwarders()
 }

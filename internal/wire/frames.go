@@ -5,25 +5,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// read decodes the frame that starts at offset off in the buffer. It returns false if too little of the frame has
+// decodeFrameAt decodes the frame that starts at offset off in the buffer. It returns false if too little of the frame has
 // arrived, or if the codec cannot decode the frame.
-func (h *direction) read(off int) (w queuedFrame, ok bool) {
-	if off >= len(h.pending) {
+func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
+	if off >= len(h.buffer) {
 		return w, false
 	}
-	c, p := h.conn, h.pending[off:]
+	c, p := h.conn, h.buffer[off:]
 	n, err := c.codec.Split(h.dir, p)
 	if err == nil {
 		need := min(n, frame.MaxRead)
 		if n <= 0 || len(p) < need {
 			return w, false
 		}
-		w.remaining = n
+		w.bytesLeft = n
 		w.events, err = c.codec.Read(h.dir, p[:need])
 	}
 	if err != nil {
 		c.board.options.Log.Debug("connection turned opaque", "link", c.link.name.String(), "conn", c.id, "error", err)
-		c.turnOpaque(err)
+		c.stopDecoding(err)
 		return w, false
 	}
 	for i := range w.events {
@@ -32,131 +32,131 @@ func (h *direction) read(off int) (w queuedFrame, ok bool) {
 	return w, true
 }
 
-// readAhead decodes one more frame behind the queued frames.
-func (h *direction) readAhead() bool {
-	last := &h.queue[len(h.queue)-1]
-	if !last.complete {
-		if h.queued > len(h.pending) {
+// decodeNextFrameAhead decodes one more frame behind the queued frames.
+func (h *connDirection) decodeNextFrameAhead() bool {
+	last := &h.frameQueue[len(h.frameQueue)-1]
+	if !last.isFullyReceived {
+		if h.queuedBytes > len(h.buffer) {
 			return false
 		}
 		h.matchFaults(last)
 		return true
 	}
-	w, ok := h.read(h.queued)
+	w, ok := h.decodeFrameAt(h.queuedBytes)
 	if !ok {
 		return false
 	}
 	h.enqueue(w)
-	if h.queued <= len(h.pending) {
-		h.matchFaults(&h.queue[len(h.queue)-1])
+	if h.queuedBytes <= len(h.buffer) {
+		h.matchFaults(&h.frameQueue[len(h.frameQueue)-1])
 	}
 	return true
 }
 
-// passesUnmatched reports whether a frame can be forwarded at once. Such a frame neither starts nor ends a
+// canForwardImmediately reports whether a frame can be forwarded at once. Such a frame neither starts nor ends a
 // request, and is not part of a withheld reply.
-func (h *direction) passesUnmatched(events []frame.Event) bool {
+func (h *connDirection) canForwardImmediately(events []frame.Event) bool {
 	for i := range events {
-		if e := &events[i]; e.Kind != frame.Part || h.withholdsEvent(e) {
+		if e := &events[i]; e.Kind != frame.Part || h.mustWithholdEvent(e) {
 			return false
 		}
 	}
 	return true
 }
 
-// withholds reports whether the frame is part of a reply that must wait until the whole reply has reached the
+// mustWithholdFrame reports whether the frame is part of a reply that must wait until the whole reply has reached the
 // proxy.
-func (h *direction) withholds(w *queuedFrame) bool {
+func (h *connDirection) mustWithholdFrame(w *queuedFrame) bool {
 	for i := range w.events {
-		if e := &w.events[i]; e.Kind == frame.Part && h.withholdsEvent(e) || e.Kind == frame.Reply && !w.complete && h.withholdsEvent(e) {
+		if e := &w.events[i]; e.Kind == frame.Part && h.mustWithholdEvent(e) || e.Kind == frame.Reply && !w.isFullyReceived && h.mustWithholdEvent(e) {
 			return true
 		}
 	}
 	return false
 }
 
-func (h *direction) withholdsEvent(e *frame.Event) bool {
-	if h.dir != frame.FromServer || h.conn.withheld == 0 || e.Exchange == 0 {
+func (h *connDirection) mustWithholdEvent(e *frame.Event) bool {
+	if h.dir != frame.FromServer || h.conn.withheldReplyCount == 0 || e.Exchange == 0 {
 		return false
 	}
-	x := h.conn.open[e.Exchange]
-	return x != nil && x.withheld
+	x := h.conn.openRequestsByID[e.Exchange]
+	return x != nil && x.isReplyWithheld
 }
 
 // matchFaults numbers the events of a complete frame and fires the faults that match them. The order of the steps
 // matters. First a fault blocks its links, then the held frame is reported, and then the fault is reported.
-func (h *direction) matchFaults(w *queuedFrame) {
+func (h *connDirection) matchFaults(w *queuedFrame) {
 	c := h.conn
-	w.complete = true
+	w.isFullyReceived = true
 	var fires []*armedFault
 	for _, e := range w.events {
 		m, moment, ok := c.numberEvent(e)
 		if !ok {
 			continue
 		}
-		w.numbered = append(w.numbered, m)
-		hits, holders := c.board.watches.match(c, &m, moment)
+		w.numberedEvents = append(w.numberedEvents, m)
+		hits, holders := c.board.triggers.fireMatchingFaults(c, &m, moment)
 		fires = append(fires, hits...)
-		w.holders = append(w.holders, holders...)
+		w.holdingFaults = append(w.holdingFaults, holders...)
 	}
-	if c.frozen() || w.held() {
+	if c.isBlockedByFault() || w.isHeldByFault() {
 		w.observedAsHeld = true
-		for i := range w.numbered {
-			m := &w.numbered[i]
-			c.observe(heldObservation(m), m)
+		for i := range w.numberedEvents {
+			m := &w.numberedEvents[i]
+			c.notifyObserver(observationKindWhenHeld(m), m)
 			if m.event.Kind == frame.Request {
-				m.x.held = true
+				m.exchange.isRequestHeld = true
 			}
 		}
 	}
 	for _, f := range fires {
-		f.announce()
+		f.reportFired()
 	}
 }
 
-func heldObservation(m *numberedEvent) string {
+func observationKindWhenHeld(m *numberedEvent) string {
 	if m.event.Kind == frame.Reply {
 		return Answered
 	}
 	return Held
 }
 
-// observePassing reports that a frame is forwarded, and fires the faults that wait for the moment "after". These
+// reportForwarded reports that a frame is forwarded, and fires the faults that wait for the moment "after". These
 // faults block their links at once, but are reported only after the frame has been written.
-func (h *direction) observePassing(w *queuedFrame) (fires []*armedFault) {
+func (h *connDirection) reportForwarded(w *queuedFrame) (fires []*armedFault) {
 	c := h.conn
-	for i := range w.numbered {
-		m := &w.numbered[i]
+	for i := range w.numberedEvents {
+		m := &w.numberedEvents[i]
 		if w.observedAsHeld {
-			c.observe(Released, m)
+			c.notifyObserver(Released, m)
 		}
-		if c.observePassing(m) {
-			hits, _ := c.board.watches.match(c, m, faults.After)
+		if c.reportForwarded(m) {
+			hits, _ := c.board.triggers.fireMatchingFaults(c, m, faults.After)
 			fires = append(fires, hits...)
 		}
 	}
 	return fires
 }
 
-// discard drops the buffered bytes. It still decodes the server's replies, because a commit takes effect even if
+// discardBuffer drops the buffered bytes. It still decodes the server's replies, because a commit takes effect even if
 // the client never receives the reply.
-func (h *direction) discard() {
+func (h *connDirection) discardBuffer() {
 	c := h.conn
-	for i := range h.queue {
-		w := &h.queue[i]
-		h.undecodable = h.undecodable || !w.complete
-		for j := range w.numbered {
-			if m := &w.numbered[j]; w.observedAsHeld || m.event.Kind == frame.Reply {
+	for i := range h.frameQueue {
+		w := &h.frameQueue[i]
+		h.undecodable = h.undecodable || !w.isFullyReceived
+		for j := range w.numberedEvents {
+			if m := &w.numberedEvents[j]; w.observedAsHeld || m.event.Kind == frame.Reply {
 				if !w.observedAsHeld {
-					c.observe(Answered, m)
+					c.notifyObserver(Answered, m)
 				}
-				c.observe(Dropped, m)
+				c.notifyObserver(Dropped, m)
 			}
 		}
 	}
-	rest := h.pending[min(h.queued, len(h.pending)):]
-	h.queue, h.queued, h.pending = nil, 0, nil
-	if c.opaque || h.dir == frame.FromClient || h.closed && len(c.open) == 0 {
+	rest := h.buffer[min(h.queuedBytes, len(h.buffer)):]
+	h.frameQueue, h.queuedBytes, h.buffer = nil, 0, nil
+	if c.isUndecodable || h.dir == frame.FromClient || h.receiverClosed && len(c.openRequestsByID) == 0 {
 		return
 	}
 	for !h.undecodable && len(rest) > 0 {
@@ -166,7 +166,7 @@ func (h *direction) discard() {
 			return
 		}
 		if n <= 0 || n > len(rest) {
-			h.pending = rest
+			h.buffer = rest
 			return
 		}
 		events, err := c.codec.Read(h.dir, rest[:n])
@@ -176,11 +176,11 @@ func (h *direction) discard() {
 			c.noteConnectionInfo(&e)
 			// The request keeps its number, even if the reply shows that it was idle. Otherwise the numbers of
 			// later requests would depend on a race between the reply and the fault.
-			if x := c.open[e.Exchange]; x != nil && !x.held && e.Kind == frame.Reply {
-				m := numberedEvent{event: e, x: x, label: x.label, n: x.n}
-				delete(c.open, e.Exchange)
-				c.observe(Answered, &m)
-				c.observe(Dropped, &m)
+			if x := c.openRequestsByID[e.Exchange]; x != nil && !x.isRequestHeld && e.Kind == frame.Reply {
+				m := numberedEvent{event: e, exchange: x, label: x.label, number: x.number}
+				delete(c.openRequestsByID, e.Exchange)
+				c.notifyObserver(Answered, &m)
+				c.notifyObserver(Dropped, &m)
 			}
 		}
 	}

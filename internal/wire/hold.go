@@ -5,9 +5,9 @@ import "github.com/outboxtest/outboxtest/faults"
 // NextHold holds back the next request with a given label on a link. Workloads use it to make two transactions run
 // concurrently. It does not count as a fault of the scenario.
 type NextHold struct {
-	board *Board
-	fault *armedFault
-	held  chan struct{}
+	board      *Board
+	fault      *armedFault
+	heldSignal chan struct{}
 }
 
 // HoldNext holds back one request with the given label on the link until Release is called. The parameter skip is
@@ -18,17 +18,17 @@ func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	defer b.mu.Unlock()
 	n := 1
 	if l := b.network.links[name]; l != nil {
-		n = l.counters.link.of(label).peek()
+		n = l.counters.link.counterFor(label).peekNextNumber()
 	}
 	point := faults.Point{Link: name, Label: label, N: n + skip, Moment: faults.Before}
-	h := &NextHold{board: b, held: make(chan struct{})}
-	h.fault = &armedFault{board: b, index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, onFired: func() { close(h.held) }}
-	b.watches.add(&watch{fault: h.fault, use: useAt, point: point})
+	h := &NextHold{board: b, heldSignal: make(chan struct{})}
+	h.fault = &armedFault{board: b, index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, onFired: func() { close(h.heldSignal) }}
+	b.triggers.add(&watch{fault: h.fault, purpose: purposeFire, point: point})
 	return h
 }
 
 // Held returns a channel that is closed when the request is at the proxy.
-func (h *NextHold) Held() <-chan struct{} { return h.held }
+func (h *NextHold) Held() <-chan struct{} { return h.heldSignal }
 
 // Release lets the held request continue, or cancels the hold if no request came. A second call does nothing.
 func (h *NextHold) Release() {
@@ -42,5 +42,5 @@ func (h *NextHold) Release() {
 		h.fault.state = StateHealed
 	}
 	b.notifyChange()
-	b.network.wakePipes()
+	b.network.wakeForwarders()
 }

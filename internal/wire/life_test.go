@@ -114,7 +114,7 @@ func TestClientDiesJammed(t *testing.T) {
 	defer server.Close()
 	var writes sync.WaitGroup
 	writes.Go(func() { jam(server, ">push") })
-	tr.jammed(func(c *conn) bool { return c.down.full() })
+	tr.jammed(func(c *conn) bool { return c.toClient.isBufferFull() })
 	c.c.Close()
 	writes.Wait()
 	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
@@ -178,7 +178,7 @@ func TestCloseWhileJammed(t *testing.T) {
 	var writes sync.WaitGroup
 	writes.Go(func() { jam(c.c, "!message") })
 	writes.Go(func() { jam(server, ">push") })
-	tr.jammed(func(c *conn) bool { return c.up.full() && c.down.full() })
+	tr.jammed(func(c *conn) bool { return c.toServer.isBufferFull() && c.toClient.isBufferFull() })
 	tr.Close()
 	writes.Wait()
 }
@@ -224,9 +224,9 @@ func TestDeliveryIsFlushed(t *testing.T) {
 	var wg sync.WaitGroup
 	wg.Go(func() { io.Copy(&onlyWriter{&written}, stream.NewChanReader(sent)) })
 	want := bytes.Repeat([]byte("x"), 3*chunkSize+1)
-	d := delivery{bytes: want, fires: []*armedFault{new(armedFault)}}
+	d := pendingWrite{bytes: want, faultsToReport: []*armedFault{new(armedFault)}}
 	var last *stream.StreamChunk
-	for last = d.next(); ; last = d.next() {
+	for last = d.nextChunk(); ; last = d.nextChunk() {
 		sent <- last
 		if d.chunk = nil; len(last.Data) == 0 {
 			break
@@ -236,7 +236,7 @@ func TestDeliveryIsFlushed(t *testing.T) {
 	if !bytes.Equal(written.Bytes(), want) {
 		t.Errorf("%d of %d bytes were written", written.Len(), len(want))
 	}
-	if d.next() != nil {
+	if d.nextChunk() != nil {
 		t.Error("something comes behind the empty chunk")
 	}
 	close(sent)

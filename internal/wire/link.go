@@ -18,9 +18,9 @@ type Protocol func() frame.Conversation
 
 // instance is the proxy-side state of one process under test. Board.mu guards it.
 type instance struct {
-	links        []*link
-	pendingKills int // kills that fired and were not followed by Sever yet
-	pauses       int // pauses that were not healed
+	links            []*link
+	pendingKillCount int // kills that fired and were not followed by Sever yet
+	activePauseCount int // pauses that were not healed
 }
 
 // link holds the proxy and the connections between one instance and one server. Board.mu guards all fields except
@@ -29,17 +29,17 @@ type link struct {
 	board    *Board
 	name     faults.Link
 	proxy    *toxiproxy.Proxy
-	protocol Protocol
+	newCodec Protocol
 	instance *instance
 	counters linkAndRoleCounters
 
-	conns       map[*conn]struct{}
-	halfOpen    *conn // accepted, and waiting for its second direction
-	hangs       int   // hangs that were not healed
-	freezing    int   // cuts and silences that have fired and are not complete yet
-	outages     int   // outages in progress, during which new connections are closed
-	opaqueConns int   // connections that turned opaque so far
-	backends    []uint64
+	conns                  map[*conn]struct{}
+	connBeingAccepted      *conn // accepted, and waiting for its second direction
+	activeHangCount        int   // hangs that were not healed
+	pendingCutsAndSilences int   // cuts and silences that have fired and are not complete yet
+	activeOutageCount      int   // outages in progress, during which new connections are closed
+	undecodableConnCount   int   // connections that turned opaque so far
+	backendIDs             []uint64
 }
 
 // Link starts the proxy for a link on a free loopback port, and returns the proxy's address. [Board.Close] stops
@@ -55,10 +55,10 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
 		return "", fmt.Errorf("link %s: a proxy belongs to one instance and one server", name)
 	}
-	b.setup.Lock()
-	defer b.setup.Unlock()
-	l := &link{board: b, name: name, protocol: protocol, conns: make(map[*conn]struct{})}
-	l.proxy = toxiproxy.NewProxy(b.server, name.String(), listen, upstream)
+	b.setupMu.Lock()
+	defer b.setupMu.Unlock()
+	l := &link{board: b, name: name, newCodec: protocol, conns: make(map[*conn]struct{})}
+	l.proxy = toxiproxy.NewProxy(b.toxiproxyServer, name.String(), listen, upstream)
 	for _, dir := range []stream.Direction{stream.Upstream, stream.Downstream} {
 		w, err := l.proxy.Toxics.AddToxicJson(strings.NewReader(
 			fmt.Sprintf(`{"type": %q, "stream": %q}`, toxicType, dir)))
@@ -71,7 +71,7 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 			t.dir = frame.FromServer
 		}
 	}
-	if err := b.register(l); err != nil {
+	if err := b.registerLink(l); err != nil {
 		return "", err
 	}
 	if err := l.proxy.Start(); err != nil {
@@ -83,8 +83,8 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	return l.proxy.Listen, nil
 }
 
-// register adds the link to the Board before the link gets its first connection.
-func (b *Board) register(l *link) error {
+// registerLink adds the link to the Board before the link gets its first connection.
+func (b *Board) registerLink(l *link) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -93,48 +93,48 @@ func (b *Board) register(l *link) error {
 	return b.network.add(l)
 }
 
-// attach returns the state of one direction of a connection. The call for the first direction creates the
+// attachConnDirection returns the state of one direction of a connection. The call for the first direction creates the
 // connection.
-func (l *link) attach(dir frame.Direction) *direction {
+func (l *link) attachConnDirection(dir frame.Direction) *connDirection {
 	b := l.board
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.pipes.Add(1)
+	b.forwardingGoroutines.Add(1)
 	if dir == frame.FromClient {
 		c := l.newConn()
 		l.conns[c] = struct{}{}
-		l.halfOpen = c
-		c.observe(Open, nil)
-		return &c.up
+		l.connBeingAccepted = c
+		c.notifyObserver(Open, nil)
+		return &c.toServer
 	}
-	c := l.halfOpen
-	l.halfOpen = nil
-	if l.outages > 0 {
-		c.sever()
+	c := l.connBeingAccepted
+	l.connBeingAccepted = nil
+	if l.activeOutageCount > 0 {
+		c.breakConnection()
 	}
-	return &c.down
+	return &c.toClient
 }
 
-// pipeEnded records that the forwarding goroutine of one direction has finished.
-func (c *conn) pipeEnded() {
+// forwarderFinished records that the forwarding goroutine of one direction has finished.
+func (c *conn) forwarderFinished() {
 	b := c.board
 	b.mu.Lock()
-	if c.runningPipes--; c.runningPipes == 0 {
-		c.end()
+	if c.runningForwarders--; c.runningForwarders == 0 {
+		c.reportClose()
 		delete(c.link.conns, c)
 	}
 	b.mu.Unlock()
-	b.pipes.Done()
+	b.forwardingGoroutines.Done()
 }
 
-// frozen reports whether a fault blocks all traffic on the link.
-func (l *link) frozen() bool {
-	return l.hangs > 0 || l.freezing > 0 || l.instance.pendingKills > 0 || l.instance.pauses > 0
+// isBlockedByFault reports whether a fault blocks all traffic on the link.
+func (l *link) isBlockedByFault() bool {
+	return l.activeHangCount > 0 || l.pendingCutsAndSilences > 0 || l.instance.pendingKillCount > 0 || l.instance.activePauseCount > 0
 }
 
-// wakePipes wakes the forwarding goroutines of every connection of the link.
-func (l *link) wakePipes() {
+// wakeForwarders wakes the forwarding goroutines of every connection of the link.
+func (l *link) wakeForwarders() {
 	for c := range l.conns {
-		c.wakePipes()
+		c.wakeForwarders()
 	}
 }

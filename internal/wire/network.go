@@ -6,14 +6,14 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// network holds the links and instances of a trial, together with their request counters. Board.mu guards it.
-type network struct {
-	links     map[faults.Link]*link
-	instances map[faults.Instance]*instance
-	roles     map[faults.Link]labelCounters // the key is a link with the wildcard index faults.Any
+// linkRegistry holds the links and instances of a trial, together with their request counters. Board.mu guards it.
+type linkRegistry struct {
+	links          map[faults.Link]*link
+	instances      map[faults.Instance]*instance
+	countersByRole map[faults.Link]labelCounters // the key is a link with the wildcard index faults.Any
 }
 
-func (net network) add(l *link) error {
+func (net linkRegistry) add(l *link) error {
 	if net.links[l.name] != nil {
 		return fmt.Errorf("link %s: it has a proxy already", l.name)
 	}
@@ -21,41 +21,41 @@ func (net network) add(l *link) error {
 	l.instance.links = append(l.instance.links, l)
 	anyReplica := l.name
 	anyReplica.Index = faults.Any
-	if net.roles[anyReplica] == nil {
-		net.roles[anyReplica] = labelCounters{}
+	if net.countersByRole[anyReplica] == nil {
+		net.countersByRole[anyReplica] = labelCounters{}
 	}
-	l.counters = linkAndRoleCounters{link: labelCounters{}, role: net.roles[anyReplica]}
+	l.counters = linkAndRoleCounters{link: labelCounters{}, role: net.countersByRole[anyReplica]}
 	net.links[l.name] = l
 	return nil
 }
 
 // remove removes l, which must be the most recently added link.
-func (net network) remove(l *link) {
+func (net linkRegistry) remove(l *link) {
 	delete(net.links, l.name)
 	l.instance.links = l.instance.links[:len(l.instance.links)-1]
 }
 
-func (net network) instance(i faults.Instance) *instance {
+func (net linkRegistry) instance(i faults.Instance) *instance {
 	if net.instances[i] == nil {
 		net.instances[i] = new(instance)
 	}
 	return net.instances[i]
 }
 
-// wakePipes wakes the forwarding goroutines of every connection.
-func (net network) wakePipes() {
+// wakeForwarders wakes the forwarding goroutines of every connection.
+func (net linkRegistry) wakeForwarders() {
 	for _, l := range net.links {
-		l.wakePipes()
+		l.wakeForwarders()
 	}
 }
 
 // countersOf returns the request counters of the named link. It also returns how many connections of that link the
 // codec could not decode.
-func (net network) countersOf(name faults.Link) (s labelCounters, opaque int, known bool) {
+func (net linkRegistry) countersOf(name faults.Link) (s labelCounters, opaque int, known bool) {
 	for _, l := range net.links {
 		if name.Matches(l.name) {
 			known = true
-			opaque += l.opaqueConns
+			opaque += l.undecodableConnCount
 			if s = l.counters.link; name.Index == faults.Any {
 				s = l.counters.role
 			}
@@ -64,24 +64,24 @@ func (net network) countersOf(name faults.Link) (s labelCounters, opaque int, kn
 	return s, opaque, known
 }
 
-// countFinal returns how many requests with the label of p have a final number. It leaves out open requests that
+// countFinalizedRequests returns how many requests with the label of p have a final number. It leaves out open requests that
 // may still turn out to be idle, because an idle request is renumbered.
-func (net network) countFinal(p faults.Point) int {
+func (net linkRegistry) countFinalizedRequests(p faults.Point) int {
 	s, _, known := net.countersOf(p.Link)
 	if !known {
 		return 0
 	}
-	n := s.of(p.Label).used()
+	n := s.counterFor(p.Label).usedNumberCount()
 	for _, l := range net.links {
 		if !p.Link.Matches(l.name) {
 			continue
 		}
 		for c := range l.conns {
-			if c.openBegin != nil && c.openBegin.label == p.Label {
+			if c.beginOfOpenTransaction != nil && c.beginOfOpenTransaction.label == p.Label {
 				n--
 			}
-			for _, x := range c.open {
-				if !x.labelFinal && x.label == p.Label && c.live() {
+			for _, x := range c.openRequestsByID {
+				if !x.isLabelFinal && x.label == p.Label && c.isLive() {
 					n--
 				}
 			}

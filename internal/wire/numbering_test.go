@@ -74,21 +74,21 @@ func TestNumbers(t *testing.T) {
 					conns[who] = c
 				}
 				if text == "dies" {
-					c.releaseBegin()
+					c.releaseBeginNumber()
 					continue
 				}
 				if step[1] == '>' {
 					e := frame.Event{Kind: frame.Request, Label: strings.TrimPrefix(text, "idle")}
 					e.Begin, e.End, e.Idle = text == "begin", strings.HasSuffix(text, "commit"), text == "idlecommit"
-					open[who] = c.request(e)
+					open[who] = c.numberRequest(e)
 				} else {
-					c.reply(open[who], frame.Event{Kind: frame.Reply, Idle: text == "idle"})
+					c.finalizeNumberOnReply(open[who], frame.Event{Kind: frame.Reply, Idle: text == "idle"})
 				}
 				x := open[who]
-				if x.n.link != x.n.role {
-					t.Fatalf("%s: %d on the link, %d in the role", step, x.n.link, x.n.role)
+				if x.number.onLink != x.number.acrossReplicas {
+					t.Fatalf("%s: %d on the link, %d in the role", step, x.number.onLink, x.number.acrossReplicas)
 				}
-				got = append(got, fmt.Sprintf("%s#%d", strings.ReplaceAll(x.label, " ", "-"), x.n.link))
+				got = append(got, fmt.Sprintf("%s#%d", strings.ReplaceAll(x.label, " ", "-"), x.number.onLink))
 			}
 			if strings.Join(got, " ") != test.want {
 				t.Errorf("got  %s\nwant %s", strings.Join(got, " "), test.want)
@@ -98,26 +98,26 @@ func TestNumbers(t *testing.T) {
 }
 
 func TestCounterGivesBack(t *testing.T) {
-	c := new(counter)
+	c := new(requestCounter)
 	for range 4 {
-		c.take()
+		c.takeNextNumber()
 	}
-	c.giveBack(2)
-	c.giveBack(4)
-	if c.high != 3 || c.used() != 2 || c.peek() != 2 {
-		t.Fatalf("high %d, used %d, next %d; want 3, 2, 2", c.high, c.used(), c.peek())
+	c.releaseNumber(2)
+	c.releaseNumber(4)
+	if c.highestNumber != 3 || c.usedNumberCount() != 2 || c.peekNextNumber() != 2 {
+		t.Fatalf("high %d, used %d, next %d; want 3, 2, 2", c.highestNumber, c.usedNumberCount(), c.peekNextNumber())
 	}
-	c.giveBack(3)
-	if c.high != 1 || len(c.free) != 0 {
-		t.Fatalf("high %d with %v free; want 1 and none", c.high, c.free)
+	c.releaseNumber(3)
+	if c.highestNumber != 1 || len(c.freeNumbers) != 0 {
+		t.Fatalf("high %d with %v free; want 1 and none", c.highestNumber, c.freeNumbers)
 	}
-	if c.take() != 2 || c.take() != 3 {
+	if c.takeNextNumber() != 2 || c.takeNextNumber() != 3 {
 		t.Fatal("the next numbers are not 2 and 3")
 	}
 }
 
 func TestWatchMatches(t *testing.T) {
-	n := occurrence{link: 1, role: 3}
+	n := requestNumber{onLink: 1, acrossReplicas: 3}
 	for text, want := range map[string]bool{
 		`relay.0/postgres "insert" #1 before`: true,
 		`relay.0/postgres "insert" #3 before`: false,

@@ -53,8 +53,8 @@ type Firing struct {
 	Unaware int
 }
 
-// observe passes one observation to Options.Observe. The caller must hold Board.mu.
-func (c *conn) observe(what string, m *numberedEvent) {
+// notifyObserver passes one observation to Options.Observe. The caller must hold Board.mu.
+func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	b := c.board
 	b.notifyChange()
 	if b.options.Observe == nil {
@@ -62,16 +62,16 @@ func (c *conn) observe(what string, m *numberedEvent) {
 	}
 	o := Observation{Link: c.link.name, Conn: c.id, What: what}
 	if m != nil {
-		o.Exchange, o.Label, o.N, o.Event = m.event.Exchange, m.label, m.n.link, m.event
+		o.Exchange, o.Label, o.N, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
 	}
 	b.options.Observe(o)
 }
 
 // notifyChange wakes the goroutines that wait on [Board.Changed]. The caller must hold Board.mu.
 func (b *Board) notifyChange() {
-	if b.waiters != nil {
-		close(b.waiters)
-		b.waiters = nil
+	if b.changeSignal != nil {
+		close(b.changeSignal)
+		b.changeSignal = nil
 	}
 }
 
@@ -80,8 +80,8 @@ func (b *Board) notifyChange() {
 func (b *Board) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.waiters == nil {
-		b.waiters = make(chan struct{})
+	if b.changeSignal == nil {
+		b.changeSignal = make(chan struct{})
 	}
-	return b.waiters
+	return b.changeSignal
 }

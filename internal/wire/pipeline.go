@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// maxAnswerWait is how long a fault waits at most for the replies to earlier pipelined requests. The limit is
+	// maxWaitForEarlierReplies is how long a fault waits at most for the replies to earlier pipelined requests. The limit is
 	// needed because a server may reply only after the last request, which the proxy holds back.
-	maxAnswerWait = time.Second
+	maxWaitForEarlierReplies = time.Second
 	// clientReactionTime is how long the client may process the replies to its earlier requests before the fault
 	// fires.
 	clientReactionTime = 100 * time.Millisecond
@@ -23,36 +23,36 @@ type postponedFault struct {
 	request *exchange
 }
 
-// postpone reports whether a fault that breaks connections must wait for the replies to earlier requests. If so,
+// postponeForEarlierReplies reports whether a fault that breaks connections must wait for the replies to earlier requests. If so,
 // postpone starts a timer that fires the fault later.
-func (f *armedFault) postpone(c *conn, m *numberedEvent) bool {
-	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierRequests(m.x) {
+func (f *armedFault) postponeForEarlierReplies(c *conn, m *numberedEvent) bool {
+	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierRequests(m.exchange) {
 		return false
 	}
 	at := *m
-	c.postponed = &postponedFault{f, m.x}
-	f.fireAfter(maxAnswerWait, c, &at)
+	c.postponedFault = &postponedFault{f, m.exchange}
+	f.fireAfter(maxWaitForEarlierReplies, c, &at)
 	return true
 }
 
 // hasEarlierRequests reports whether an earlier request with the same label still waits for its reply. Requests
 // with other labels are ignored, because a long poll may be open all the time.
 func (c *conn) hasEarlierRequests(x *exchange) bool {
-	for _, other := range c.open {
-		if other.id < x.id && other.label == x.label && !other.held {
+	for _, other := range c.openRequestsByID {
+		if other.id < x.id && other.label == x.label && !other.isRequestHeld {
 			return true
 		}
 	}
 	return false
 }
 
-// resumePostponed makes a postponed fault fire soon, once all earlier requests have received their replies.
-func (c *conn) resumePostponed() {
-	p := c.postponed
+// resumePostponedFault makes a postponed fault fire soon, once all earlier requests have received their replies.
+func (c *conn) resumePostponedFault() {
+	p := c.postponedFault
 	if p == nil || c.hasEarlierRequests(p.request) {
 		return
 	}
-	c.postponed = nil
+	c.postponedFault = nil
 	if timer := p.fault.timer; timer != nil && timer.Stop() {
 		timer.Reset(clientReactionTime)
 	}

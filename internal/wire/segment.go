@@ -13,7 +13,7 @@ import (
 func (b *Board) Next(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.validateAll(fs); err != nil {
+	if err := b.validateFaults(fs); err != nil {
 		return err
 	}
 	for _, f := range b.faults {
@@ -21,11 +21,11 @@ func (b *Board) Next(fs []faults.Fault) error {
 			f.state = StateDisarmed
 		}
 	}
-	b.watches = newWatchList()
+	b.triggers = newTriggerIndex()
 	for _, f := range fs {
-		b.arm(f, b.network.countFinal)
+		b.scheduleFault(f, b.network.countFinalizedRequests)
 	}
-	b.startClocks()
+	b.startFaultTimers()
 	return nil
 }
 

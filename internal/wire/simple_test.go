@@ -428,7 +428,7 @@ func (tr *trial) kept(l faults.Link, n int) {
 		got = 0
 		tr.Board.mu.Lock()
 		for c := range tr.network.links[l].conns {
-			got += len(c.up.pending) + len(c.down.pending)
+			got += len(c.toServer.buffer) + len(c.toClient.buffer)
 		}
 		tr.Board.mu.Unlock()
 		if got == n {
@@ -445,7 +445,7 @@ func (tr *trial) left(l faults.Link) {
 		there := 0
 		tr.Board.mu.Lock()
 		for c := range tr.network.links[l].conns {
-			if !c.up.eof {
+			if !c.toServer.senderClosed {
 				there++
 			}
 		}

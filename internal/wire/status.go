@@ -56,8 +56,8 @@ func (b *Board) Faults() []Status {
 
 // whyNotFired explains why the fault has not fired.
 func (f *armedFault) whyNotFired() string {
-	if f.missReason != "" {
-		return f.missReason
+	if f.notFiredReason != "" {
+		return f.notFiredReason
 	}
 	if f.fault.At == nil {
 		if f.board.network.links[f.fault.On] == nil && !f.fault.Do.OnProcess() {
@@ -65,7 +65,7 @@ func (f *armedFault) whyNotFired() string {
 		}
 		return fmt.Sprintf("the clock did not come to %v", f.fault.Clock)
 	}
-	p := pointsOf(f.fault)[0].point
+	p := triggersOfFault(f.fault)[0].point
 	s, opaque, known := f.board.network.countersOf(p.Link)
 	if !known {
 		return fmt.Sprintf("there is no link %s", p.Link)
@@ -74,12 +74,12 @@ func (f *armedFault) whyNotFired() string {
 	c := s[p.Label]
 	name := label.Of(p.Label)
 	switch {
-	case c == nil || c.used() == 0:
+	case c == nil || c.usedNumberCount() == 0:
 		text = fmt.Sprintf("%q was not seen on %s, where there were %s", p.Label, p.Link, s)
-	case c.used() <= f.skippedOccurrences:
-		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatTimes(c.used()))
-	case c.used()-f.skippedOccurrences < p.N:
-		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatTimes(c.used()-f.skippedOccurrences), p.Link, p.N)
+	case c.usedNumberCount() <= f.skippedOccurrences:
+		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatOccurrenceCount(c.usedNumberCount()))
+	case c.usedNumberCount()-f.skippedOccurrences < p.N:
+		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.skippedOccurrences), p.Link, p.N)
 	case name.Idle() && p.Moment == faults.Before && !name.EndsTransaction() && name.WithoutIdle() != label.Sync:
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", name.WithoutIdle())
 	default:
@@ -91,7 +91,7 @@ func (f *armedFault) whyNotFired() string {
 	return text
 }
 
-func formatTimes(n int) string {
+func formatOccurrenceCount(n int) string {
 	if n == 1 {
 		return "once"
 	}
@@ -102,8 +102,8 @@ func formatTimes(n int) string {
 func (s labelCounters) String() string {
 	var all []string
 	for label, c := range s {
-		if c.used() > 0 {
-			all = append(all, fmt.Sprintf("%q %s", label, formatTimes(c.used())))
+		if c.usedNumberCount() > 0 {
+			all = append(all, fmt.Sprintf("%q %s", label, formatOccurrenceCount(c.usedNumberCount())))
 		}
 	}
 	if len(all) == 0 {
@@ -143,32 +143,32 @@ func (b *Board) State(name faults.Link) LinkState {
 		return LinkState{}
 	}
 	s := LinkState{
-		Frozen:     l.frozen(),
+		Frozen:     l.isBlockedByFault(),
 		Completed:  make(map[string]int),
-		Backends:   slices.Clone(l.backends),
-		EverOpaque: l.opaqueConns,
+		Backends:   slices.Clone(l.backendIDs),
+		EverOpaque: l.undecodableConnCount,
 	}
 	for label, c := range l.counters.link {
-		if c.done > 0 {
-			s.Completed[label] = c.done
+		if c.completedCount > 0 {
+			s.Completed[label] = c.completedCount
 		}
 	}
 	for _, c := range l.liveConns() {
-		if c.opaque {
+		if c.isUndecodable {
 			s.Opaque++
 		} else {
 			s.Readable++
 		}
-		s.InFlight += len(c.open)
-		s.Held += c.up.held() + c.down.held()
+		s.InFlight += len(c.openRequestsByID)
+		s.Held += c.toServer.heldFrameCount() + c.toClient.heldFrameCount()
 	}
 	return s
 }
 
-// held returns the number of frames that faults currently hold back.
-func (h *direction) held() (n int) {
-	for i := range h.queue {
-		if h.queue[i].observedAsHeld {
+// heldFrameCount returns the number of frames that faults currently hold back.
+func (h *connDirection) heldFrameCount() (n int) {
+	for i := range h.frameQueue {
+		if h.frameQueue[i].observedAsHeld {
 			n++
 		}
 	}
@@ -185,7 +185,7 @@ func (b *Board) InFlight(role string) (n int) {
 			continue
 		}
 		for _, c := range l.liveConns() {
-			n += len(c.open)
+			n += len(c.openRequestsByID)
 		}
 	}
 	return n
@@ -198,7 +198,7 @@ func (b *Board) Backends() map[faults.Server][]uint64 {
 	defer b.mu.Unlock()
 	all := map[faults.Server][]uint64{}
 	for _, l := range b.network.links {
-		all[l.name.Server] = append(all[l.name.Server], l.backends...)
+		all[l.name.Server] = append(all[l.name.Server], l.backendIDs...)
 	}
 	return all
 }
@@ -211,8 +211,8 @@ func (b *Board) Living() map[faults.Server][]uint64 {
 	all := map[faults.Server][]uint64{}
 	for _, l := range b.network.links {
 		for c := range l.conns {
-			if c.live() && c.backend != 0 {
-				all[l.name.Server] = append(all[l.name.Server], c.backend)
+			if c.isLive() && c.backendID != 0 {
+				all[l.name.Server] = append(all[l.name.Server], c.backendID)
 			}
 		}
 	}

@@ -29,63 +29,63 @@ type toxic struct {
 // NewState is called once for each connection of the proxy. Toxiproxy starts the upstream and then the downstream
 // direction of a connection before it accepts the next connection. So two consecutive calls always belong to the
 // same connection.
-func (t *toxic) NewState() any { return t.link.attach(t.dir) }
+func (t *toxic) NewState() any { return t.link.attachConnDirection(t.dir) }
 
 // Pipe moves the bytes of one direction of one connection.
-func (t *toxic) Pipe(stub *toxics.ToxicStub) { stub.State.(*direction).run(stub) }
+func (t *toxic) Pipe(stub *toxics.ToxicStub) { stub.State.(*connDirection).runForwardingLoop(stub) }
 
-// delivery holds the bytes that are being written to the receiver while Board.mu is not held.
-type delivery struct {
+// pendingWrite holds the bytes that are being written to the receiver while Board.mu is not held.
+type pendingWrite struct {
 	bytes []byte
 	chunk *stream.StreamChunk // the next chunk to write, once it has been built
-	// fires lists the faults to report after the bytes are in the socket. The forwarding goroutine writes an empty
+	// faultsToReport lists the faults to report after the bytes are in the socket. The forwarding goroutine writes an empty
 	// chunk after the bytes to learn when they have been written.
-	fires   []*armedFault
-	flushed bool
-	close   bool // the destination is closed afterwards
-	full    bool // the pipe must not read from its source
-	// last is true if no more bytes are buffered after this delivery. The forwarding goroutine can then sleep
+	faultsToReport  []*armedFault
+	flushRequested  bool
+	closeAfterWrite bool // the destination is closed afterwards
+	isBufferFull    bool // the pipe must not read from its source
+	// isLastBuffered is true if no more bytes are buffered after this delivery. The forwarding goroutine can then sleep
 	// until it is woken or new bytes arrive.
-	last bool
+	isLastBuffered bool
 }
 
-// next returns the next chunk to write, or nil when the delivery is complete.
-func (d *delivery) next() *stream.StreamChunk {
+// nextChunk returns the next chunk to write, or nil when the delivery is complete.
+func (d *pendingWrite) nextChunk() *stream.StreamChunk {
 	switch {
 	case d.chunk != nil:
 	case len(d.bytes) > 0:
 		n := min(len(d.bytes), chunkSize)
 		d.chunk = &stream.StreamChunk{Data: d.bytes[:n:n], Timestamp: time.Now()}
 		d.bytes = d.bytes[n:]
-	case len(d.fires) > 0 && !d.flushed:
-		d.flushed = true
+	case len(d.faultsToReport) > 0 && !d.flushRequested:
+		d.flushRequested = true
 		d.chunk = &stream.StreamChunk{Data: []byte{}, Timestamp: time.Now()}
 	}
 	return d.chunk
 }
 
-// reuse forwards the incoming chunk itself if all of its bytes pass.
-func (d *delivery) reuse(c *stream.StreamChunk) {
+// reuseInputChunk forwards the incoming chunk itself if all of its bytes pass.
+func (d *pendingWrite) reuseInputChunk(c *stream.StreamChunk) {
 	if len(d.bytes) > 0 && len(d.bytes) == len(c.Data) && &d.bytes[0] == &c.Data[0] {
 		d.chunk, d.bytes = c, nil
 	}
 }
 
-// run forwards the bytes of one direction. This loop is called the pipe. It keeps reading while it writes, and
+// runForwardingLoop forwards the bytes of one direction. This loop is called the pipe. It keeps reading while it writes, and
 // every blocking step can be interrupted. Otherwise the loop could not notice a dead peer, and Toxiproxy's
 // goroutines would wait forever. The loop ends when the sender has closed its side and the receiver's side is
 // closed too.
-func (h *direction) run(stub *toxics.ToxicStub) {
-	mu, d := &h.conn.board.mu, &h.out
+func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
+	mu, d := &h.conn.board.mu, &h.currentWrite
 	in := stub.Input
 	for {
 		source := in
-		if d.full {
+		if d.isBufferFull {
 			source = nil
 		}
 		var output chan<- *stream.StreamChunk
 		var gone <-chan struct{}
-		chunk := d.next()
+		chunk := d.nextChunk()
 		if chunk != nil {
 			output, gone = stub.Output, h.opposite().sourceEnded
 		}
@@ -102,39 +102,39 @@ func (h *direction) run(stub *toxics.ToxicStub) {
 				ended = arrived == nil
 			case <-gone:
 				lost = true
-			case <-h.wake:
+			case <-h.wakeSignal:
 			}
 		}
 		if sent {
-			if d.chunk = nil; d.next() != nil || d.last {
+			if d.chunk = nil; d.nextChunk() != nil || d.isLastBuffered {
 				continue
 			}
 		}
 		mu.Lock()
 		if ended {
 			in = nil
-			h.finish()
+			h.markSenderClosed()
 		} else if arrived != nil {
 			h.receive(arrived.Data)
 		}
 		if chunk != nil && !sent && !lost && !h.mayAbandonWrite() {
-			d.full, d.last = h.full(), false
+			d.isBufferFull, d.isLastBuffered = h.isBufferFull(), false
 			mu.Unlock()
 			continue
 		}
-		for _, f := range d.fires {
-			f.announce()
+		for _, f := range d.faultsToReport {
+			f.reportFired()
 		}
-		*d = h.step()
+		*d = h.planNextWrite()
 		mu.Unlock()
 		if arrived != nil {
-			d.reuse(arrived)
+			d.reuseInputChunk(arrived)
 		}
-		if d.close && d.next() == nil {
+		if d.closeAfterWrite && d.nextChunk() == nil {
 			stub.Close()
 		}
 		if in == nil && stub.Closed() {
-			h.conn.pipeEnded()
+			h.conn.forwarderFinished()
 			return
 		}
 	}
@@ -153,6 +153,6 @@ func tryWrite(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool
 
 // mayAbandonWrite reports whether a blocked write may be abandoned, because the Board is closed or the receiving
 // client was killed.
-func (h *direction) mayAbandonWrite() bool {
+func (h *connDirection) mayAbandonWrite() bool {
 	return h.conn.board.closed || h.conn.clientKilled && h.dir == frame.FromServer
 }

@@ -13,20 +13,20 @@ func TestWaitingIsBounded(t *testing.T) {
 	c := New()
 	play(t, c, "> "+do(1, 85, 10, byte(1)))
 	one := "> " + publish(1, "", "q", 0) + data(1)
-	for range 2 * maxWaiting {
+	for range 2 * maxPendingRequests {
 		play(t, c, one)
 	}
-	if len(c.waiting.list) != maxWaiting {
-		t.Errorf("%d publishes wait, want %d", len(c.waiting.list), maxWaiting)
+	if len(c.pendingRequests.requests) != maxPendingRequests {
+		t.Errorf("%d publishes wait, want %d", len(c.pendingRequests.requests), maxPendingRequests)
 	}
-	if got := play(t, c, "< "+ack(1, maxWaiting, 0)); got != nil {
+	if got := play(t, c, "< "+ack(1, maxPendingRequests, 0)); got != nil {
 		t.Errorf("the oldest is not forgotten: %q", got)
 	}
-	if got, want := play(t, c, "< "+ack(1, maxWaiting+1, 1)), []string{fmt.Sprintf("reply #%d publish write", maxWaiting+2)}; !slices.Equal(got, want) {
+	if got, want := play(t, c, "< "+ack(1, maxPendingRequests+1, 1)), []string{fmt.Sprintf("reply #%d publish write", maxPendingRequests+2)}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := play(t, c, "< "+ack(1, 0, 1)); len(got) != maxWaiting-1 || len(c.waiting.list) != 0 {
-		t.Errorf("%d publishes are confirmed, want %d", len(got), maxWaiting-1)
+	if got := play(t, c, "< "+ack(1, 0, 1)); len(got) != maxPendingRequests-1 || len(c.pendingRequests.requests) != 0 {
+		t.Errorf("%d publishes are confirmed, want %d", len(got), maxPendingRequests-1)
 	}
 }
 
@@ -44,11 +44,11 @@ func TestChannelsAreBounded(t *testing.T) {
 
 func TestDeliveriesAreRememberedForAWhile(t *testing.T) {
 	c := New()
-	for tag := 1; tag <= 2*maxRuns; tag++ {
+	for tag := 1; tag <= 2*maxDeliveryRuns; tag++ {
 		play(t, c, "< "+deliver(1, fmt.Sprint("c", tag), tag, "a")+data(1))
 	}
 	want := []string{"oneway #513 ack | 1:tag=256", "oneway #514 ack | 1:tag=257 consumer=c257", "oneway #515 ack | 1:tag=512 consumer=c512"}
-	if got := play(t, c, "> "+ack(1, 256, 0)+ack(1, 257, 0)+ack(1, 512, 0)); !slices.Equal(got, want) || len(c.channels[1].runs) != maxRuns {
+	if got := play(t, c, "> "+ack(1, 256, 0)+ack(1, 257, 0)+ack(1, 512, 0)); !slices.Equal(got, want) || len(c.channelsByNumber[1].deliveryRuns) != maxDeliveryRuns {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -56,14 +56,14 @@ func TestDeliveriesAreRememberedForAWhile(t *testing.T) {
 func TestBodiesUnderWayAreBounded(t *testing.T) {
 	c := New()
 	// Messages that want their last bytes, on more channels than there is room for.
-	const fits, channels = maxBodies / frame.MaxRead, maxBodies/frame.MaxRead + 4
+	const fits, channels = maxBufferedBodyBytes / frame.MaxRead, maxBufferedBodyBytes/frame.MaxRead + 4
 	first := strings.Repeat("x", frame.MaxRead-100)
 	for n := 1; n <= channels; n++ {
 		all := publish(n, "", "q", 0) + data(n, first, "last")
 		events(t, c, frame.FromClient, all[:len(all)-len(write(bodyFrame, n, "last"))])
 	}
-	if c.bufferedBytes != maxBodies {
-		t.Errorf("%d bytes are kept, want %d", c.bufferedBytes, maxBodies)
+	if c.bufferedBytes != maxBufferedBodyBytes {
+		t.Errorf("%d bytes are kept, want %d", c.bufferedBytes, maxBufferedBodyBytes)
 	}
 	// The first finds no room for its end, and makes room for the others'.
 	for n := 1; n <= channels; n++ {

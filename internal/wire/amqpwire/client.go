@@ -10,52 +10,52 @@ import (
 func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 	switch m {
 	case basicPublish:
-		a.Take(2)
+		a.ReadBytes(2)
 		exchange, key := a.ShortString(), a.ShortString()
 		const mandatory = 1
-		ch.contents[frame.FromClient] = content{
-			method:    m,
-			message:   messageTo(exchange, key),
-			mandatory: a.Number(1)&mandatory != 0,
+		ch.incompleteMessages[frame.FromClient] = incompleteMessage{
+			method:      m,
+			message:     messageTo(exchange, key),
+			isMandatory: a.ReadUint(1)&mandatory != 0,
 		}
 		return
 	case basicAck:
-		c.readSettlement(ch, "ack", a, "multiple")
+		c.readAckOrReject(ch, "ack", a, "multiple")
 		return
 	case basicNack:
-		c.readSettlement(ch, "nack", a, "multiple", "requeue")
+		c.readAckOrReject(ch, "nack", a, "multiple", "requeue")
 		return
 	case basicReject:
-		c.readSettlement(ch, "reject", a, "requeue")
+		c.readAckOrReject(ch, "reject", a, "requeue")
 		return
 	case basicRecoverAsync:
-		c.out.Begin(frame.OneWay, "basic.recover-async", nil)
+		c.events.BeginExchange(frame.OneWay, "basic.recover-async", nil)
 		return
 	case connectionTuneOk:
-		a.Take(6) // channel-max and frame-max
-		c.heartbeat = a.Number(2)
+		a.ReadBytes(6) // channel-max and frame-max
+		c.heartbeatSeconds = a.ReadUint(2)
 		return
 	case channelCloseOk:
 		c.forgetChannel(ch)
 		return
 	}
-	call := callOf(m)
+	call := specOfMethod(m)
 	if call.label == "" {
 		return
 	}
-	p := pending{label: call.label, reply: call.reply}
+	p := pendingRequest{label: call.label, replyMethod: call.replyMethod}
 	switch m {
 	case confirmSelect:
-		ch.confirming = true
+		ch.hasConfirmsEnabled = true
 	case txSelect:
 		c.beginTransaction(ch)
 	case txCommit, txRollback:
-		p.writes = ch.dirty && m == txCommit
-		p.transaction = ch.transaction
+		p.storesMessages = ch.hasUncommittedPublish && m == txCommit
+		p.transactionID = ch.transactionID
 		c.beginTransaction(ch)
 	}
 	if call.wantsNoAnswer(a) {
-		c.out.Begin(frame.OneWay, p.label, nil)
+		c.events.BeginExchange(frame.OneWay, p.label, nil)
 		return
 	}
 	c.beginExchange(ch, p, nil)
@@ -64,15 +64,15 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 // beginTransaction starts a new transaction on a channel. A transaction starts at tx.select and after each commit
 // or rollback. AMQP transactions have no ids, so the codec numbers them per connection.
 func (c *Conversation) beginTransaction(ch *channel) {
-	c.transactions++
-	ch.transaction, ch.dirty = strconv.Itoa(c.transactions), false
+	c.transactionCount++
+	ch.transactionID, ch.hasUncommittedPublish = strconv.Itoa(c.transactionCount), false
 }
 
-// readSettlement decodes a client's ack, nack or reject. The parameter bits lists the names of the flags that
+// readAckOrReject decodes a client's ack, nack or reject. The parameter bits lists the names of the flags that
 // follow the delivery tag. Each flag that is set becomes a header of the event's message.
-func (c *Conversation) readSettlement(ch *channel, label string, a *arguments, bits ...string) {
-	tag, set := a.Number(8), a.Number(1)
-	m := &frame.Message{Tag: ch.tag(tag), Consumer: ch.consumerOf(ch.tag(tag))}
+func (c *Conversation) readAckOrReject(ch *channel, label string, a *arguments, bits ...string) {
+	tag, set := a.ReadUint(8), a.ReadUint(1)
+	m := &frame.Message{Tag: ch.connectionWideTag(tag), Consumer: ch.consumerOf(ch.connectionWideTag(tag))}
 	for i, bit := range bits {
 		if set&(1<<i) != 0 {
 			if m.Header == nil {
@@ -81,24 +81,24 @@ func (c *Conversation) readSettlement(ch *channel, label string, a *arguments, b
 			m.Header[bit] = []string{"true"}
 		}
 	}
-	c.out.Begin(frame.OneWay, label, m)
+	c.events.BeginExchange(frame.OneWay, label, m)
 }
 
-// publish adds the event for a complete message that the client has published.
-func (c *Conversation) publish(ch *channel, x content) {
-	if ch.transaction != "" {
-		ch.dirty = true
-		c.out.Begin(frame.OneWay, "publish", x.message).Transaction = ch.transaction
+// addPublishEvent adds the event for a complete message that the client has published.
+func (c *Conversation) addPublishEvent(ch *channel, x incompleteMessage) {
+	if ch.transactionID != "" {
+		ch.hasUncommittedPublish = true
+		c.events.BeginExchange(frame.OneWay, "publish", x.message).Transaction = ch.transactionID
 		return
 	}
-	if ch.confirming {
-		ch.published++
-		p := pending{label: "publish", reply: basicAck, writes: true, tag: ch.published}
-		if x.mandatory {
+	if ch.hasConfirmsEnabled {
+		ch.publishCount++
+		p := pendingRequest{label: "publish", replyMethod: basicAck, storesMessages: true, deliveryTag: ch.publishCount}
+		if x.isMandatory {
 			p.fingerprint = c.fingerprint(x.message)
 		}
 		c.beginExchange(ch, p, x.message)
 		return
 	}
-	c.out.Begin(frame.OneWay, "publish", x.message)
+	c.events.BeginExchange(frame.OneWay, "publish", x.message)
 }

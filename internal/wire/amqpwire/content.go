@@ -7,22 +7,22 @@ import (
 )
 
 const (
-	// maxBodies is the maximum total size of the buffered incomplete messages of all channels. The codec buffers
+	// maxBufferedBodyBytes is the maximum total size of the buffered incomplete messages of all channels. The codec buffers
 	// at most [frame.MaxRead] bytes of each message.
-	maxBodies = 16 * frame.MaxRead
+	maxBufferedBodyBytes = 16 * frame.MaxRead
 	// maxFingerprintBytes is how many bytes of the body go into a message's fingerprint.
 	maxFingerprintBytes = 4096
 )
 
-// content is a message of which some frames are still missing.
-type content struct {
-	method    method // the method that began the message
-	message   *frame.Message
-	mandatory bool
-	reason    string // why the broker returned the message
-	hasHeader bool   // the header has passed
-	remaining uint64 // bytes of the body that have not passed yet
-	truncated bool   // the rest of the body is not kept
+// incompleteMessage is a message of which some frames are still missing.
+type incompleteMessage struct {
+	method          method // the method that began the message
+	message         *frame.Message
+	isMandatory     bool
+	returnReason    string // why the broker returned the message
+	hasHeader       bool   // the header has passed
+	bodyBytesLeft   uint64 // bytes of the body that have not passed yet
+	isBodyTruncated bool   // the rest of the body is not kept
 }
 
 // messageTo returns an empty message addressed to a RabbitMQ exchange. For the default exchange, the routing key
@@ -36,104 +36,106 @@ func messageTo(exchange, key string) *frame.Message {
 
 // readContentHeader decodes the content header, which gives the length of the body.
 func (c *Conversation) readContentHeader(ch *channel, dir frame.Direction, a *arguments) {
-	x := &ch.contents[dir]
-	a.Take(4) // class and weight
-	size := a.Number(8)
-	if x.message == nil || x.hasHeader || a.Missing {
+	x := &ch.incompleteMessages[dir]
+	a.ReadBytes(4) // class and weight
+	size := a.ReadUint(8)
+	if x.message == nil || x.hasHeader || a.IsTruncated {
 		return
 	}
-	x.hasHeader, x.remaining = true, size
-	x.message.Header = headerOf(*a)
+	x.hasHeader, x.bodyBytesLeft = true, size
+	x.message.Header = decodeHeaders(*a)
 	c.finishIfComplete(ch, dir)
 }
 
 // readContentBody adds one frame to the body of a message.
 func (c *Conversation) readContentBody(ch *channel, dir frame.Direction, p parsedFrame) {
-	x := &ch.contents[dir]
+	x := &ch.incompleteMessages[dir]
 	if !x.hasHeader {
 		return
 	}
-	if !x.truncated {
-		n := min(len(p.payload), frame.MaxRead-len(x.message.Data), maxBodies-c.bufferedBytes)
+	if !x.isBodyTruncated {
+		n := min(len(p.payload), frame.MaxRead-len(x.message.Data), maxBufferedBodyBytes-c.bufferedBytes)
 		x.message.Data = append(x.message.Data, p.payload[:n]...)
-		x.truncated = n < p.size
+		x.isBodyTruncated = n < p.payloadSize
 		c.bufferedBytes += n
 	}
-	x.remaining -= min(x.remaining, uint64(p.size))
+	x.bodyBytesLeft -= min(x.bodyBytesLeft, uint64(p.payloadSize))
 	c.finishIfComplete(ch, dir)
 }
 
-// dropContent discards an incomplete message.
-func (c *Conversation) dropContent(x *content) {
+// dropIncompleteMessage discards an incomplete message.
+func (c *Conversation) dropIncompleteMessage(x *incompleteMessage) {
 	if x.message != nil {
 		c.bufferedBytes -= len(x.message.Data)
-		*x = content{}
+		*x = incompleteMessage{}
 	}
 }
 
 // forgetChannel forgets a channel that is closed on both sides.
 func (c *Conversation) forgetChannel(ch *channel) {
-	for dir := range ch.contents {
-		c.dropContent(&ch.contents[dir])
+	for dir := range ch.incompleteMessages {
+		c.dropIncompleteMessage(&ch.incompleteMessages[dir])
 	}
-	delete(c.channels, ch.number)
+	delete(c.channelsByNumber, ch.number)
 }
 
 // finishIfComplete adds the event for the message if its last frame has arrived. Otherwise it adds a [frame.Part]
 // event.
 func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
-	x := ch.contents[dir]
-	if x.remaining > 0 {
-		c.addPart(ch, x.method)
+	x := ch.incompleteMessages[dir]
+	if x.bodyBytesLeft > 0 {
+		c.addPartEvent(ch, x.method)
 		return
 	}
-	c.dropContent(&ch.contents[dir])
+	c.dropIncompleteMessage(&ch.incompleteMessages[dir])
 	switch x.method {
 	case basicPublish:
-		c.publish(ch, x)
+		c.addPublishEvent(ch, x)
 	case basicReturn:
-		c.out.Begin(frame.Push, "return", x.message)
-		c.matchReturn(ch, x)
+		c.events.BeginExchange(frame.Push, "return", x.message)
+		c.matchReturnToPublish(ch, x)
 	default:
 		ch.recordDelivery(x.message)
 		if x.method == basicGetOk {
-			if p, found := c.waiting.take(ch.awaits(basicGetOk)); found {
-				e := reply(p)
+			if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(basicGetOk)); found {
+				e := replyEvent(p)
 				e.Message = x.message
-				c.out.Add(e)
+				c.events.Add(e)
 				return
 			}
 		}
-		c.out.Begin(frame.Push, "deliver", x.message)
+		c.events.BeginExchange(frame.Push, "deliver", x.message)
 	}
 }
 
-// addPart adds the event for a frame that does not complete its message. If the frame answers a basic.get, the
+// addPartEvent adds the event for a frame that does not complete its message. If the frame answers a basic.get, the
 // event carries the number of that request. The proxy can then withhold the whole answer.
-func (c *Conversation) addPart(ch *channel, m method) {
+func (c *Conversation) addPartEvent(ch *channel, m method) {
 	e := frame.Event{Kind: frame.Part}
 	if m == basicGetOk {
-		if p := c.waiting.find(ch.awaits(m)); p != nil {
-			e.Exchange = p.exchange
+		if p := c.pendingRequests.find(ch.waitsForReply(m)); p != nil {
+			e.Exchange = p.exchangeID
 		}
 	}
-	c.out.Add(e)
+	c.events.Add(e)
 }
 
-// matchReturn finds the publish that a returned message belongs to. If several publishes are identical, it picks
+// matchReturnToPublish finds the publish that a returned message belongs to. If several publishes are identical, it picks
 // the oldest, because the broker returns messages in order.
-func (c *Conversation) matchReturn(ch *channel, x content) {
+func (c *Conversation) matchReturnToPublish(ch *channel, x incompleteMessage) {
 	mark := c.fingerprint(x.message)
-	p := c.waiting.find(func(p *pending) bool { return p.channel == ch.number && p.fingerprint == mark && p.returnReason == "" })
+	p := c.pendingRequests.find(func(p *pendingRequest) bool {
+		return p.channel == ch.number && p.fingerprint == mark && p.returnReason == ""
+	})
 	if p != nil {
-		p.returnReason = x.reason
+		p.returnReason = x.returnReason
 	}
 }
 
 // fingerprint returns a hash of a mandatory message's destination and the start of its body.
 func (c *Conversation) fingerprint(m *frame.Message) uint64 {
 	var h maphash.Hash
-	h.SetSeed(c.seed)
+	h.SetSeed(c.fingerprintSeed)
 	for _, s := range []string{m.Subject, m.Key} {
 		_, _ = h.WriteString(s)
 		_ = h.WriteByte(0)

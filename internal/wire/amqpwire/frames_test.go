@@ -137,7 +137,7 @@ func TestRecorded(t *testing.T) {
 func TestHeader(t *testing.T) {
 	field := func(name string, kind rune, value ...any) string { return pack(name) + string(kind) + pack(value...) }
 	deep := ""
-	for range 2 * maxDepth {
+	for range 2 * maxTableDepth {
 		deep = field("d", 'F', table(deep))
 	}
 	for _, c := range []struct{ name, properties, want string }{
@@ -158,21 +158,21 @@ func TestHeader(t *testing.T) {
 		{"properties that end early", pack(uint16(0x8080), "json"), "map[]"},
 		{"very deep", pack(uint16(0x2000), table(deep+field("a", 't', byte(1)))), "map[a:[true]]"},
 	} {
-		if got := fmt.Sprint(headerOf(arguments{Rest: []byte(c.properties)})); got != c.want {
+		if got := fmt.Sprint(decodeHeaders(arguments{Rest: []byte(c.properties)})); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
 	many := ""
-	for i := range 2 * maxValues {
+	for i := range 2 * maxTableValues {
 		many += field(fmt.Sprint(i), 'V')
 	}
-	for _, h := range []string{many, field("a", 'A', table(strings.Repeat("V", 2*maxValues)))} {
+	for _, h := range []string{many, field("a", 'A', table(strings.Repeat("V", 2*maxTableValues)))} {
 		total := 0
-		for _, values := range headerOf(arguments{Rest: []byte(pack(uint16(0x2000), table(h)))}) {
+		for _, values := range decodeHeaders(arguments{Rest: []byte(pack(uint16(0x2000), table(h)))}) {
 			total += len(values)
 		}
-		if total > maxValues || total < maxValues-1 {
-			t.Errorf("%d values of a table are told, want %d", total, maxValues)
+		if total > maxTableValues || total < maxTableValues-1 {
+			t.Errorf("%d values of a table are told, want %d", total, maxTableValues)
 		}
 	}
 }

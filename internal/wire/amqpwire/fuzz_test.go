@@ -55,8 +55,8 @@ func feed(t *testing.T, script []byte, size int) (out []string) {
 // check looks whether the conversation's own accounts are right.
 func check(t *testing.T, c *Conversation) {
 	kept := 0
-	for _, ch := range c.channels {
-		for _, x := range ch.contents {
+	for _, ch := range c.channelsByNumber {
+		for _, x := range ch.incompleteMessages {
 			if x.message != nil {
 				kept += len(x.message.Data)
 			}

@@ -8,36 +8,36 @@ import (
 )
 
 const (
-	// maxValues and maxDepth limit how much of one AMQP table is decoded. Each nested field repeats the names of
+	// maxTableValues and maxTableDepth limit how much of one AMQP table is decoded. Each nested field repeats the names of
 	// its parent tables, so a small frame could otherwise produce a lot of text.
-	maxValues = 1024
-	maxDepth  = 8
+	maxTableValues = 1024
+	maxTableDepth  = 8
 )
 
-// headerOf returns the properties and the headers of a message as text. If a property and a header have the same
+// decodeHeaders returns the properties and the headers of a message as text. If a property and a header have the same
 // name, the header wins. Malformed input gives no headers.
-func headerOf(a arguments) map[string][]string {
+func decodeHeaders(a arguments) map[string][]string {
 	names := [...]string{"content-type", "content-encoding", "headers", "delivery-mode", "priority", "correlation-id",
 		"reply-to", "expiration", "message-id", "timestamp", "type", "user-id", "app-id", "cluster-id"}
 	var texts [len(names)]string
 	var table []byte
-	flags := a.Number(2)
+	flags := a.ReadUint(2)
 	for i, name := range names {
 		switch {
 		case flags&(1<<(15-i)) == 0:
 		case name == "headers":
 			table = a.LongBytes()
 		case name == "delivery-mode", name == "priority":
-			texts[i] = strconv.FormatUint(a.Number(1), 10)
+			texts[i] = strconv.FormatUint(a.ReadUint(1), 10)
 		case name == "timestamp":
-			texts[i] = formatTime(a.Number(8))
+			texts[i] = formatTime(a.ReadUint(8))
 		default:
 			texts[i] = a.ShortString()
 		}
 	}
-	h := flatTable{header: map[string][]string{}}
+	h := tableFlattener{header: map[string][]string{}}
 	t := arguments{Rest: table}
-	if h.table("", &t, 0); a.Missing || t.Missing {
+	if h.readTable("", &t, 0); a.IsTruncated || t.IsTruncated {
 		return nil
 	}
 	for i, text := range texts {
@@ -51,81 +51,81 @@ func headerOf(a arguments) map[string][]string {
 	return h.header
 }
 
-// flatTable collects an AMQP table as text. A field of a nested table is named "table.field", and the elements of an
+// tableFlattener collects an AMQP table as text. A field of a nested table is named "table.field", and the elements of an
 // array become several values of one name.
-type flatTable struct {
-	header map[string][]string
-	values int
+type tableFlattener struct {
+	header     map[string][]string
+	valueCount int
 }
 
-func (h *flatTable) table(prefix string, a *arguments, depth int) {
-	for len(a.Rest) > 0 && h.values < maxValues {
+func (h *tableFlattener) readTable(prefix string, a *arguments, depth int) {
+	for len(a.Rest) > 0 && h.valueCount < maxTableValues {
 		name := prefix + a.ShortString()
-		h.value(name, a, depth)
+		h.readValue(name, a, depth)
 	}
 }
 
-func (h *flatTable) array(name string, a *arguments, depth int) {
-	for len(a.Rest) > 0 && h.values < maxValues {
-		h.value(name, a, depth)
+func (h *tableFlattener) readArray(name string, a *arguments, depth int) {
+	for len(a.Rest) > 0 && h.valueCount < maxTableValues {
+		h.readValue(name, a, depth)
 	}
 }
 
-func (h *flatTable) value(name string, a *arguments, depth int) {
-	h.values++
-	kind := a.Number(1)
+func (h *tableFlattener) readValue(name string, a *arguments, depth int) {
+	h.valueCount++
+	kind := a.ReadUint(1)
 	if kind == 'F' || kind == 'A' {
 		inner := arguments{Rest: a.LongBytes()}
 		switch {
-		case depth == maxDepth:
+		case depth == maxTableDepth:
 		case kind == 'F':
-			h.table(name+".", &inner, depth+1)
+			h.readTable(name+".", &inner, depth+1)
 		default:
-			h.array(name, &inner, depth+1)
+			h.readArray(name, &inner, depth+1)
 		}
-		a.Missing = a.Missing || inner.Missing
+		a.IsTruncated = a.IsTruncated || inner.IsTruncated
 		return
 	}
-	text := textOf(byte(kind), a)
-	if !a.Missing {
+	text := readScalarAsText(byte(kind), a)
+	if !a.IsTruncated {
 		h.header[name] = append(h.header[name], text)
 	}
 }
 
-// textOf reads one value that is neither a table nor an array.
-func textOf(kind byte, a *arguments) string {
+// readScalarAsText reads one value that is neither a table nor an array.
+func readScalarAsText(kind byte, a *arguments) string {
 	switch kind {
 	case 'S', 'x':
 		return string(a.LongBytes())
 	case 't':
-		return strconv.FormatBool(a.Number(1) != 0)
+		return strconv.FormatBool(a.ReadUint(1) != 0)
 	case 'b':
-		return strconv.Itoa(int(int8(a.Number(1))))
+		return strconv.Itoa(int(int8(a.ReadUint(1))))
 	case 'B':
-		return strconv.FormatUint(a.Number(1), 10)
+		return strconv.FormatUint(a.ReadUint(1), 10)
 	case 's':
-		return strconv.Itoa(int(int16(a.Number(2))))
+		return strconv.Itoa(int(int16(a.ReadUint(2))))
 	case 'u':
-		return strconv.FormatUint(a.Number(2), 10)
+		return strconv.FormatUint(a.ReadUint(2), 10)
 	case 'I':
-		return strconv.Itoa(int(int32(a.Number(4))))
+		return strconv.Itoa(int(int32(a.ReadUint(4))))
 	case 'i':
-		return strconv.FormatUint(a.Number(4), 10)
+		return strconv.FormatUint(a.ReadUint(4), 10)
 	case 'l', 'L':
-		return strconv.FormatInt(int64(a.Number(8)), 10)
+		return strconv.FormatInt(int64(a.ReadUint(8)), 10)
 	case 'f':
-		return strconv.FormatFloat(float64(math.Float32frombits(uint32(a.Number(4)))), 'g', -1, 32)
+		return strconv.FormatFloat(float64(math.Float32frombits(uint32(a.ReadUint(4)))), 'g', -1, 32)
 	case 'd':
-		return strconv.FormatFloat(math.Float64frombits(a.Number(8)), 'g', -1, 64)
+		return strconv.FormatFloat(math.Float64frombits(a.ReadUint(8)), 'g', -1, 64)
 	case 'D':
-		scale := int(a.Number(1))
-		return formatDecimal(int32(a.Number(4)), scale)
+		scale := int(a.ReadUint(1))
+		return formatDecimal(int32(a.ReadUint(4)), scale)
 	case 'T':
-		return formatTime(a.Number(8))
+		return formatTime(a.ReadUint(8))
 	case 'V':
 		return ""
 	}
-	a.Rest, a.Missing = nil, true // the length of an unknown type is unknown too
+	a.Rest, a.IsTruncated = nil, true // the length of an unknown type is unknown too
 	return ""
 }
 

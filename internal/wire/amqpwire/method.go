@@ -36,90 +36,90 @@ const (
 // Commit is the label of the request that commits an AMQP transaction.
 const Commit = "tx.commit"
 
-// call describes an AMQP method that the client sends and the server answers.
-type call struct {
-	label string
-	reply method
-	// noWait is the mask of the method's no-wait flag, or 0 if the method has no such flag. The fields
+// methodSpec describes an AMQP method that the client sends and the server answers.
+type methodSpec struct {
+	label       string
+	replyMethod method
+	// noWaitMask is the mask of the method's no-wait flag, or 0 if the method has no such flag. The fields
 	// bytesBeforeFlags and stringsBeforeFlags give the flag's location in the arguments.
-	noWait byte
-	octets uint64
-	names  int
+	noWaitMask         byte
+	bytesBeforeFlags   uint64
+	stringsBeforeFlags int
 }
 
-// callOf returns the label of m and the method that answers m. The label is empty if the server does not answer m,
+// specOfMethod returns the label of m and the method that answers m. The label is empty if the server does not answer m,
 // or if m is only one step of a longer request such as the handshake.
-func callOf(m method) call {
+func specOfMethod(m method) methodSpec {
 	const ticket = 2 // the length of the unused access ticket, which remains from version 0-8
 	ok := m + 1
 	switch m {
 	case connectionClose:
-		return call{label: "connection.close", reply: ok}
+		return methodSpec{label: "connection.close", replyMethod: ok}
 	case 10<<16 | 70:
-		return call{label: "connection.update-secret", reply: ok}
+		return methodSpec{label: "connection.update-secret", replyMethod: ok}
 	case 20<<16 | 10:
-		return call{label: "channel.open", reply: ok}
+		return methodSpec{label: "channel.open", replyMethod: ok}
 	case channelClose:
-		return call{label: "channel.close", reply: ok}
+		return methodSpec{label: "channel.close", replyMethod: ok}
 	case 30<<16 | 10:
-		return call{label: "access.request", reply: ok}
+		return methodSpec{label: "access.request", replyMethod: ok}
 	case 40<<16 | 10:
-		return call{"exchange.declare", ok, 1 << 4, ticket, 2}
+		return methodSpec{"exchange.declare", ok, 1 << 4, ticket, 2}
 	case 40<<16 | 20:
-		return call{"exchange.delete", ok, 1 << 1, ticket, 1}
+		return methodSpec{"exchange.delete", ok, 1 << 1, ticket, 1}
 	case 40<<16 | 30:
-		return call{"exchange.bind", ok, 1, ticket, 3}
+		return methodSpec{"exchange.bind", ok, 1, ticket, 3}
 	case 40<<16 | 40:
-		return call{"exchange.unbind", 40<<16 | 51, 1, ticket, 3}
+		return methodSpec{"exchange.unbind", 40<<16 | 51, 1, ticket, 3}
 	case 50<<16 | 10:
-		return call{"queue.declare", ok, 1 << 4, ticket, 1}
+		return methodSpec{"queue.declare", ok, 1 << 4, ticket, 1}
 	case 50<<16 | 20:
-		return call{"queue.bind", ok, 1, ticket, 3}
+		return methodSpec{"queue.bind", ok, 1, ticket, 3}
 	case 50<<16 | 30:
-		return call{"queue.purge", ok, 1, ticket, 1}
+		return methodSpec{"queue.purge", ok, 1, ticket, 1}
 	case 50<<16 | 40:
-		return call{"queue.delete", ok, 1 << 2, ticket, 1}
+		return methodSpec{"queue.delete", ok, 1 << 2, ticket, 1}
 	case 50<<16 | 50:
-		return call{label: "queue.unbind", reply: ok}
+		return methodSpec{label: "queue.unbind", replyMethod: ok}
 	case 60<<16 | 10:
-		return call{label: "basic.qos", reply: ok}
+		return methodSpec{label: "basic.qos", replyMethod: ok}
 	case 60<<16 | 20:
-		return call{"basic.consume", ok, 1 << 3, ticket, 2}
+		return methodSpec{"basic.consume", ok, 1 << 3, ticket, 2}
 	case 60<<16 | 30:
-		return call{"basic.cancel", ok, 1, 0, 1}
+		return methodSpec{"basic.cancel", ok, 1, 0, 1}
 	case basicGet:
-		return call{label: "get", reply: ok}
+		return methodSpec{label: "get", replyMethod: ok}
 	case 60<<16 | 110:
-		return call{label: "basic.recover", reply: ok}
+		return methodSpec{label: "basic.recover", replyMethod: ok}
 	case confirmSelect:
-		return call{"confirm.select", ok, 1, 0, 0}
+		return methodSpec{"confirm.select", ok, 1, 0, 0}
 	case txSelect:
-		return call{label: "tx.select", reply: ok}
+		return methodSpec{label: "tx.select", replyMethod: ok}
 	case txCommit:
-		return call{label: Commit, reply: ok}
+		return methodSpec{label: Commit, replyMethod: ok}
 	case txRollback:
-		return call{label: "tx.rollback", reply: ok}
+		return methodSpec{label: "tx.rollback", replyMethod: ok}
 	}
-	return call{}
+	return methodSpec{}
 }
 
 // wantsNoAnswer reports whether the client has asked for no answer.
-func (c call) wantsNoAnswer(a *arguments) bool {
-	if c.noWait == 0 {
+func (c methodSpec) wantsNoAnswer(a *arguments) bool {
+	if c.noWaitMask == 0 {
 		return false
 	}
-	a.Take(c.octets)
-	for range c.names {
+	a.ReadBytes(c.bytesBeforeFlags)
+	for range c.stringsBeforeFlags {
 		a.ShortString()
 	}
-	return byte(a.Number(1))&c.noWait != 0
+	return byte(a.ReadUint(1))&c.noWaitMask != 0
 }
 
 // arguments are the fields of a frame's payload.
-type arguments = frame.Fields
+type arguments = frame.FieldReader
 
-// readReason reads a reply-code and a reply-text, and formats them like "404: NOT_FOUND - no queue 'x'".
-func readReason(a *arguments) string {
-	code := a.Number(2)
+// readReplyCodeAndText reads a reply-code and a reply-text, and formats them like "404: NOT_FOUND - no queue 'x'".
+func readReplyCodeAndText(a *arguments) string {
+	code := a.ReadUint(2)
 	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.ShortString(), frame.MaxText))
 }

@@ -14,75 +14,75 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 	case basicDeliver, basicGetOk, basicReturn:
 		c.beginServerMessage(ch, m, a)
 	case basicGetEmpty:
-		if p, found := c.waiting.take(ch.awaits(basicGetOk)); found {
-			e := reply(p)
+		if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(basicGetOk)); found {
+			e := replyEvent(p)
 			e.Idle = true
-			c.out.Add(e)
+			c.events.Add(e)
 		}
 	case basicAck, basicNack:
-		tag, multiple := a.Number(8), a.Number(1)&1 != 0
+		tag, multiple := a.ReadUint(8), a.ReadUint(1)&1 != 0
 		c.readConfirm(ch, m == basicAck, tag, multiple)
 	case channelClose:
-		ch.closed = true
-		c.endExchanges(readReason(a), 0, func(p *pending) bool { return p.channel == ch.number && p.reply != channelCloseOk })
+		ch.closedByServer = true
+		c.endExchanges(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
 	case connectionClose:
-		c.closed = true
-		c.endExchanges(readReason(a), 0, func(p *pending) bool { return p.reply != connectionCloseOk })
+		c.closedByServer = true
+		c.endExchanges(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
 	case channelCloseOk:
-		c.endExchanges(closedBeforeAnswer, m, func(p *pending) bool { return p.channel == ch.number })
+		c.endExchanges(closedBeforeAnswer, m, func(p *pendingRequest) bool { return p.channel == ch.number })
 		c.forgetChannel(ch)
 	case connectionCloseOk:
-		c.endExchanges(closedBeforeAnswer, m, func(*pending) bool { return true })
+		c.endExchanges(closedBeforeAnswer, m, func(*pendingRequest) bool { return true })
 	default:
-		if p, found := c.waiting.take(ch.awaits(m)); found {
-			e := reply(p)
-			e.Write = p.writes
-			c.out.Add(e)
+		if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(m)); found {
+			e := replyEvent(p)
+			e.Write = p.storesMessages
+			c.events.Add(e)
 		}
 	}
 }
 
 // beginServerMessage decodes the method that begins a message from the server.
 func (c *Conversation) beginServerMessage(ch *channel, m method, a *arguments) {
-	x := content{method: m}
+	x := incompleteMessage{method: m}
 	var consumer string
 	var tag uint64
 	if m == basicReturn {
-		x.reason = readReason(a)
+		x.returnReason = readReplyCodeAndText(a)
 	} else {
 		if m == basicDeliver {
 			consumer = a.ShortString()
 		}
-		tag = ch.tag(a.Number(8))
-		a.Take(1) // redelivered
+		tag = ch.connectionWideTag(a.ReadUint(8))
+		a.ReadBytes(1) // redelivered
 	}
 	exchange, key := a.ShortString(), a.ShortString()
 	x.message = messageTo(exchange, key)
 	x.message.Consumer, x.message.Tag = consumer, tag
-	ch.contents[frame.FromServer] = x
-	c.addPart(ch, m)
+	ch.incompleteMessages[frame.FromServer] = x
+	c.addPartEvent(ch, m)
 }
 
 // readConfirm handles the broker's ack or nack for one publish, or for all unconfirmed publishes up to that one.
 func (c *Conversation) readConfirm(ch *channel, good bool, tag uint64, multiple bool) {
-	fits := func(p *pending) bool {
-		return p.channel == ch.number && p.reply == basicAck && (p.tag == tag || multiple && (p.tag < tag || tag == 0))
+	fits := func(p *pendingRequest) bool {
+		return p.channel == ch.number && p.replyMethod == basicAck && (p.deliveryTag == tag || multiple && (p.deliveryTag < tag || tag == 0))
 	}
 	for {
-		p, found := c.waiting.take(fits)
+		p, found := c.pendingRequests.removeFirstMatch(fits)
 		if !found {
 			return
 		}
-		e := reply(p)
+		e := replyEvent(p)
 		switch {
 		case !good:
 			e.Error = Refused
 		case p.returnReason != "":
 			e.Error = "unroutable (" + p.returnReason + ")"
 		default:
-			e.Write = p.writes
+			e.Write = p.storesMessages
 		}
-		c.out.Add(e)
+		c.events.Add(e)
 		if !multiple {
 			return
 		}

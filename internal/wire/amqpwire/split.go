@@ -21,9 +21,9 @@ const (
 	framePrefixLength = 7
 	// frameEnd is the byte after a payload.
 	frameEnd = 0xCE
-	// maxPayload is the size of the largest message that RabbitMQ accepts. Without a frame-max limit, one frame
+	// maxPayloadBytes is the size of the largest message that RabbitMQ accepts. Without a frame-max limit, one frame
 	// can hold a whole message.
-	maxPayload = 512 << 20
+	maxPayloadBytes = 512 << 20
 	// protocolHeaderLength is the length of a protocol header: AMQP and four numbers.
 	protocolHeaderLength = 8
 	// tlsHandshake is the first byte of a TLS record that carries a ClientHello.
@@ -51,7 +51,7 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 		return 0, nil
 	}
 	size := binary.BigEndian.Uint32(p[3:])
-	if size > maxPayload {
+	if size > maxPayloadBytes {
 		return 0, fmt.Errorf("amqp: a frame of %d bytes", size)
 	}
 	n := framePrefixLength + int(size) + 1
@@ -74,14 +74,14 @@ func splitProtocolHeader(dir frame.Direction, p []byte) (int, error) {
 		switch version := string(p[4:protocolHeaderLength]); version {
 		case "\x00\x00\x09\x01", "\x01\x01\x00\x09":
 		default:
-			return 0, fmt.Errorf("amqp: the client speaks version %s; only 0-9-1 can be read", versionOf(p))
+			return 0, fmt.Errorf("amqp: the client speaks version %s; only 0-9-1 can be read", formatProtocolVersion(p))
 		}
 	}
 	return protocolHeaderLength, nil
 }
 
-// versionOf returns the version in a protocol header, written as in the specification.
-func versionOf(p []byte) string {
+// formatProtocolVersion returns the version in a protocol header, written as in the specification.
+func formatProtocolVersion(p []byte) string {
 	if p[5] == 1 && p[6] == 0 && p[7] == 0 {
 		return "1.0" // in AMQP 1.0, the first number is a protocol id and not part of the version
 	}
@@ -90,22 +90,22 @@ func versionOf(p []byte) string {
 
 // parsedFrame holds the header fields and the payload of one AMQP frame.
 type parsedFrame struct {
-	kind    byte
-	channel uint16
-	size    int    // the full length of the payload
-	payload []byte // truncated for a frame longer than [frame.MaxRead]
+	frameType   byte
+	channel     uint16
+	payloadSize int    // the full length of the payload
+	payload     []byte // truncated for a frame longer than [frame.MaxRead]
 }
 
 func parseFrame(f []byte) (p parsedFrame, err error) {
 	if len(f) <= framePrefixLength {
 		return p, fmt.Errorf("amqp: %.20q is no whole frame", f)
 	}
-	p.kind, p.channel = f[0], binary.BigEndian.Uint16(f[1:])
-	p.size = int(binary.BigEndian.Uint32(f[3:]))
+	p.frameType, p.channel = f[0], binary.BigEndian.Uint16(f[1:])
+	p.payloadSize = int(binary.BigEndian.Uint32(f[3:]))
 	p.payload = f[framePrefixLength:]
 	switch {
-	case len(p.payload) > p.size:
-		p.payload = p.payload[:p.size]
+	case len(p.payload) > p.payloadSize:
+		p.payload = p.payload[:p.payloadSize]
 	case len(f) < frame.MaxRead:
 		return p, fmt.Errorf("amqp: %.20q is no whole frame", f)
 	}

@@ -2,62 +2,62 @@ package amqpwire
 
 import "slices"
 
-// maxWaiting is the maximum number of requests that wait for a reply. Above this limit, the codec forgets the
+// maxPendingRequests is the maximum number of requests that wait for a reply. Above this limit, the codec forgets the
 // oldest request and ignores its reply.
-const maxWaiting = 1 << 14
+const maxPendingRequests = 1 << 14
 
-// pending is an exchange that waits for its answer.
-type pending struct {
-	exchange uint64
-	label    string
-	channel  uint16
-	reply    method // the method that ends the exchange; for a publish, basic.ack stands for basic.nack too
-	// writes is true if a successful answer means that the broker has stored messages.
-	writes bool
-	// transaction is the transaction that the request ends, if any.
-	transaction string
+// pendingRequest is an exchange that waits for its answer.
+type pendingRequest struct {
+	exchangeID  uint64
+	label       string
+	channel     uint16
+	replyMethod method // the method that ends the exchange; for a publish, basic.ack stands for basic.nack too
+	// storesMessages is true if a successful answer means that the broker has stored messages.
+	storesMessages bool
+	// transactionID is the transaction that the request ends, if any.
+	transactionID string
 	// These fields are set only for a publish. returnReason is set if the broker returned the message.
-	tag          uint64
+	deliveryTag  uint64
 	fingerprint  uint64
 	returnReason string
 }
 
 // pendingList holds exchanges in the order of their requests.
-type pendingList struct{ list []pending }
+type pendingList struct{ requests []pendingRequest }
 
-func (w *pendingList) add(p pending) {
-	if len(w.list) == maxWaiting {
-		w.list = w.list[1:]
+func (w *pendingList) add(p pendingRequest) {
+	if len(w.requests) == maxPendingRequests {
+		w.requests = w.requests[1:]
 	}
-	w.list = append(w.list, p)
+	w.requests = append(w.requests, p)
 }
 
 // find returns the first exchange that matches the filter, or nil.
-func (w *pendingList) find(fits func(*pending) bool) *pending {
-	if i := w.index(fits); i >= 0 {
-		return &w.list[i]
+func (w *pendingList) find(fits func(*pendingRequest) bool) *pendingRequest {
+	if i := w.indexOfFirstMatch(fits); i >= 0 {
+		return &w.requests[i]
 	}
 	return nil
 }
 
-// take removes and returns the first exchange that matches the filter.
-func (w *pendingList) take(fits func(*pending) bool) (p pending, found bool) {
-	i := w.index(fits)
+// removeFirstMatch removes and returns the first exchange that matches the filter.
+func (w *pendingList) removeFirstMatch(fits func(*pendingRequest) bool) (p pendingRequest, found bool) {
+	i := w.indexOfFirstMatch(fits)
 	if i < 0 {
 		return p, false
 	}
-	p = w.list[i]
+	p = w.requests[i]
 	if i == 0 { // the usual case, because answers come in order
-		w.list = w.list[1:]
+		w.requests = w.requests[1:]
 	} else {
-		w.list = slices.Delete(w.list, i, i+1)
+		w.requests = slices.Delete(w.requests, i, i+1)
 	}
 	return p, true
 }
 
-func (w *pendingList) index(fits func(*pending) bool) int {
-	for i := range w.list {
-		if fits(&w.list[i]) {
+func (w *pendingList) indexOfFirstMatch(fits func(*pendingRequest) bool) int {
+	for i := range w.requests {
+		if fits(&w.requests[i]) {
 			return i
 		}
 	}

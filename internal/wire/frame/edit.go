@@ -2,11 +2,11 @@ package frame
 
 import "bytes"
 
-// Editor replaces parts of a byte stream that arrives in chunks of any size. It buffers bytes until enough have
+// StreamEditor replaces parts of a byte stream that arrives in chunks of any size. It buffers bytes until enough have
 // arrived to decide whether they must change. The zero value is ready to use.
-type Editor struct {
-	buffer   []byte
-	approved int // the number of upcoming bytes that may pass without another check
+type StreamEditor struct {
+	buffer      []byte
+	bytesToSkip int // the number of upcoming bytes that may pass without another check
 }
 
 // Edit takes the bytes that have arrived and returns the bytes to forward. If nothing changes, it returns p or a
@@ -16,7 +16,7 @@ type Editor struct {
 // it has checked, or 0 if it needs more input. If the checked bytes must change, it also returns their
 // replacement. To skip an unchanged message, it may return a count that includes bytes that have not arrived yet.
 // Neither function keeps a reference to p.
-func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []byte {
+func (e *StreamEditor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []byte {
 	in, own := p, len(e.buffer) > 0
 	if own {
 		in, e.buffer = append(e.buffer, p...), nil
@@ -26,17 +26,17 @@ func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []b
 	var out []byte
 	from, at := 0, 0
 	for at < len(in) {
-		if e.approved == 0 {
+		if e.bytesToSkip == 0 {
 			var changed []byte
-			if e.approved, changed = next(in[at:]); e.approved == 0 {
+			if e.bytesToSkip, changed = next(in[at:]); e.bytesToSkip == 0 {
 				break
 			}
 			if changed != nil {
-				out, from = append(append(out, in[from:at]...), changed...), at+e.approved
+				out, from = append(append(out, in[from:at]...), changed...), at+e.bytesToSkip
 			}
 		}
-		n := min(e.approved, len(in)-at)
-		at, e.approved = at+n, e.approved-n
+		n := min(e.bytesToSkip, len(in)-at)
+		at, e.bytesToSkip = at+n, e.bytesToSkip-n
 	}
 	switch {
 	case at == len(in):
@@ -51,11 +51,11 @@ func (e *Editor) Edit(p []byte, next func(p []byte) (n int, changed []byte)) []b
 	return append(out, in[from:at]...)
 }
 
-// Buffered returns the number of buffered bytes.
-func (e *Editor) Buffered() int { return len(e.buffer) }
+// BufferedLen returns the number of buffered bytes.
+func (e *StreamEditor) BufferedLen() int { return len(e.buffer) }
 
-// Rest returns the buffered bytes and empties the buffer.
-func (e *Editor) Rest() []byte {
+// Flush returns the buffered bytes and empties the buffer.
+func (e *StreamEditor) Flush() []byte {
 	kept := e.buffer
 	e.buffer = nil
 	return kept

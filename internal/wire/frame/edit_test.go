@@ -16,7 +16,7 @@ func TestEditor(t *testing.T) {
 	}
 	const text = "one\n#two\nthree\n#\n#four\nfive\nsi"
 	for size := 1; size <= len(text); size++ {
-		var e Editor
+		var e StreamEditor
 		var out []byte
 		for left := []byte(text); len(left) > 0; {
 			chunk := bytes.Clone(left[:min(size, len(left))])
@@ -27,7 +27,7 @@ func TestEditor(t *testing.T) {
 		if want := "one\nchanged\nthree\nchanged\nchanged\nfive\n"; string(out) != want {
 			t.Errorf("in pieces of %d: got %q, want %q", size, out, want)
 		}
-		if n, rest := e.Buffered(), e.Rest(); n != 2 || string(rest) != "si" || e.Buffered() != 0 {
+		if n, rest := e.BufferedLen(), e.Flush(); n != 2 || string(rest) != "si" || e.BufferedLen() != 0 {
 			t.Errorf("in pieces of %d: %d bytes are kept, %q", size, n, rest)
 		}
 	}
@@ -44,7 +44,7 @@ func TestEditorPassesAhead(t *testing.T) {
 		return 1, []byte("y")
 	}
 	for at := range len(in) + 1 {
-		var e Editor
+		var e StreamEditor
 		if got := string(e.Edit([]byte(in[:at]), next)) + string(e.Edit([]byte(in[at:]), next)); got != want {
 			t.Errorf("split at %d: got %q, want %q", at, got, want)
 		}

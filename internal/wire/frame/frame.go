@@ -64,8 +64,8 @@ type Event struct {
 	// Label is the short name of the request, such as "publish". It is set on every kind of event except Part. It
 	// never has the suffix "idle", because the field Idle carries that information.
 	Label string
-	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as before (see
-	// Same). It is true on the Request of a commit or rollback if the transaction had only idle statements.
+	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as an
+	// earlier request. It is true on the Request of a commit or rollback if the transaction had only idle statements.
 	Idle bool
 	// Same is the number of the latest earlier request on this connection that was identical and returned
 	// identical rows. It is set only on an idle Reply that has rows. It is not set if this connection saw a change

@@ -12,44 +12,44 @@ type committedOffset struct {
 	offset int64
 }
 
-// ack adds the request event for an offset commit. The event's message identifies the last record that the client
+// readOffsetCommit adds the request event for an offset commit. The event's message identifies the last record that the client
 // has processed. If several partitions have a new offset, only the first is used.
-func (c *Conversation) ack(r *kmsg.OffsetCommitRequest, p *pending) {
-	c.link.join(r.Group)
+func (c *Conversation) readOffsetCommit(r *kmsg.OffsetCommitRequest, p *pendingRequest) {
+	c.link.recordGroupMembership(r.Group)
 	var m *frame.Message
 	for _, t := range r.Topics {
 		for _, partition := range t.Partitions {
 			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
-			if was, known := c.offsets[at]; known && was == partition.Offset {
+			if was, known := c.committedOffsets[at]; known && was == partition.Offset {
 				continue
 			}
-			p.offsets = append(p.offsets, committedOffset{at, partition.Offset})
+			p.changedOffsets = append(p.changedOffsets, committedOffset{at, partition.Offset})
 			if m == nil {
 				// A committed offset points to the next record to read, so the last processed record is at
 				// offset-1.
-				topic := c.link.topic(t.Topic, t.TopicID)
-				m = &frame.Message{Subject: topic, Consumer: r.Group, Tag: tag(topic, at.partition, partition.Offset-1)}
+				topic := c.link.topicName(t.Topic, t.TopicID)
+				m = &frame.Message{Subject: topic, Consumer: r.Group, Tag: recordTag(topic, at.partition, partition.Offset-1)}
 			}
 		}
 	}
-	c.out.Begin(frame.Request, p.label, m)
+	c.events.BeginExchange(frame.Request, p.label, m)
 }
 
-// endAck adds the reply event for an offset commit. Clients commit on a timer, so a commit that changes no offset
+// readOffsetCommitResponse adds the reply event for an offset commit. Clients commit on a timer, so a commit that changes no offset
 // is marked as idle.
-func (c *Conversation) endAck(r kmsg.Response, p *pending) {
-	e := p.reply(errorOf(r))
+func (c *Conversation) readOffsetCommitResponse(r kmsg.Response, p *pendingRequest) {
+	e := p.replyEvent(firstErrorText(r))
 	if e.Error == "" {
-		e.Idle = len(p.offsets) == 0
-		for _, o := range p.offsets {
-			remember(c.offsets, o.topicPartition, o.offset)
+		e.Idle = len(p.changedOffsets) == 0
+		for _, o := range p.changedOffsets {
+			storeOffset(c.committedOffsets, o.topicPartition, o.offset)
 		}
 	}
-	c.out.Add(e)
+	c.events.Add(e)
 }
 
-// memberOf returns the group member that sends a request, or nil if the client has no member id yet.
-func memberOf(r kmsg.Request) *frame.Member {
+// groupMemberOf returns the group member that sends a request, or nil if the client has no member id yet.
+func groupMemberOf(r kmsg.Request) *frame.Member {
 	var m frame.Member
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -71,8 +71,8 @@ func memberOf(r kmsg.Request) *frame.Member {
 func (l *Link) recordGroup(r kmsg.Request) {
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
-		l.join(r.Group)
+		l.recordGroupMembership(r.Group)
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		l.join(r.Group)
+		l.recordGroupMembership(r.Group)
 	}
 }

@@ -15,13 +15,13 @@ var errRawSASL = errors.New("kafka: the client authenticates as it did before Ka
 
 // Conversation decodes the traffic of one Kafka connection. Create it with [New] or [Link.Conversation].
 type Conversation struct {
-	link      *Link
-	redirect  redirector
-	out       frame.EventBuffer
-	begun     bool // the first request has passed
-	waiting   pendingList
-	offsets   map[topicPartition]int64 // the offsets that the client has committed
-	positions map[topicPartition]int64 // the offsets that the client last fetched from
+	link             *Link
+	addressRewriter  addressRewriter
+	events           frame.EventBuffer
+	sawFirstRequest  bool // the first request has passed
+	pendingRequests  pendingList
+	committedOffsets map[topicPartition]int64 // the offsets that the client has committed
+	lastFetchOffsets map[topicPartition]int64 // the offsets that the client last fetched from
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -40,7 +40,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 		return nil, fmt.Errorf("kafka: %.20q is no whole message", f)
 	}
 	f = f[:min(size, len(f))]
-	return c.out.Collect(dir, func() error {
+	return c.events.Collect(dir, func() error {
 		if dir == frame.FromClient {
 			return c.readRequest(f, size)
 		}
@@ -50,70 +50,70 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 
 // readRequest decodes a request. The frame f may be truncated.
 func (c *Conversation) readRequest(f []byte, size int) error {
-	p := pending{request: requestOf(f), exchange: c.out.Exchanges + 1}
+	p := pendingRequest{request: parseRequestHeader(f), exchangeID: c.events.LastExchangeID + 1}
 	if p.startsRawSASL() {
 		return errRawSASL
 	}
 	var body kmsg.Request
-	if p.known() {
+	if p.isKnownVersion() {
 		var err error
-		if body, err = p.body(f); err != nil && p.api == kmsg.Produce && size == len(f) {
+		if body, err = p.decodeBody(f); err != nil && p.apiKey == kmsg.Produce && size == len(f) {
 			return err
 		}
 	} else if p.mustBeDecoded() {
-		return fmt.Errorf("kafka: the client speaks %s v%d, which is not known here", p.api.Name(), p.version)
+		return fmt.Errorf("kafka: the client speaks %s v%d, which is not known here", p.apiKey.Name(), p.version)
 	}
 	p.label = labelOf(p.request, body)
-	if p.label == "" && !c.begun {
+	if p.label == "" && !c.sawFirstRequest {
 		p.label = "connect"
 	}
-	c.begun = true
+	c.sawFirstRequest = true
 	switch r := body.(type) {
 	case *kmsg.ProduceRequest:
 		if size > len(f) {
 			r.Topics = nil // the topics of a truncated request may be incomplete
 		}
-		if c.publish(r, &p); r.Acks == 0 {
+		if c.readProduceRequest(r, &p); r.Acks == 0 {
 			return nil
 		}
 	case *kmsg.FetchRequest:
-		c.pull(r)
+		c.readFetchRequest(r)
 	case *kmsg.OffsetCommitRequest:
-		c.ack(r, &p)
+		c.readOffsetCommit(r, &p)
 	default:
-		p.transaction, p.createsNoTopics = transactionEndedBy(body), createsNoTopics(body)
+		p.transactionalID, p.createsNoTopics = transactionEndedBy(body), createsNoTopics(body)
 		c.link.recordCreatedTopics(body)
 		c.link.recordGroup(body)
 		if p.label == "" {
-			p.exchange = 0
-			c.out.Add(frame.Event{Kind: frame.Part, Member: memberOf(body)})
+			p.exchangeID = 0
+			c.events.Add(frame.Event{Kind: frame.Part, Member: groupMemberOf(body)})
 		} else {
-			c.out.Begin(frame.Request, p.label, nil).Member = memberOf(body)
+			c.events.BeginExchange(frame.Request, p.label, nil).Member = groupMemberOf(body)
 		}
 	}
-	for i := range c.out.Events {
-		c.out.Events[i].Transaction = p.transaction
+	for i := range c.events.Events {
+		c.events.Events[i].Transaction = p.transactionalID
 	}
-	c.waiting.add(p)
+	c.pendingRequests.add(p)
 	return nil
 }
 
 // readResponse decodes a response. The frame f may be truncated.
 func (c *Conversation) readResponse(f []byte, size int) error {
-	correlation := int32(binary.BigEndian.Uint32(f[sizeLength:]))
-	at, found := c.waiting.find(correlation)
+	correlation := int32(binary.BigEndian.Uint32(f[sizeFieldLength:]))
+	at, found := c.pendingRequests.find(correlation)
 	if !found {
 		return fmt.Errorf("kafka: no request waits for the response with the correlation id %d", correlation)
 	}
-	p := c.waiting[at]
-	c.waiting.drop(at)
-	if p.hasAddresses() && size > maxBufferedResponse {
-		return fmt.Errorf("kafka: a response %s of %d bytes passed without a look for addresses", p.api.Name(), size)
+	p := c.pendingRequests[at]
+	c.pendingRequests.dropUpTo(at)
+	if p.responseHasAddresses() && size > maxBufferedResponseBytes {
+		return fmt.Errorf("kafka: a response %s of %d bytes passed without a look for addresses", p.apiKey.Name(), size)
 	}
 	var r kmsg.Response
-	if p.known() && size == len(f) {
+	if p.isKnownVersion() && size == len(f) {
 		var err error
-		if r, _, err = p.response(f); err != nil && p.mustBeDecoded() {
+		if r, _, err = p.decodeResponse(f); err != nil && p.mustBeDecoded() {
 			return err
 		}
 	}
@@ -123,32 +123,32 @@ func (c *Conversation) readResponse(f []byte, size int) error {
 			c.link.recordMissingTopics(decoded)
 		}
 	}
-	switch p.api {
+	switch p.apiKey {
 	case kmsg.Produce:
 		decoded, _ := r.(*kmsg.ProduceResponse)
-		c.endPublishes(decoded, &p)
+		c.readProduceResponse(decoded, &p)
 	case kmsg.Fetch:
 		decoded, _ := r.(*kmsg.FetchResponse)
-		c.deliver(decoded)
+		c.readFetchResponse(decoded)
 	case kmsg.OffsetCommit:
-		c.endAck(r, &p)
+		c.readOffsetCommitResponse(r, &p)
 	case kmsg.ApiVersions:
-		if p.exchange != 0 && len(f) >= minResponse+2 {
+		if p.exchangeID != 0 && len(f) >= minResponseBytes+2 {
 			// The error code is the first field in every version of this response.
-			c.out.Add(p.reply(errorText(int16(binary.BigEndian.Uint16(f[minResponse:])))))
+			c.events.Add(p.replyEvent(errorText(int16(binary.BigEndian.Uint16(f[minResponseBytes:])))))
 		}
 	default:
-		if p.exchange != 0 {
-			c.out.Add(p.reply(errorOf(r)))
+		if p.exchangeID != 0 {
+			c.events.Add(p.replyEvent(firstErrorText(r)))
 		}
 	}
 	return nil
 }
 
-// errorOf returns the first error in a response or in any of its parts, or "" if there is none.
-func errorOf(r kmsg.Response) string {
+// firstErrorText returns the first error in a response or in any of its parts, or "" if there is none.
+func firstErrorText(r kmsg.Response) string {
 	if r == nil {
 		return ""
 	}
-	return errorText(errorCode(reflect.ValueOf(r)))
+	return errorText(firstErrorCode(reflect.ValueOf(r)))
 }

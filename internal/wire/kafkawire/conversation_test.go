@@ -113,7 +113,7 @@ func TestConversation(t *testing.T) {
 		{"fetches", []said{
 			ask(0, 11, fetch(0)), answer(0, 11, fetched(0)),
 			ask(1, 11, fetch(42)), answer(1, 11, fetched(0, batch(41, 0, record("k", "a"), record("k", "b"), record("k", "c"))...)),
-			ask(2, 11, fetch(44)), answer(2, 11, fetched(0, batch(44, control, record("\x00\x00\x00\x01", ""))...)),
+			ask(2, 11, fetch(44)), answer(2, 11, fetched(0, batch(44, controlBatchFlag, record("\x00\x00\x00\x01", ""))...)),
 			ask(3, 11, &kmsg.FetchRequest{}), answer(3, 11, fetched(3)),
 			ask(4, 11, &kmsg.FetchRequest{}), answer(4, 11, fetched(0, batch(41, 5, record("k", "a"))...)),
 		}, []string{

@@ -6,57 +6,57 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// pull decodes a fetch and records the offsets that it starts from. A fetch names only the partitions that have
+// readFetchRequest decodes a fetch and records the offsets that it starts from. A fetch names only the partitions that have
 // changed since the previous fetch (KIP-227).
-func (c *Conversation) pull(r *kmsg.FetchRequest) {
+func (c *Conversation) readFetchRequest(r *kmsg.FetchRequest) {
 	var begins []frame.Place
 	for _, t := range r.Topics {
 		for _, partition := range t.Partitions {
 			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
-			if last, known := c.positions[at]; !known || partition.FetchOffset < last {
-				begins = append(begins, frame.Place{Topic: c.link.topic(t.Topic, t.TopicID), Partition: partition.Partition, Offset: partition.FetchOffset})
+			if last, known := c.lastFetchOffsets[at]; !known || partition.FetchOffset < last {
+				begins = append(begins, frame.Place{Topic: c.link.topicName(t.Topic, t.TopicID), Partition: partition.Partition, Offset: partition.FetchOffset})
 			}
-			remember(c.positions, at, partition.FetchOffset)
+			storeOffset(c.lastFetchOffsets, at, partition.FetchOffset)
 		}
 	}
-	e := c.out.Begin(frame.OneWay, pullLabel, nil)
+	e := c.events.BeginExchange(frame.OneWay, pullLabel, nil)
 	e.Missed = c.link.missingTopics()
 	if len(begins) > 0 {
-		e.Fetch = &frame.Fetch{Consumer: c.link.consumer(), From: begins}
+		e.Fetch = &frame.Fetch{Consumer: c.link.soleConsumerGroup(), From: begins}
 	}
 }
 
-// deliver adds an event for each fetched record that the client hands to its application. If r is nil, the
+// readFetchResponse adds an event for each fetched record that the client hands to its application. If r is nil, the
 // response was too long to decode, so it must have contained records.
-func (c *Conversation) deliver(r *kmsg.FetchResponse) {
+func (c *Conversation) readFetchResponse(r *kmsg.FetchResponse) {
 	if r == nil {
-		c.out.Begin(frame.Push, deliverLabel, nil)
+		c.events.BeginExchange(frame.Push, deliverLabel, nil)
 		return
 	}
 	var all recordCollector
 	for _, t := range r.Topics {
-		topic := c.link.topic(t.Topic, t.TopicID)
+		topic := c.link.topicName(t.Topic, t.TopicID)
 		for _, partition := range t.Partitions {
 			// The broker sends a whole batch, and the client skips the records before the offset that it asked
 			// for.
-			all.from = c.positions[topicPartition{t.Topic, t.TopicID, partition.Partition}]
-			all.aborted = partition.AbortedTransactions
-			all.add(topic, partition.Partition, partition.RecordBatches)
+			all.startOffset = c.lastFetchOffsets[topicPartition{t.Topic, t.TopicID, partition.Partition}]
+			all.abortedTransactions = partition.AbortedTransactions
+			all.addBatches(topic, partition.Partition, partition.RecordBatches)
 		}
 	}
-	group := c.link.consumer()
+	group := c.link.soleConsumerGroup()
 	for _, m := range all.messages {
 		m.Consumer = group
-		c.out.Begin(frame.Push, deliverLabel, m)
+		c.events.BeginExchange(frame.Push, deliverLabel, m)
 	}
-	if len(all.messages) == 0 && all.unread {
-		c.out.Begin(frame.Push, deliverLabel, nil)
+	if len(all.messages) == 0 && all.hasUndecodedRecords {
+		c.events.BeginExchange(frame.Push, deliverLabel, nil)
 	}
 }
 
-// remember stores the offset of a partition. If the map is full, it is cleared first. No client under test has
+// storeOffset stores the offset of a partition. If the map is full, it is cleared first. No client under test has
 // enough partitions to fill the map.
-func remember(offsets map[topicPartition]int64, at topicPartition, offset int64) {
+func storeOffset(offsets map[topicPartition]int64, at topicPartition, offset int64) {
 	if len(offsets) >= maxTopics {
 		clear(offsets)
 	}

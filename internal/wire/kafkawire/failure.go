@@ -7,19 +7,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// errorCode returns the first error code in a response or in any of its parts, or 0 if there is none.
-func errorCode(v reflect.Value) int16 {
+// firstErrorCode returns the first error code in a response or in any of its parts, or 0 if there is none.
+func firstErrorCode(v reflect.Value) int16 {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			return errorCode(v.Elem())
+			return firstErrorCode(v.Elem())
 		}
 	case reflect.Slice:
 		if v.Type().Elem().Kind() != reflect.Struct {
 			return 0
 		}
 		for i := range v.Len() {
-			if code := errorCode(v.Index(i)); code != 0 {
+			if code := firstErrorCode(v.Index(i)); code != 0 {
 				return code
 			}
 		}
@@ -28,7 +28,7 @@ func errorCode(v reflect.Value) int16 {
 			return int16(own.Int())
 		}
 		for i := range v.NumField() {
-			if code := errorCode(v.Field(i)); code != 0 {
+			if code := firstErrorCode(v.Field(i)); code != 0 {
 				return code
 			}
 		}

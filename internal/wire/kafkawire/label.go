@@ -12,14 +12,14 @@ const (
 	pullLabel    = "pull"
 	deliverLabel = "deliver"
 	ackLabel     = "ack"
-	// apiPrefix begins the label of a request that only sets things up.
-	apiPrefix = "api "
+	// apiLabelPrefix begins the label of a request that only sets things up.
+	apiLabelPrefix = "api "
 )
 
 // labelOf returns the label of a request. It returns "" for housekeeping requests without a lasting effect, such
 // as heartbeats and metadata requests.
 func labelOf(q request, r kmsg.Request) string {
-	switch q.api {
+	switch q.apiKey {
 	case kmsg.Produce:
 		return publishLabel
 	case kmsg.Fetch:
@@ -37,20 +37,20 @@ func labelOf(q request, r kmsg.Request) string {
 		}
 		return "txn abort"
 	case kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat, kmsg.StreamsGroupHeartbeat:
-		return memberLabel(r)
+		return joinOrLeaveLabel(r)
 	case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate, kmsg.Metadata, kmsg.FindCoordinator,
 		kmsg.Heartbeat, kmsg.OffsetForLeaderEpoch, kmsg.GetTelemetrySubscriptions, kmsg.PushTelemetry:
 		return ""
 	}
-	if q.api.Request() == nil {
-		return apiPrefix + "other"
+	if q.apiKey.Request() == nil {
+		return apiLabelPrefix + "other"
 	}
-	return apiPrefix + splitCamelCase(q.api.Name())
+	return apiLabelPrefix + splitCamelCase(q.apiKey.Name())
 }
 
-// memberLabel returns the label of a heartbeat that also joins or leaves a group. The member epoch is 0 for a join
+// joinOrLeaveLabel returns the label of a heartbeat that also joins or leaves a group. The member epoch is 0 for a join
 // and negative for a leave.
-func memberLabel(r kmsg.Request) string {
+func joinOrLeaveLabel(r kmsg.Request) string {
 	var epoch int32 = 1
 	switch r := r.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -62,9 +62,9 @@ func memberLabel(r kmsg.Request) string {
 	}
 	switch {
 	case epoch == 0:
-		return apiPrefix + "join group"
+		return apiLabelPrefix + "join group"
 	case epoch < 0:
-		return apiPrefix + "leave group"
+		return apiLabelPrefix + "leave group"
 	}
 	return ""
 }

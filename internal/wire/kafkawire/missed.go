@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxMissed limits how many missing topics a link remembers.
-const maxMissed = 64
+// maxMissingTopics limits how many missing topics a link remembers.
+const maxMissingTopics = 64
 
 // createsNoTopics reports whether a metadata request asks for topics without creating them, as a consumer does. Before
 // version 4 the broker always created them.
@@ -24,8 +24,8 @@ func (l *Link) recordMissingTopics(decoded *kmsg.MetadataResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, t := range decoded.Topics {
-		if t.Topic != nil && t.ErrorCode == kerr.UnknownTopicOrPartition.Code && len(l.missed) < maxMissed && !slices.Contains(l.missed, *t.Topic) {
-			l.missed = append(l.missed, *t.Topic)
+		if t.Topic != nil && t.ErrorCode == kerr.UnknownTopicOrPartition.Code && len(l.missingTopicNames) < maxMissingTopics && !slices.Contains(l.missingTopicNames, *t.Topic) {
+			l.missingTopicNames = append(l.missingTopicNames, *t.Topic)
 		}
 	}
 }
@@ -40,12 +40,12 @@ func (l *Link) recordCreatedTopics(r kmsg.Request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, t := range create.Topics {
-		l.missed = slices.DeleteFunc(l.missed, func(topic string) bool { return topic == t.Topic })
+		l.missingTopicNames = slices.DeleteFunc(l.missingTopicNames, func(topic string) bool { return topic == t.Topic })
 	}
 }
 
 func (l *Link) missingTopics() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.missed)
+	return slices.Clone(l.missingTopicNames)
 }

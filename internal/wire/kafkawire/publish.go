@@ -11,52 +11,52 @@ import (
 // topicPartition identifies a partition. A message gives its topic by name or by id.
 type topicPartition struct {
 	topic     string
-	id        [16]byte
+	topicID   [16]byte
 	partition int32
 }
 
 // partitionBatch is the part of a produce request that goes to one partition.
 type partitionBatch struct {
 	topicPartition
-	exchanges int
+	recordCount int
 }
 
-// publish adds one request event for each record of a produce request. If the records of a partition cannot be
+// readProduceRequest adds one request event for each record of a produce request. If the records of a partition cannot be
 // decoded, it adds one event for that partition. The codec counts records and not requests, because the client's
 // batching depends on timing.
-func (c *Conversation) publish(r *kmsg.ProduceRequest, p *pending) {
+func (c *Conversation) readProduceRequest(r *kmsg.ProduceRequest, p *pendingRequest) {
 	kind := frame.Request
 	if r.Acks == 0 {
 		kind = frame.OneWay
 	}
 	if r.TransactionID != nil {
-		p.transaction = *r.TransactionID
+		p.transactionalID = *r.TransactionID
 	}
 	var all recordCollector
 	for _, t := range r.Topics {
-		topic := c.link.topic(t.Topic, t.TopicID)
+		topic := c.link.topicName(t.Topic, t.TopicID)
 		for _, partition := range t.Partitions {
 			before := len(all.messages)
-			all.add(topic, partition.Partition, partition.Records)
+			all.addBatches(topic, partition.Partition, partition.Records)
 			messages := all.messages[before:]
 			for _, m := range messages {
 				m.Tag = 0 // the record has no offset yet
-				c.out.Begin(kind, p.label, m)
+				c.events.BeginExchange(kind, p.label, m)
 			}
 			if len(messages) == 0 {
-				c.out.Begin(kind, p.label, nil)
+				c.events.BeginExchange(kind, p.label, nil)
 			}
 			p.partitions = append(p.partitions, partitionBatch{topicPartition{t.Topic, t.TopicID, partition.Partition}, max(len(messages), 1)})
 		}
 	}
 	if len(p.partitions) == 0 {
-		c.out.Begin(kind, p.label, nil)
+		c.events.BeginExchange(kind, p.label, nil)
 	}
 }
 
-// endPublishes adds one reply event for each record of a produce request. Each event carries the result of the
+// readProduceResponse adds one reply event for each record of a produce request. Each event carries the result of the
 // record's partition.
-func (c *Conversation) endPublishes(r *kmsg.ProduceResponse, p *pending) {
+func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRequest) {
 	answers := map[topicPartition]kmsg.ProduceResponseTopicPartition{}
 	if r != nil {
 		for _, t := range r.Topics {
@@ -66,10 +66,10 @@ func (c *Conversation) endPublishes(r *kmsg.ProduceResponse, p *pending) {
 		}
 	}
 	end := func(text, stored string) {
-		e := p.reply(text)
+		e := p.replyEvent(text)
 		e.Write, e.Stored = text == "", stored
-		c.out.Add(e)
-		p.exchange++
+		c.events.Add(e)
+		p.exchangeID++
 	}
 	for _, s := range p.partitions {
 		answer, decoded := answers[s.topicPartition]
@@ -77,15 +77,15 @@ func (c *Conversation) endPublishes(r *kmsg.ProduceResponse, p *pending) {
 		if !decoded {
 			text = "the broker does not tell what became of it"
 		}
-		for i := range int64(s.exchanges) {
+		for i := range int64(s.recordCount) {
 			stored := ""
 			if text == "" && answer.BaseOffset >= 0 {
-				stored = fmt.Sprintf("%s-%d@%d", c.link.topic(s.topic, s.id), s.partition, answer.BaseOffset+i)
+				stored = fmt.Sprintf("%s-%d@%d", c.link.topicName(s.topic, s.topicID), s.partition, answer.BaseOffset+i)
 			}
 			end(text, stored)
 		}
 	}
 	if len(p.partitions) == 0 {
-		end(errorOf(r), "")
+		end(firstErrorText(r), "")
 	}
 }

@@ -18,79 +18,79 @@ import (
 )
 
 const (
-	// maxMessages limits how many records of one frame become events.
-	maxMessages = 4096
-	// maxUnpacked limits the size of a decompressed batch.
-	maxUnpacked = 8 * frame.MaxRead
+	// maxRecordsPerFrame limits how many records of one frame become events.
+	maxRecordsPerFrame = 4096
+	// maxDecompressedBytes limits the size of a decompressed batch.
+	maxDecompressedBytes = 8 * frame.MaxRead
 
 	// A record batch begins with an offset and the length of the rest. The byte that gives the format version is
 	// at the same offset in all versions.
-	batchPrefix = 12
-	formatAt    = 16
-	format      = 2
-	minBatch    = 61
+	batchPrefixLength      = 12
+	formatVersionOffset    = 16
+	supportedFormatVersion = 2
+	minBatchLength         = 61
 
-	compression   = 0x07
-	transactional = 0x10
-	control       = 0x20
+	compressionMask   = 0x07
+	transactionalFlag = 0x10
+	controlBatchFlag  = 0x20
 )
 
 // recordCollector collects the records of a frame.
 type recordCollector struct {
-	from     int64               // records below this offset are skipped
-	aborted  abortedTransactions // records of these transactions are skipped
-	messages []*frame.Message
-	unread   bool // some records could not be decoded
+	startOffset         int64               // records below this offset are skipped
+	abortedTransactions abortedTransactions // records of these transactions are skipped
+	messages            []*frame.Message
+	hasUndecodedRecords bool // some records could not be decoded
 }
 
-// add decodes the batches of one partition.
-func (c *recordCollector) add(topic string, partition int32, batches []byte) {
-	for len(batches) > formatAt {
-		size := int64(binary.BigEndian.Uint32(batches[batchPrefix-4:])) + batchPrefix
+// addBatches decodes the batches of one partition.
+func (c *recordCollector) addBatches(topic string, partition int32, batches []byte) {
+	for len(batches) > formatVersionOffset {
+		size := int64(binary.BigEndian.Uint32(batches[batchPrefixLength-4:])) + batchPrefixLength
 		if size > int64(len(batches)) {
 			return // the broker truncates the last batch at the client's size limit
 		}
 		b := batches[:size]
 		batches = batches[size:]
-		if len(b) <= formatAt || b[formatAt] != format {
-			c.unread = true // a format before Kafka 0.11
+		if len(b) <= formatVersionOffset || b[formatVersionOffset] != supportedFormatVersion {
+			c.hasUndecodedRecords = true // a format before Kafka 0.11
 			continue
 		}
 		var batch kmsg.RecordBatch
-		if len(b) < minBatch || batch.ReadFrom(b) != nil {
-			c.unread = true
+		if len(b) < minBatchLength || batch.ReadFrom(b) != nil {
+			c.hasUndecodedRecords = true
 			return
 		}
-		if c.aborted.hides(&batch) {
+		if c.abortedTransactions.clientSkipsBatch(&batch) {
 			continue
 		}
-		c.unread = !c.read(topic, partition, &batch) || c.unread
+		c.hasUndecodedRecords = !c.decodeBatch(topic, partition, &batch) || c.hasUndecodedRecords
 	}
 }
 
-// read decodes the records of a batch, and reports whether it could decode all of them.
-func (c *recordCollector) read(topic string, partition int32, batch *kmsg.RecordBatch) bool {
+// decodeBatch decodes the records of a batch, and reports whether it could decode all of them.
+func (c *recordCollector) decodeBatch(topic string, partition int32, batch *kmsg.RecordBatch) bool {
 	// If a batch is too long or damaged, decompress still returns its beginning.
-	records, err := unpack(batch.Records, batch.Attributes&compression)
+	records, err := decompress(batch.Records, batch.Attributes&compressionMask)
 	for len(records) > 0 {
 		length, n := kbin.Varint(records)
 		end := int64(n) + int64(length)
 		var r kmsg.Record
-		if n <= 0 || length < 0 || end > int64(len(records)) || len(c.messages) >= maxMessages || r.ReadFrom(records[:end]) != nil {
+		if n <= 0 || length < 0 || end > int64(len(records)) || len(c.messages) >= maxRecordsPerFrame || r.ReadFrom(records[:end]) != nil {
 			return false
 		}
 		records = records[end:]
-		if offset := batch.FirstOffset + int64(r.OffsetDelta); offset >= c.from {
-			m := message(topic, &r)
-			m.Tag = tag(topic, partition, offset)
+		if offset := batch.FirstOffset + int64(r.OffsetDelta); offset >= c.startOffset {
+			m := recordToMessage(topic, &r)
+			m.Tag = recordTag(topic, partition, offset)
 			c.messages = append(c.messages, m)
 		}
 	}
 	return err == nil
 }
 
-// message converts a Kafka record to a [frame.Message] and copies its data.
-func message(topic string, r *kmsg.Record) *frame.Message {
+// recordToMessage converts a Kafka record to a [frame.Message] and copies its data.
+func recordToMessage(topic string, r *kmsg.Record) *frame.Message {
 	m := &frame.Message{Subject: topic, Key: string(r.Key), Data: bytes.Clone(r.Value)}
 	if len(r.Headers) > 0 {
 		m.Header = make(map[string][]string, len(r.Headers))
@@ -101,16 +101,16 @@ func message(topic string, r *kmsg.Record) *frame.Message {
 	return m
 }
 
-// tag hashes a record's topic, partition and offset into one number. The record's deliveries and its ack get the
+// recordTag hashes a record's topic, partition and offset into one number. The record's deliveries and its ack get the
 // same number. The number has only 53 bits, so that JSON can store it exactly.
-func tag(topic string, partition int32, offset int64) uint64 {
+func recordTag(topic string, partition int32, offset int64) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(topic), uint32(partition)), uint64(offset)))
 	return h.Sum64()>>11 | 1
 }
 
-// unpack decompresses the records of a batch. It returns at most maxDecompressedBytes bytes.
-func unpack(packed []byte, codec int16) ([]byte, error) {
+// decompress decompresses the records of a batch. It returns at most maxDecompressedBytes bytes.
+func decompress(packed []byte, codec int16) ([]byte, error) {
 	var r io.Reader
 	switch codec {
 	case 0:
@@ -123,11 +123,11 @@ func unpack(packed []byte, codec int16) ([]byte, error) {
 		r = unzip
 	case 2:
 		// One byte of snappy expands to at most 22 bytes.
-		return xerial.DecodeCapped(make([]byte, 0, min(maxUnpacked, 22*len(packed))), packed)
+		return xerial.DecodeCapped(make([]byte, 0, min(maxDecompressedBytes, 22*len(packed))), packed)
 	case 3:
 		r = lz4.NewReader(bytes.NewReader(packed))
 	case 4:
-		unzstd, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(maxUnpacked))
+		unzstd, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(maxDecompressedBytes))
 		if err != nil {
 			return nil, fmt.Errorf("unpack zstd: %w", err)
 		}
@@ -136,5 +136,5 @@ func unpack(packed []byte, codec int16) ([]byte, error) {
 	default:
 		return nil, fmt.Errorf("unpack: no codec has the number %d", codec)
 	}
-	return io.ReadAll(io.LimitReader(r, maxUnpacked))
+	return io.ReadAll(io.LimitReader(r, maxDecompressedBytes))
 }

@@ -11,56 +11,56 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBufferedResponse is the size of the largest response that the codec buffers completely. A broker with the
+// maxBufferedResponseBytes is the size of the largest response that the codec buffers completely. A broker with the
 // default fetch.max.bytes sends smaller responses.
-const maxBufferedResponse = 1 << 26
+const maxBufferedResponseBytes = 1 << 26
 
-// redirector replaces the broker addresses in responses with the proxy's address. It processes the bytes of both
+// addressRewriter replaces the broker addresses in responses with the proxy's address. It processes the bytes of both
 // directions as they arrive, before [Conversation.Read] sees them.
-type redirector struct {
-	// host and port are the address at which clients reach the proxy.
-	host string
-	port int32
-	err  error // the proxy's address is invalid
+type addressRewriter struct {
+	// proxyHost and port are the address at which clients reach the proxy.
+	proxyHost       string
+	proxyPort       int32
+	proxyAddressErr error // the proxy's address is invalid
 
-	open pendingList
+	pendingRequests pendingList
 	// undecodable is true if the stream cannot be decoded. The rest of the stream is then forwarded unchanged.
 	undecodable bool
 
-	// start buffers the header of the current request, and headerBytesRead is how much of the header has arrived.
+	// requestHeader buffers the header of the current request, and headerBytesRead is how much of the header has arrived.
 	// bodyBytesLeft is the number of bytes of the request that are still to come.
-	start [minRequest]byte
-	begun int
-	rest  int
+	requestHeader   [minRequestBytes]byte
+	headerBytesRead int
+	bodyBytesLeft   int
 
-	edit frame.Editor // edits the responses
+	editor frame.StreamEditor // edits the responses
 }
 
 // SetProxyAddress sets the address that replaces the broker's address. If addr is invalid, the traffic is
 // forwarded unchanged and is not decoded.
 func (c *Conversation) SetProxyAddress(addr string) {
-	r := &c.redirect
+	r := &c.addressRewriter
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
-		r.err = fmt.Errorf("kafka: the proxy's address: %w", err)
+		r.proxyAddressErr = fmt.Errorf("kafka: the proxy's address: %w", err)
 		return
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		r.err = fmt.Errorf("kafka: the port of the proxy's address: %w", err)
+		r.proxyAddressErr = fmt.Errorf("kafka: the port of the proxy's address: %w", err)
 		return
 	}
-	r.host, r.port = host, int32(n)
+	r.proxyHost, r.proxyPort = host, int32(n)
 }
 
 // Rewrite records the client's requests, and changes the responses that contain an address or the supported
 // versions. The caller owns the returned bytes.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir == frame.FromClient {
-		c.redirect.trackRequests(p)
+		c.addressRewriter.trackRequests(p)
 		return p
 	}
-	return c.redirect.edit.Edit(p, c.redirect.next)
+	return c.addressRewriter.editor.Edit(p, c.addressRewriter.rewriteNextResponse)
 }
 
 // Rest returns the buffered start of an incomplete response.
@@ -68,39 +68,39 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir == frame.FromClient {
 		return nil
 	}
-	return c.redirect.edit.Rest()
+	return c.addressRewriter.editor.Flush()
 }
 
-func (r *redirector) trackRequests(p []byte) {
+func (r *addressRewriter) trackRequests(p []byte) {
 	for len(p) > 0 && !r.undecodable {
-		if r.rest > 0 {
-			n := min(r.rest, len(p))
-			p, r.rest = p[n:], r.rest-n
+		if r.bodyBytesLeft > 0 {
+			n := min(r.bodyBytesLeft, len(p))
+			p, r.bodyBytesLeft = p[n:], r.bodyBytesLeft-n
 			continue
 		}
-		n := copy(r.start[r.begun:], p)
-		p, r.begun = p[n:], r.begun+n
-		if r.begun < len(r.start) {
+		n := copy(r.requestHeader[r.headerBytesRead:], p)
+		p, r.headerBytesRead = p[n:], r.headerBytesRead+n
+		if r.headerBytesRead < len(r.requestHeader) {
 			return
 		}
-		r.begun = 0
-		size, err := messageLength(frame.FromClient, r.start[:])
-		q := requestOf(r.start[:])
+		r.headerBytesRead = 0
+		size, err := messageLength(frame.FromClient, r.requestHeader[:])
+		q := parseRequestHeader(r.requestHeader[:])
 		if r.undecodable = err != nil || q.startsRawSASL(); r.undecodable {
 			return
 		}
-		r.rest = size - len(r.start)
-		r.open.add(pending{request: q})
+		r.bodyBytesLeft = size - len(r.requestHeader)
+		r.pendingRequests.add(pendingRequest{request: q})
 	}
 }
 
-// next checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
+// rewriteNextResponse checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
 // it needs more bytes.
-func (r *redirector) next(p []byte) (n int, changed []byte) {
+func (r *addressRewriter) rewriteNextResponse(p []byte) (n int, changed []byte) {
 	if r.undecodable {
 		return len(p), nil
 	}
-	if len(p) < minResponse {
+	if len(p) < minResponseBytes {
 		return 0, nil
 	}
 	size, err := messageLength(frame.FromServer, p)
@@ -108,28 +108,28 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 		r.undecodable = true
 		return len(p), nil
 	}
-	at, found := r.open.find(int32(binary.BigEndian.Uint32(p[sizeLength:])))
+	at, found := r.pendingRequests.find(int32(binary.BigEndian.Uint32(p[sizeFieldLength:])))
 	if !found {
 		return size, nil
 	}
-	if r.open[at].mayNeedRewrite() && size <= maxBufferedResponse {
+	if r.pendingRequests[at].mayNeedRewrite() && size <= maxBufferedResponseBytes {
 		if size > len(p) {
 			return 0, nil
 		}
-		changed = r.change(r.open[at].request, p[:size])
+		changed = r.rewriteResponse(r.pendingRequests[at].request, p[:size])
 	}
-	r.open.drop(at)
+	r.pendingRequests.dropUpTo(at)
 	return size, changed
 }
 
 // mayNeedRewrite reports whether the response may need a change and the codec can decode it.
 func (q request) mayNeedRewrite() bool {
-	return q.hasAddresses() && q.known() || q.api == kmsg.ApiVersions
+	return q.responseHasAddresses() && q.isKnownVersion() || q.apiKey == kmsg.ApiVersions
 }
 
-// hasAddresses reports whether the response can contain addresses to connect to.
-func (q request) hasAddresses() bool {
-	switch q.api {
+// responseHasAddresses reports whether the response can contain addresses to connect to.
+func (q request) responseHasAddresses() bool {
+	switch q.apiKey {
 	case kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.ShareFetch, kmsg.ShareAcknowledge:
 		return true
 	case kmsg.Produce:
@@ -140,34 +140,34 @@ func (q request) hasAddresses() bool {
 	return false
 }
 
-// change returns a rewritten copy of the response f. It returns nil if f needs no change or cannot be decoded.
-func (r *redirector) change(q request, f []byte) []byte {
-	if r.host == "" {
+// rewriteResponse returns a rewritten copy of the response f. It returns nil if f needs no change or cannot be decoded.
+func (r *addressRewriter) rewriteResponse(q request, f []byte) []byte {
+	if r.proxyHost == "" {
 		return nil
 	}
-	if q.api == kmsg.ApiVersions {
+	if q.apiKey == kmsg.ApiVersions {
 		return limitVersions(q, f)
 	}
-	response, head, err := q.response(f)
-	if err != nil || !r.replace(response) {
+	response, head, err := q.decodeResponse(f)
+	if err != nil || !r.replaceAddresses(response) {
 		return nil
 	}
-	return withBody(f, head, response)
+	return replaceBody(f, head, response)
 }
 
-// withBody returns the message f with its body replaced.
-func withBody(f []byte, head int, body kmsg.Response) []byte {
+// replaceBody returns the message f with its body replaced.
+func replaceBody(f []byte, head int, body kmsg.Response) []byte {
 	out := body.AppendTo(append(make([]byte, 0, len(f)+64), f[:head]...))
-	binary.BigEndian.PutUint32(out, uint32(len(out)-sizeLength))
+	binary.BigEndian.PutUint32(out, uint32(len(out)-sizeFieldLength))
 	return out
 }
 
-// replace puts the proxy's address into a response, and reports whether the response changed. An empty host stays
+// replaceAddresses puts the proxy's address into a response, and reports whether the response changed. An empty host stays
 // empty, because it means that the broker found no coordinator.
-func (r *redirector) replace(response kmsg.Response) (changed bool) {
+func (r *addressRewriter) replaceAddresses(response kmsg.Response) (changed bool) {
 	set := func(host *string, port *int32) {
-		if *host != "" && (*host != r.host || *port != r.port) {
-			*host, *port, changed = r.host, r.port, true
+		if *host != "" && (*host != r.proxyHost || *port != r.proxyPort) {
+			*host, *port, changed = r.proxyHost, r.proxyPort, true
 		}
 	}
 	switch t := response.(type) {

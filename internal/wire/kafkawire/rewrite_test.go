@@ -97,8 +97,8 @@ func TestEveryResponse(t *testing.T) {
 			fill(reflect.ValueOf(response).Elem())
 			said := answer(7, version, response)
 			before := bytes.Clone(said.f)
-			q := request{api: key, version: version}
-			want, _, err := q.response(before)
+			q := request{apiKey: key, version: version}
+			want, _, err := q.decodeResponse(before)
 			if err != nil {
 				t.Fatalf("%s before: %v", name, err)
 			}
@@ -128,7 +128,7 @@ func TestEveryResponse(t *testing.T) {
 			if n, err := c.Split(frame.FromServer, after); n != len(after) || err != nil {
 				t.Errorf("%s after: Split = %d, %v; want %d", name, n, err, len(after))
 			}
-			if got, _, err := q.response(after); err != nil || !reflect.DeepEqual(got, want) {
+			if got, _, err := q.decodeResponse(after); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s after: %v\n%+v\nwant\n%+v", name, err, got, want)
 			}
 		}
@@ -164,9 +164,9 @@ func TestWhatIsKeptBack(t *testing.T) {
 			f := c.answer.f
 			var out []byte
 			for _, end := range []int{3, 7, 9, len(f) - 1, len(f)} {
-				out = append(out, talk.Rewrite(frame.FromServer, f[len(out)+talk.redirect.edit.Buffered():end])...)
+				out = append(out, talk.Rewrite(frame.FromServer, f[len(out)+talk.addressRewriter.editor.BufferedLen():end])...)
 				want := end
-				if end < minResponse || c.kept && end < len(f) {
+				if end < minResponseBytes || c.kept && end < len(f) {
 					want = 0
 				}
 				if len(out) != want {
@@ -246,7 +246,7 @@ func TestAddress(t *testing.T) {
 		}
 	}
 	c := New()
-	if c.SetProxyAddress("[::1]:80"); c.redirect.host != "::1" || c.redirect.port != 80 || c.redirect.err != nil {
-		t.Errorf("an IPv6 address is %q, %d, %v", c.redirect.host, c.redirect.port, c.redirect.err)
+	if c.SetProxyAddress("[::1]:80"); c.addressRewriter.proxyHost != "::1" || c.addressRewriter.proxyPort != 80 || c.addressRewriter.proxyAddressErr != nil {
+		t.Errorf("an IPv6 address is %q, %d, %v", c.addressRewriter.proxyHost, c.addressRewriter.proxyPort, c.addressRewriter.proxyAddressErr)
 	}
 }

@@ -9,43 +9,43 @@ import (
 )
 
 const (
-	// sizeLength is the length of the size in front of every message.
-	sizeLength = 4
-	// maxSize is larger than any message that a broker accepts or sends by default. The defaults are 100 MiB for
+	// sizeFieldLength is the length of the size in front of every message.
+	sizeFieldLength = 4
+	// maxMessageBytes is larger than any message that a broker accepts or sends by default. The defaults are 100 MiB for
 	// socket.request.max.bytes and 55 MiB for fetch.max.bytes.
-	maxSize = 1 << 28
+	maxMessageBytes = 1 << 28
 	// These are the minimum lengths of a request and a response. A request has at least an API key, a version and
 	// a correlation id. A response has at least a correlation id.
-	minRequest  = sizeLength + 8
-	minResponse = sizeLength + 4
+	minRequestBytes  = sizeFieldLength + 8
+	minResponseBytes = sizeFieldLength + 4
 )
 
 var errTLS = errors.New("kafka: the connection is in TLS, which cannot be read; use a PLAINTEXT listener")
 
 // Split returns the length of the first message in p. It reads only the size field.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
-	if c.redirect.err != nil {
-		return 0, c.redirect.err
+	if c.addressRewriter.proxyAddressErr != nil {
+		return 0, c.addressRewriter.proxyAddressErr
 	}
 	return messageLength(dir, p)
 }
 
 // messageLength returns the length of the message at the start of p, including its size field, or 0 if p is too short.
 func messageLength(dir frame.Direction, p []byte) (int, error) {
-	if len(p) < sizeLength {
+	if len(p) < sizeFieldLength {
 		return 0, nil
 	}
 	// These bytes begin a TLS handshake or alert record of version 3.x.
 	if (p[0] == 0x16 || p[0] == 0x15) && p[1] == 3 {
 		return 0, errTLS
 	}
-	least := minRequest
+	least := minRequestBytes
 	if dir == frame.FromServer {
-		least = minResponse
+		least = minResponseBytes
 	}
 	size := binary.BigEndian.Uint32(p)
-	if size > maxSize || int(size)+sizeLength < least {
+	if size > maxMessageBytes || int(size)+sizeFieldLength < least {
 		return 0, fmt.Errorf("kafka: %.8q begins no message: its size would be %d", p, size)
 	}
-	return int(size) + sizeLength, nil
+	return int(size) + sizeFieldLength, nil
 }

@@ -24,7 +24,7 @@ func TestSplit(t *testing.T) {
 		{frame.FromClient, "\x00\x00\x00\x07", 0, "begins no message"},
 		{frame.FromServer, "\x00\x00\x00\x04", 8, ""},
 		{frame.FromServer, "\x00\x00\x00\x03", 0, "begins no message"},
-		{frame.FromServer, "\x10\x00\x00\x00", maxSize + 4, ""},
+		{frame.FromServer, "\x10\x00\x00\x00", maxMessageBytes + 4, ""},
 		{frame.FromServer, "\x10\x00\x00\x01", 0, "begins no message"},
 		{frame.FromServer, "\xff\xff\xff\xff", 0, "begins no message"},
 		{frame.FromClient, "GET / HTTP/1.1", 0, "begins no message"},
@@ -43,8 +43,8 @@ func TestOpaque(t *testing.T) {
 	asked := func(key kmsg.Key, version int16) said {
 		return raw(frame.FromClient, string(binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(nil, uint16(key)), uint16(version)))+"\x00\x00\x00\x01")
 	}
-	long := binary.BigEndian.AppendUint32(nil, maxBufferedResponse)
-	long = append(append(long, 0, 0, 0, 1), make([]byte, frame.MaxRead-minResponse)...)
+	long := binary.BigEndian.AppendUint32(nil, maxBufferedResponseBytes)
+	long = append(append(long, 0, 0, 0, 1), make([]byte, frame.MaxRead-minResponseBytes)...)
 	for _, c := range []struct {
 		name       string
 		transcript []said
@@ -77,15 +77,15 @@ func TestOpaque(t *testing.T) {
 
 func TestWaitingIsBounded(t *testing.T) {
 	c := fresh()
-	for i := range int32(3 * maxWaiting) {
+	for i := range int32(3 * maxPendingRequests) {
 		play(t, c, ask(2*i, 9, produce(0)), ask(2*i+1, 4, &kmsg.HeartbeatRequest{}))
 	}
-	if len(c.waiting) != maxWaiting || len(c.redirect.open) != maxWaiting || cap(c.waiting) > 4*maxWaiting {
-		t.Errorf("%d and %d requests wait, in a list of %d", len(c.waiting), len(c.redirect.open), cap(c.waiting))
+	if len(c.pendingRequests) != maxPendingRequests || len(c.addressRewriter.pendingRequests) != maxPendingRequests || cap(c.pendingRequests) > 4*maxPendingRequests {
+		t.Errorf("%d and %d requests wait, in a list of %d", len(c.pendingRequests), len(c.addressRewriter.pendingRequests), cap(c.pendingRequests))
 	}
-	play(t, c, answer(6*maxWaiting-1, 4, &kmsg.HeartbeatResponse{}))
-	if len(c.waiting) != 0 || len(c.redirect.open) != 0 {
-		t.Errorf("%d and %d requests wait for an answer that never comes", len(c.waiting), len(c.redirect.open))
+	play(t, c, answer(6*maxPendingRequests-1, 4, &kmsg.HeartbeatResponse{}))
+	if len(c.pendingRequests) != 0 || len(c.addressRewriter.pendingRequests) != 0 {
+		t.Errorf("%d and %d requests wait for an answer that never comes", len(c.pendingRequests), len(c.addressRewriter.pendingRequests))
 	}
 }
 
@@ -96,8 +96,8 @@ func TestTopicsAreBounded(t *testing.T) {
 		binary.BigEndian.PutUint32(m.Topics[0].TopicID[:], uint32(i+1))
 		l.recordTopicNames(m)
 	}
-	if len(l.topics) != 1 {
-		t.Errorf("%d topics are known", len(l.topics))
+	if len(l.topicNamesByID) != 1 {
+		t.Errorf("%d topics are known", len(l.topicNamesByID))
 	}
 }
 
@@ -122,7 +122,7 @@ func TestLongMessages(t *testing.T) {
 func TestLabels(t *testing.T) {
 	var all []string
 	for key := kmsg.Key(0); key <= kmsg.MaxKey; key++ {
-		all = append(all, fmt.Sprintf("%s=%s", key.Name(), labelOf(request{api: key}, nil)))
+		all = append(all, fmt.Sprintf("%s=%s", key.Name(), labelOf(request{apiKey: key}, nil)))
 	}
 	list := strings.Join(all, " ")
 	for _, want := range []string{

@@ -40,12 +40,12 @@ func ask(correlation int32, version int16, r kmsg.Request) said {
 // answer writes a response of the version.
 func answer(correlation int32, version int16, r kmsg.Response) said {
 	r.SetVersion(version)
-	f := binary.BigEndian.AppendUint32(make([]byte, sizeLength), uint32(correlation))
+	f := binary.BigEndian.AppendUint32(make([]byte, sizeFieldLength), uint32(correlation))
 	if r.IsFlexible() && r.Key() != int16(kmsg.ApiVersions) {
 		f = append(f, 0)
 	}
 	f = r.AppendTo(f)
-	binary.BigEndian.PutUint32(f, uint32(len(f)-sizeLength))
+	binary.BigEndian.PutUint32(f, uint32(len(f)-sizeFieldLength))
 	return said{frame.FromServer, f}
 }
 
@@ -56,15 +56,15 @@ func raw(dir frame.Direction, payload string) said {
 
 // batch writes a batch of records that begins at an offset.
 func batch(offset int64, attributes int16, records ...kmsg.Record) []byte {
-	b := kmsg.RecordBatch{FirstOffset: offset, Magic: format, Attributes: attributes, NumRecords: int32(len(records)), LastOffsetDelta: int32(len(records) - 1)}
+	b := kmsg.RecordBatch{FirstOffset: offset, Magic: supportedFormatVersion, Attributes: attributes, NumRecords: int32(len(records)), LastOffsetDelta: int32(len(records) - 1)}
 	var list []byte
 	for i, r := range records {
 		r.OffsetDelta = int32(i)
 		r.Length = int32(len(r.AppendTo(nil)) - 1) // the length 0 takes a byte
 		list = r.AppendTo(list)
 	}
-	b.Records = pack(list, attributes&compression)
-	b.Length = int32(minBatch - batchPrefix + len(b.Records))
+	b.Records = pack(list, attributes&compressionMask)
+	b.Length = int32(minBatchLength - batchPrefixLength + len(b.Records))
 	return b.AppendTo(nil)
 }
 
@@ -151,7 +151,7 @@ func show(e frame.Event) string {
 func where(m *frame.Message) string {
 	for partition := range int32(3) {
 		for offset := range int64(50) {
-			if tag(m.Subject, partition, offset) == m.Tag {
+			if recordTag(m.Subject, partition, offset) == m.Tag {
 				return fmt.Sprintf("%d/%d", partition, offset)
 			}
 		}

@@ -23,16 +23,16 @@ func transactionEndedBy(r kmsg.Request) string {
 // client with the isolation level read_committed.
 type abortedTransactions []kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// hides reports whether the client skips a batch, because the batch is a control batch or was aborted. Call it for
+// clientSkipsBatch reports whether the client skips a batch, because the batch is a control batch or was aborted. Call it for
 // each batch in order. The list gives only the start of each aborted transaction, and a later control batch marks
 // its end.
-func (a *abortedTransactions) hides(b *kmsg.RecordBatch) bool {
+func (a *abortedTransactions) clientSkipsBatch(b *kmsg.RecordBatch) bool {
 	begun := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 		return t.ProducerID == b.ProducerID && t.FirstOffset <= b.FirstOffset
 	}
-	if b.Attributes&control != 0 {
+	if b.Attributes&controlBatchFlag != 0 {
 		*a = slices.DeleteFunc(*a, begun)
 		return true
 	}
-	return b.Attributes&transactional != 0 && slices.ContainsFunc(*a, begun)
+	return b.Attributes&transactionalFlag != 0 && slices.ContainsFunc(*a, begun)
 }

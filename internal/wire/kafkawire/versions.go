@@ -13,16 +13,16 @@ const unsupportedVersion = 35
 // limitVersions lowers the versions in the ApiVersions response f to the newest that the codec can decode. A newer
 // version could contain addresses that let the client bypass the proxy. The result is nil if nothing changes.
 func limitVersions(q request, f []byte) []byte {
-	if len(f) < minResponse+2 {
+	if len(f) < minResponseBytes+2 {
 		return nil
 	}
-	if binary.BigEndian.Uint16(f[minResponse:]) == unsupportedVersion {
+	if binary.BigEndian.Uint16(f[minResponseBytes:]) == unsupportedVersion {
 		q.version = 0 // the broker then answers in the oldest version
 	}
-	latest := q.api.Response().MaxVersion()
+	latest := q.apiKey.Response().MaxVersion()
 	newer := q.version > latest
 	q.version = min(q.version, latest)
-	r, head, err := q.response(f)
+	r, head, err := q.decodeResponse(f)
 	if err != nil || newer && !bytes.Equal(r.AppendTo(nil), f[head:]) {
 		return nil // the response differs from the newest format that we know
 	}
@@ -38,5 +38,5 @@ func limitVersions(q request, f []byte) []byte {
 	if !changed {
 		return nil
 	}
-	return withBody(f, head, r)
+	return replaceBody(f, head, r)
 }

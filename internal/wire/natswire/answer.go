@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// answer is JetStream's response to a publish or to an API call.
-type answer struct {
+// jetStreamReply is JetStream's response to a publish or to an API call.
+type jetStreamReply struct {
 	Stream string `json:"stream"`
 	// Seq is the message's sequence number in the stream. If Type is set, Seq is the message's number within its
 	// batch instead.
@@ -18,44 +18,44 @@ type answer struct {
 	// Batch is the id of a batch that has ended. Count is the number of messages in that batch.
 	Batch string `json:"batch"`
 	Count uint64 `json:"count"`
-	// Type is "ack", "gap" or "err" in an answer to a JetStream fast batch. For a gap, Expected is the number of
+	// Type is "ack", "gap" or "err" in an answer to a JetStream fast batch. For a gap, ExpectedSeq is the number of
 	// the first missing message.
-	Type     string `json:"type"`
-	Expected uint64 `json:"last_seq"`
-	Error    *struct {
+	Type        string `json:"type"`
+	ExpectedSeq uint64 `json:"last_seq"`
+	Error       *struct {
 		Code        int    `json:"code"`
 		ErrCode     int    `json:"err_code"`
 		Description string `json:"description"`
 	} `json:"error"`
 
-	refusal string
+	errorText string
 }
 
-// readAnswer parses a message with its status. A body that is not a JetStream response gives an empty answer.
-func readAnswer(body []byte, status string) (a answer) {
+// parseJetStreamReply parses a message with its status. A body that is not a JetStream response gives an empty answer.
+func parseJetStreamReply(body []byte, status string) (a jetStreamReply) {
 	switch {
 	case status >= "400":
-		a.refusal = statusError(status)
+		a.errorText = statusError(status)
 	case len(body) == 0 || body[0] != '{' || json.Unmarshal(body, &a) != nil:
-		return answer{}
+		return jetStreamReply{}
 	case a.Error != nil:
-		a.refusal = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), frame.OneLine(a.Error.Description, frame.MaxText))
+		a.errorText = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), frame.OneLine(a.Error.Description, frame.MaxText))
 	case a.Type == "gap":
-		a.refusal = fmt.Sprintf("message %d of the batch came in place of message %d", a.Seq, a.Expected)
+		a.errorText = fmt.Sprintf("message %d of the batch came in place of message %d", a.Seq, a.ExpectedSeq)
 	}
 	return a
 }
 
-// reply returns the reply event for the pending request p. The parameter m is the server's message, and a is its
+// replyEvent returns the reply event for the pending request p. The parameter m is the server's message, and a is its
 // parsed body.
-func reply(p pending, m *frame.Message, a answer) frame.Event {
-	event := frame.Event{Kind: frame.Reply, Exchange: p.exchange, Label: p.label, Rows: -1, Message: m, Error: a.refusal}
-	stored := p.label == "publish" && a.Stream != "" && a.refusal == ""
+func replyEvent(p pendingRequest, m *frame.Message, a jetStreamReply) frame.Event {
+	event := frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, Message: m, Error: a.errorText}
+	stored := p.label == "publish" && a.Stream != "" && a.errorText == ""
 	if stored {
 		m.Sequence, event.Write = a.Seq, !a.Duplicate
 	}
 	if p.batch != nil {
-		event.Batch = a.covers(p.batch.ID, p.batch.Last)
+		event.Batch = a.batchRange(p.batch.ID, p.batch.Last)
 		if event.Batch == nil || event.Batch.Last != p.batch.Last {
 			m.Sequence = 0 // the sequence number belongs to an earlier message
 		}

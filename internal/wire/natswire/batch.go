@@ -10,19 +10,19 @@ import (
 // These operation codes appear in the reply subject of a message in a JetStream fast batch. The code 0 starts the
 // batch.
 const (
-	fastAppend = "1"
-	fastCommit = "2"
-	fastEnd    = "3" // commits, and is not stored itself
-	fastPing   = "4"
+	fastBatchAppend = "1"
+	fastBatchCommit = "2"
+	fastBatchEnd    = "3" // commits, and is not stored itself
+	fastBatchPing   = "4"
 )
 
-// fastSubject is the reply subject of a message of a fast batch: INBOX.ID.FLOW.GAPS.NUMBER.OPERATION.$FI.
-type fastSubject struct {
-	id, operation string
-	number        uint64
+// fastBatchSubject is the reply subject of a message of a fast batch: INBOX.ID.FLOW.GAPS.NUMBER.OPERATION.$FI.
+type fastBatchSubject struct {
+	batchID, operation string
+	messageNumber      uint64
 }
 
-func readFast(subject string) (s fastSubject, found bool) {
+func parseFastBatchSubject(subject string) (s fastBatchSubject, found bool) {
 	rest, found := strings.CutSuffix(subject, ".$FI")
 	if !found {
 		return s, false
@@ -33,42 +33,44 @@ func readFast(subject string) (s fastSubject, found bool) {
 	}
 	tokens = tokens[len(tokens)-5:]
 	number, err := strconv.ParseUint(tokens[3], 10, 64)
-	return fastSubject{id: tokens[0], operation: tokens[4], number: number}, err == nil
+	return fastBatchSubject{batchID: tokens[0], operation: tokens[4], messageNumber: number}, err == nil
 }
 
-func (s fastSubject) commits() bool { return s.operation == fastCommit || s.operation == fastEnd }
+func (s fastBatchSubject) isCommit() bool {
+	return s.operation == fastBatchCommit || s.operation == fastBatchEnd
+}
 
 // commitKey returns the map key for the batch's pending commit. The key is not the reply subject, because a
 // replicated stream may answer the commit on the reply subject of an earlier message.
-func (s fastSubject) commitKey() string { return "end of " + s.id }
+func (s fastBatchSubject) commitKey() string { return "end of " + s.batchID }
 
 // assignBatch sets e.Batch if the published message is part of a batch. It returns the map key for the pending
 // publish, or "" if the server will not answer.
 func assignBatch(e *frame.Event) (awaits string) {
 	m := e.Message
 	member := func(id string, number uint64, stored bool) {
-		e.Batch = &frame.Batch{ID: id, First: number, Last: number, Key: header(m, "Nats-Msg-Id")}
+		e.Batch = &frame.Batch{ID: id, First: number, Last: number, Key: firstHeaderValue(m, "Nats-Msg-Id")}
 		if !stored {
 			e.Message = nil
 		}
 	}
-	s, fast := readFast(m.Reply)
+	s, fast := parseFastBatchSubject(m.Reply)
 	if !fast {
-		if id := header(m, "Nats-Batch-Id"); id != "" {
-			number, _ := strconv.ParseUint(header(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses a value that is not a number
-			member(id, number, header(m, "Nats-Batch-Commit") != "eob")
+		if id := firstHeaderValue(m, "Nats-Batch-Id"); id != "" {
+			number, _ := strconv.ParseUint(firstHeaderValue(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses a value that is not a number
+			member(id, number, firstHeaderValue(m, "Nats-Batch-Commit") != "eob")
 		}
 		return m.Reply
 	}
-	if s.operation == fastPing {
+	if s.operation == fastBatchPing {
 		e.Label, e.Message = "batch ping", nil
 		return ""
 	}
-	member(s.id, s.number, s.operation != fastEnd)
+	member(s.batchID, s.messageNumber, s.operation != fastBatchEnd)
 	switch {
-	case s.commits():
+	case s.isCommit():
 		return s.commitKey()
-	case s.operation == fastAppend:
+	case s.operation == fastBatchAppend:
 		return ""
 	}
 	return m.Reply
@@ -76,34 +78,34 @@ func assignBatch(e *frame.Event) (awaits string) {
 
 // readFastBatchAnswer decodes a server message about a JetStream fast batch. The server always answers only the
 // start and the commit of a batch. Any other message from the server becomes a [frame.Push] event.
-func (c *Conversation) readFastBatchAnswer(s fastSubject, m *frame.Message, status string) frame.Event {
-	a := readAnswer(m.Data, status)
-	p, found := c.waiting.take(m.Subject)
-	if !found && a.Type == "" && (s.commits() || a.Batch != "") {
-		p, found = c.waiting.take(s.commitKey())
+func (c *Conversation) readFastBatchAnswer(s fastBatchSubject, m *frame.Message, status string) frame.Event {
+	a := parseJetStreamReply(m.Data, status)
+	p, found := c.pendingRequests.removeOldest(m.Subject)
+	if !found && a.Type == "" && (s.isCommit() || a.Batch != "") {
+		p, found = c.pendingRequests.removeOldest(s.commitKey())
 	}
 	if found {
-		return reply(p, m, a)
+		return replyEvent(p, m, a)
 	}
-	event := c.begin(frame.Push, "batch ack", nil)
-	event.Batch, event.Error = a.covers(s.id, s.number), a.refusal
+	event := c.beginExchange(frame.Push, "batch ack", nil)
+	event.Batch, event.Error = a.batchRange(s.batchID, s.messageNumber), a.errorText
 	return event
 }
 
-// covers returns the range of batch messages that this answer confirms or rejects, or nil if the range is empty.
+// batchRange returns the range of batch messages that this answer confirms or rejects, or nil if the range is empty.
 // The parameter number identifies the message that the server is answering.
-func (a answer) covers(id string, number uint64) *frame.Batch {
+func (a jetStreamReply) batchRange(id string, number uint64) *frame.Batch {
 	b := &frame.Batch{ID: id, First: 1}
 	switch {
 	case a.Type == "ack":
 		b.Last = a.Seq
 	case a.Type == "gap":
-		b.First, b.Last = a.Expected, max(a.Seq, 1)-1
+		b.First, b.Last = a.ExpectedSeq, max(a.Seq, 1)-1
 	case a.Type == "err":
 		b.First, b.Last = a.Seq, a.Seq
-	case a.Batch != "" && a.refusal == "":
+	case a.Batch != "" && a.errorText == "":
 		b.Last = a.Count
-	case a.refusal != "" || a.Stream != "": // a server without batch support stores each message at once
+	case a.errorText != "" || a.Stream != "": // a server without batch support stores each message at once
 		b.First, b.Last = number, number
 	}
 	if b.Last < b.First {
@@ -112,7 +114,7 @@ func (a answer) covers(id string, number uint64) *frame.Batch {
 	return b
 }
 
-func header(m *frame.Message, name string) string {
+func firstHeaderValue(m *frame.Message, name string) string {
 	if values := m.Header[name]; len(values) > 0 {
 		return values[0]
 	}

@@ -7,11 +7,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// clusterHider hides the addresses of a NATS cluster from the client. Otherwise the client could reconnect to one
-// of these addresses and bypass the proxy. The server resends the addresses whenever they change, so clusterHider
+// clusterAddressHider hides the addresses of a NATS cluster from the client. Otherwise the client could reconnect to one
+// of these addresses and bypass the proxy. The server resends the addresses whenever they change, so this type
 // checks every server message.
-type clusterHider struct {
-	edit        frame.Editor
+type clusterAddressHider struct {
+	editor      frame.StreamEditor
 	undecodable bool // the stream cannot be decoded, and passes unchanged
 }
 
@@ -25,7 +25,7 @@ func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromServer {
 		return p
 	}
-	return c.hider.edit.Edit(p, c.hider.next)
+	return c.addressHider.editor.Edit(p, c.addressHider.rewriteNextMessage)
 }
 
 // Rest returns the buffered start of an incomplete control line from the server.
@@ -33,12 +33,12 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromServer {
 		return nil
 	}
-	return c.hider.edit.Rest()
+	return c.addressHider.editor.Flush()
 }
 
-// next is the callback for [frame.Editor.Edit]. It returns the length of the first message in p and its
+// rewriteNextMessage is the callback for [frame.Editor.Edit]. It returns the length of the first message in p and its
 // replacement, if any.
-func (s *clusterHider) next(p []byte) (n int, changed []byte) {
+func (s *clusterAddressHider) rewriteNextMessage(p []byte) (n int, changed []byte) {
 	if s.undecodable {
 		return len(p), nil
 	}
@@ -47,16 +47,16 @@ func (s *clusterHider) next(p []byte) (n int, changed []byte) {
 	case err != nil:
 		s.undecodable = true
 		return len(p), nil
-	case l.verb == msg || l.verb == hmsg:
-		return l.size + l.data + len("\r\n"), nil
-	case l.verb == info:
-		return l.size, withoutCluster(l.text)
+	case l.verb == verbMsg || l.verb == verbHMsg:
+		return l.lineBytes + l.payloadBytes + len("\r\n"), nil
+	case l.verb == verbInfo:
+		return l.lineBytes, removeClusterAddresses(l.textAfterVerb)
 	}
-	return l.size, nil
+	return l.lineBytes, nil
 }
 
-// withoutCluster returns the INFO line without the cluster's addresses, or nil if it has none.
-func withoutCluster(text []byte) []byte {
+// removeClusterAddresses returns the INFO line without the cluster's addresses, or nil if it has none.
+func removeClusterAddresses(text []byte) []byte {
 	var fields map[string]json.RawMessage
 	if !bytes.Contains(text, []byte(`connect_urls"`)) || json.Unmarshal(text, &fields) != nil {
 		return nil

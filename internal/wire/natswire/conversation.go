@@ -11,19 +11,19 @@ import (
 
 // Conversation decodes the traffic of one NATS connection. Create it with [New].
 type Conversation struct {
-	exchanges uint64
-	// connecting is the request number of a CONNECT that the server has not confirmed yet.
-	connecting uint64
-	library    bool
-	waiting    pendingBySubject
-	hider      clusterHider
-	scratch    [2][1]frame.Event
+	lastExchangeID uint64
+	// pendingConnectID is the request number of a CONNECT that the server has not confirmed yet.
+	pendingConnectID uint64
+	clientIsLibrary  bool
+	pendingRequests  pendingBySubject
+	addressHider     clusterAddressHider
+	reusableEvents   [2][1]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
 
 // New returns a decoder for a new connection.
-func New() *Conversation { return &Conversation{waiting: newWaiting()} }
+func New() *Conversation { return &Conversation{pendingRequests: newPendingBySubject()} }
 
 // Read decodes one message. The returned slice is valid until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
@@ -31,66 +31,66 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	if err != nil {
 		return nil, err
 	}
-	if l.size == 0 {
+	if l.lineBytes == 0 {
 		return nil, fmt.Errorf("nats: %.20q is no whole message", f)
 	}
 	switch l.verb {
-	case info:
+	case verbInfo:
 		var server serverInfo
-		_ = json.Unmarshal(l.text, &server) // an unreadable INFO only lacks the client id
+		_ = json.Unmarshal(l.textAfterVerb, &server) // an unreadable INFO only lacks the client id
 		return c.singleEvent(dir, frame.Event{Kind: frame.Part, Backend: server.ClientID}), nil
-	case connect:
-		event := c.begin(frame.Request, "connect", nil)
-		c.connecting, c.library = event.Exchange, isLibrary(l.text)
+	case verbConnect:
+		event := c.beginExchange(frame.Request, "connect", nil)
+		c.pendingConnectID, c.clientIsLibrary = event.Exchange, isClientLibrary(l.textAfterVerb)
 		return c.singleEvent(dir, event), nil
-	case pong, ok, fail:
+	case verbPong, verbOK, verbErr:
 		if dir == frame.FromServer {
 			return c.singleEvent(dir, c.readConnectAnswer(l)), nil
 		}
-	case pub, hpub:
-		return c.singleEvent(dir, c.readPublish(l, message(l, f))), nil
-	case msg, hmsg:
-		return c.singleEvent(dir, c.readDelivery(l, message(l, f), f)), nil
+	case verbPub, verbHPub:
+		return c.singleEvent(dir, c.readPublish(l, parseMessage(l, f))), nil
+	case verbMsg, verbHMsg:
+		return c.singleEvent(dir, c.readDelivery(l, parseMessage(l, f), f)), nil
 	}
 	return c.singleEvent(dir, frame.Event{Kind: frame.Part}), nil
 }
 
 // singleEvent returns a single event in the direction's reusable slice.
 func (c *Conversation) singleEvent(dir frame.Direction, e frame.Event) []frame.Event {
-	s := &c.scratch[dir]
+	s := &c.reusableEvents[dir]
 	s[0] = e
 	return s[:1:1]
 }
 
-// begin returns an event that starts the next exchange.
-func (c *Conversation) begin(k frame.Kind, label string, m *frame.Message) frame.Event {
-	c.exchanges++
-	return frame.Event{Kind: k, Exchange: c.exchanges, Label: label, Message: m}
+// beginExchange returns an event that starts the next exchange.
+func (c *Conversation) beginExchange(k frame.Kind, label string, m *frame.Message) frame.Event {
+	c.lastExchangeID++
+	return frame.Event{Kind: k, Exchange: c.lastExchangeID, Label: label, Message: m}
 }
 
 // readConnectAnswer handles PONG, +OK or -ERR. The first of these messages counts as the reply to CONNECT.
 func (c *Conversation) readConnectAnswer(l controlLine) frame.Event {
-	if c.connecting == 0 {
+	if c.pendingConnectID == 0 {
 		return frame.Event{Kind: frame.Part}
 	}
-	event := frame.Event{Kind: frame.Reply, Exchange: c.connecting, Label: "connect", Rows: -1}
-	if l.verb == fail {
-		event.Error = frame.OneLine(string(bytes.Trim(l.text, "' ")), frame.MaxText)
+	event := frame.Event{Kind: frame.Reply, Exchange: c.pendingConnectID, Label: "connect", Rows: -1}
+	if l.verb == verbErr {
+		event.Error = frame.OneLine(string(bytes.Trim(l.textAfterVerb, "' ")), frame.MaxText)
 	}
-	c.connecting = 0
+	c.pendingConnectID = 0
 	return event
 }
 
 // readPublish decodes a client's PUB or HPUB.
 func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event {
 	label, answered := labelOf(m)
-	event, awaits := c.begin(frame.OneWay, label, m), m.Reply
+	event, awaits := c.beginExchange(frame.OneWay, label, m), m.Reply
 	if label == "publish" {
 		awaits = assignBatch(&event)
 	}
 	if answered && awaits != "" {
 		event.Kind = frame.Request
-		c.waiting.add(awaits, pending{exchange: event.Exchange, label: label, batch: event.Batch})
+		c.pendingRequests.add(awaits, pendingRequest{exchangeID: event.Exchange, label: label, batch: event.Batch})
 	}
 	return event
 }
@@ -98,24 +98,24 @@ func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event 
 // readDelivery decodes a server's MSG or HMSG.
 func (c *Conversation) readDelivery(l controlLine, m *frame.Message, f []byte) frame.Event {
 	status := statusOf(l, f)
-	delivery := strings.HasPrefix(m.Reply, ackPrefix)
+	delivery := strings.HasPrefix(m.Reply, ackSubjectPrefix)
 	if !delivery && !strings.HasPrefix(status, "1") {
-		if s, fast := readFast(m.Subject); fast {
+		if s, fast := parseFastBatchSubject(m.Subject); fast {
 			return c.readFastBatchAnswer(s, m, status)
 		}
-		if p, found := c.waiting.take(m.Subject); found {
+		if p, found := c.pendingRequests.removeOldest(m.Subject); found {
 			body := m.Data
 			if p.label != "publish" && !strings.HasPrefix(p.label, "api ") {
 				body = nil // the answer does not come from JetStream
 			}
-			return reply(p, m, readAnswer(body, status))
+			return replyEvent(p, m, parseJetStreamReply(body, status))
 		}
 	}
-	if status != "" && l.data == l.header {
+	if status != "" && l.payloadBytes == l.headerBytes {
 		return frame.Event{Kind: frame.Part}
 	}
 	if delivery {
 		m.Sequence, m.Consumer = parseAckSubject(m.Reply)
 	}
-	return c.begin(frame.Push, "deliver", m)
+	return c.beginExchange(frame.Push, "deliver", m)
 }

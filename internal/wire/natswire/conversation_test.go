@@ -191,7 +191,7 @@ func TestSplit(t *testing.T) {
 		{frame.FromServer, "INFO {\"tls_required\":true", 0, ""},
 		{frame.FromServer, "INFO {\"tls_required\":true}\r\n", 0, "TLS"},
 		{frame.FromServer, "INFO nonsense\r\n", 15, ""},
-		{frame.FromServer, "INFO " + strings.Repeat("x", maxLine), 0, "control line of more than"},
+		{frame.FromServer, "INFO " + strings.Repeat("x", maxControlLineBytes), 0, "control line of more than"},
 	} {
 		n, err := New().Split(c.dir, []byte(c.p))
 		if n != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
@@ -261,35 +261,35 @@ func TestStatusError(t *testing.T) {
 
 func TestWaitingIsBounded(t *testing.T) {
 	c := New()
-	for i := range 3 * maxWaiting {
+	for i := range 3 * maxPendingRequests {
 		play(t, c, "> "+data(fmt.Sprint("PUB o _INBOX.", i), "", ""))
 		play(t, c, "> "+data("PUB o _INBOX.same", "", ""))
 	}
 	total := 0
-	for _, list := range c.waiting.bySubject {
+	for _, list := range c.pendingRequests.bySubject {
 		total += len(list)
 	}
-	if total != maxWaiting || len(c.waiting.ring) != maxWaiting {
-		t.Errorf("%d exchanges wait, %d subjects are kept, want %d", total, len(c.waiting.ring), maxWaiting)
+	if total != maxPendingRequests || len(c.pendingRequests.recentSubjects) != maxPendingRequests {
+		t.Errorf("%d exchanges wait, %d subjects are kept, want %d", total, len(c.pendingRequests.recentSubjects), maxPendingRequests)
 	}
-	if got := play(t, c, "< "+data("MSG _INBOX.0 1", "", "")); got[0] != fmt.Sprintf("push #%d deliver | _INBOX.0", 6*maxWaiting+1) {
+	if got := play(t, c, "< "+data("MSG _INBOX.0 1", "", "")); got[0] != fmt.Sprintf("push #%d deliver | _INBOX.0", 6*maxPendingRequests+1) {
 		t.Errorf("the oldest is not forgotten: %s", got)
 	}
-	last := 3*maxWaiting - 1
+	last := 3*maxPendingRequests - 1
 	if got := play(t, c, "< "+data(fmt.Sprint("MSG _INBOX.", last, " 1"), "", "")); got[0] != fmt.Sprintf("reply #%d publish | _INBOX.%d", 2*last+1, last) {
 		t.Errorf("the newest is forgotten: %s", got)
 	}
 	// A subject that was answered and is used again is not forgotten too early.
 	play(t, c, "> "+data("PUB o again", "", ""), "< "+data("MSG again 1", "", ""), "> "+data("PUB o again", "", ""))
-	for i := range maxWaiting - 1 {
+	for i := range maxPendingRequests - 1 {
 		play(t, c, "> "+data(fmt.Sprint("PUB o _INBOX.b", i), "", ""))
 	}
 	if got := play(t, c, "< "+data("MSG again 1", "", "")); !strings.HasPrefix(got[0], "reply") {
 		t.Errorf("a subject used again is forgotten too early: %s", got)
 	}
-	long := strings.Repeat("x", maxSubject+1)
+	long := strings.Repeat("x", maxSubjectBytes+1)
 	play(t, c, "> "+data("PUB o "+long, "", ""))
-	if _, found := c.waiting.take(long); found {
+	if _, found := c.pendingRequests.removeOldest(long); found {
 		t.Error("a reply subject of more than 4096 bytes is kept")
 	}
 }

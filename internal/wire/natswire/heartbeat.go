@@ -5,10 +5,10 @@ import "encoding/json"
 // Heartbeats reports whether the client uses a NATS client library. Every such library sends PINGs and closes a
 // connection that does not answer them. The default timeout is several minutes, which is too long for a trial to
 // wait.
-func (c *Conversation) Heartbeats() bool { return c.library }
+func (c *Conversation) Heartbeats() bool { return c.clientIsLibrary }
 
-// isLibrary reports whether the options of a CONNECT name a language and a version, as libraries do.
-func isLibrary(options []byte) bool {
+// isClientLibrary reports whether the options of a CONNECT name a language and a version, as libraries do.
+func isClientLibrary(options []byte) bool {
 	var client struct{ Lang, Version string }
 	return json.Unmarshal(options, &client) == nil && client.Lang != "" && client.Version != ""
 }

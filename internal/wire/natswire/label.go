@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	ackPrefix = "$JS.ACK."
-	// pullWords is the prefix of the JetStream API subject for a pull request.
-	pullWords = "CONSUMER.MSG.NEXT"
+	ackSubjectPrefix = "$JS.ACK."
+	// pullSubjectPrefix is the prefix of the JetStream API subject for a pull request.
+	pullSubjectPrefix = "CONSUMER.MSG.NEXT"
 )
 
 // labelOf returns the label of a message that a client publishes. The result answered is true if such a message
 // gets exactly one answer when it has a reply subject.
 func labelOf(m *frame.Message) (label string, answered bool) {
-	if strings.HasPrefix(m.Subject, ackPrefix) {
+	if strings.HasPrefix(m.Subject, ackSubjectPrefix) {
 		m.Sequence, m.Consumer = parseAckSubject(m.Subject)
-		m.Delay = delayOf(m.Data)
+		m.Delay = parseNakDelay(m.Data)
 		return ackLabel(m.Data)
 	}
-	if api, found := apiOf(m.Subject); found {
-		if strings.HasPrefix(api, pullWords+".") {
+	if api, found := trimAPIPrefix(m.Subject); found {
+		if strings.HasPrefix(api, pullSubjectPrefix+".") {
 			return "pull", false
 		}
 		return "api " + apiLabel(api), true
@@ -57,8 +57,8 @@ func ackLabel(data []byte) (label string, answered bool) {
 	return "ack", true
 }
 
-// delayOf returns the redelivery delay that a -NAK asks for. The server accepts the duration as JSON or as text.
-func delayOf(data []byte) time.Duration {
+// parseNakDelay returns the redelivery delay that a -NAK asks for. The server accepts the duration as JSON or as text.
+func parseNakDelay(data []byte) time.Duration {
 	text, refuses := bytes.CutPrefix(data, []byte("-NAK"))
 	if !refuses {
 		return 0
@@ -90,8 +90,8 @@ func parseAckSubject(subject string) (sequence uint64, consumer string) {
 	return sequence, tokens[consumerAt+shift]
 }
 
-// apiOf removes the prefix "$JS.API." or "$JS.<domain>.API." from a subject.
-func apiOf(subject string) (api string, found bool) {
+// trimAPIPrefix removes the prefix "$JS.API." or "$JS.<domain>.API." from a subject.
+func trimAPIPrefix(subject string) (api string, found bool) {
 	rest, found := strings.CutPrefix(subject, "$JS.")
 	if !found {
 		return "", false
@@ -107,12 +107,12 @@ func apiOf(subject string) (api string, found bool) {
 // names of streams, consumers and peers.
 func apiLabel(api string) string {
 	words := strings.SplitN(api, ".", 4)
-	n := apiWords(words)
+	n := countFixedAPIWords(words)
 	return strings.ToLower(strings.Join(words[:n], "."))
 }
 
-// apiWords is the number of constant words that an API subject begins with.
-func apiWords(words []string) int {
+// countFixedAPIWords is the number of constant words that an API subject begins with.
+func countFixedAPIWords(words []string) int {
 	at := func(i int) string {
 		if i < len(words) {
 			return words[i]

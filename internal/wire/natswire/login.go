@@ -13,7 +13,7 @@ type Login struct {
 	*Conversation
 	user, password string
 	buffer         []byte
-	done           bool
+	firstLineSent  bool
 }
 
 var _ frame.Rewriter = (*Login)(nil)
@@ -26,16 +26,16 @@ func NewLogin(user, password string) *Login {
 
 // Rewrite buffers the client's first line until it is complete, and then adds the credentials if needed.
 func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
-	if dir != frame.FromClient || l.done {
+	if dir != frame.FromClient || l.firstLineSent {
 		return l.Conversation.Rewrite(dir, p)
 	}
 	l.buffer = append(l.buffer, p...)
 	end := bytes.IndexByte(l.buffer, '\n')
-	if v, _, maybe := verbOf(dir, l.buffer); v == connect && end < 0 && len(l.buffer) < maxLine || v == none && maybe {
+	if v, _, maybe := parseVerb(dir, l.buffer); v == verbConnect && end < 0 && len(l.buffer) < maxControlLineBytes || v == verbNone && maybe {
 		return nil
 	}
 	first := l.buffer
-	l.buffer, l.done = nil, true
+	l.buffer, l.firstLineSent = nil, true
 	if end < 0 {
 		return first
 	}
@@ -48,16 +48,16 @@ func (l *Login) Rest(dir frame.Direction) []byte {
 		return l.Conversation.Rest(dir)
 	}
 	kept := l.buffer
-	l.buffer, l.done = nil, true
+	l.buffer, l.firstLineSent = nil, true
 	return kept
 }
 
 // withCredentials adds the credentials to the line if it is a CONNECT without any. The fields are described at
 // https://docs.nats.io/reference/reference-protocols/nats-protocol#connect.
 func (l *Login) withCredentials(first []byte) []byte {
-	v, rest, _ := verbOf(frame.FromClient, first)
+	v, rest, _ := parseVerb(frame.FromClient, first)
 	options := map[string]json.RawMessage{}
-	if v != connect || json.Unmarshal(rest, &options) != nil {
+	if v != verbConnect || json.Unmarshal(rest, &options) != nil {
 		return first
 	}
 	for _, name := range []string{"user", "pass", "auth_token", "jwt", "nkey", "sig"} {

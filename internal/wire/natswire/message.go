@@ -7,27 +7,27 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// message copies the message out of the frame f, whose control line is l. The data of a frame longer than
+// parseMessage copies the message out of the frame f, whose control line is l. The data of a frame longer than
 // [frame.MaxRead] is truncated.
-func message(l controlLine, f []byte) *frame.Message {
+func parseMessage(l controlLine, f []byte) *frame.Message {
 	m := &frame.Message{Subject: string(l.fields[0])}
 	numbers := 1
-	if l.verb == hpub || l.verb == hmsg {
+	if l.verb == verbHPub || l.verb == verbHMsg {
 		numbers = 2
 	}
-	subjects := l.count - numbers
-	if l.verb == msg || l.verb == hmsg {
+	subjects := l.fieldCount - numbers
+	if l.verb == verbMsg || l.verb == verbHMsg {
 		subjects-- // the subscription's id follows the subject
 	}
 	if subjects == 2 {
-		m.Reply = string(l.last(numbers))
+		m.Reply = string(l.fieldFromEnd(numbers))
 	}
-	body := f[min(l.size, len(f)):]
-	body = body[:min(l.data, len(body))]
-	if l.header > 0 {
-		m.Header = parseHeader(body[:min(l.header, len(body))])
+	body := f[min(l.lineBytes, len(f)):]
+	body = body[:min(l.payloadBytes, len(body))]
+	if l.headerBytes > 0 {
+		m.Header = parseHeader(body[:min(l.headerBytes, len(body))])
 	}
-	m.Data = bytes.Clone(body[min(l.header, len(body)):])
+	m.Data = bytes.Clone(body[min(l.headerBytes, len(body)):])
 	return m
 }
 
@@ -65,8 +65,8 @@ func parseHeader(b []byte) map[string][]string {
 // statusOf returns the status of an HMSG, such as "503" or "404 No Messages". It returns "" if the message has no
 // status.
 func statusOf(l controlLine, f []byte) string {
-	body := f[min(l.size, len(f)):]
-	body = body[:min(l.header, len(body))]
+	body := f[min(l.lineBytes, len(f)):]
+	body = body[:min(l.headerBytes, len(body))]
 	first, _, _ := bytes.Cut(body, []byte("\r\n"))
 	rest, found := bytes.CutPrefix(first, []byte(headerVersion))
 	if !found {

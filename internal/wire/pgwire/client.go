@@ -10,9 +10,9 @@ import (
 
 // These codes identify the packets that a client may send instead of a startup message.
 const (
-	codeCancel = 80877102
-	codeSSL    = 80877103
-	codeGSS    = 80877104
+	cancelRequestCode = 80877102
+	sslRequestCode    = 80877103
+	gssRequestCode    = 80877104
 )
 
 // readStartup decodes a startup packet, which has no type byte.
@@ -20,18 +20,18 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	if len(f) < 8 {
 		return nil, fmt.Errorf("postgres: a start-up packet of %d bytes", len(f))
 	}
-	if c.started {
+	if c.sawStartupMessage {
 		return nil, errors.New("postgres: a start-up packet in mid-conversation")
 	}
 	switch code := binary.BigEndian.Uint32(f[4:]); {
-	case code == codeSSL, code == codeGSS:
-		c.encryptionRequests++
+	case code == sslRequestCode, code == gssRequestCode:
+		c.pendingEncryptionRequests++
 		return c.partEvent(frame.FromClient, 0), nil
-	case code == codeCancel:
+	case code == cancelRequestCode:
 		return []frame.Event{{Kind: frame.Part, Cancel: true}}, nil
 	case code>>16 == 3:
-		c.started = true
-		return c.request(connecting, nil, 0, "connect"), nil
+		c.sawStartupMessage = true
+		return c.beginRequest(startupRequest, nil, 0, "connect"), nil
 	default:
 		return nil, fmt.Errorf("postgres: protocol %d.%d is not known", code>>16, code&0xffff)
 	}
@@ -39,62 +39,62 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 
 // readClientMessage decodes a client message that has a type byte.
 func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
-	c.started = true
+	c.sawStartupMessage = true
 	switch tag {
 	case 'P':
-		name, rest := cstring(body)
-		sql, _ := cstring(rest)
-		remember(c.statements, name, c.parseStatement(sql))
+		name, rest := cutCString(body)
+		sql, _ := cutCString(rest)
+		storeBounded(c.statementsByName, name, c.parseStatement(sql))
 	case 'B':
-		portal, rest := cstring(body)
-		name, rest := cstring(rest)
-		remember(c.portals, portal, c.newPortal(c.statements[string(name)], rest))
+		portal, rest := cutCString(body)
+		name, rest := cutCString(rest)
+		storeBounded(c.portalsByName, portal, c.newPortal(c.statementsByName[string(name)], rest))
 	case 'C':
 		if len(body) > 0 {
-			name, _ := cstring(body[1:])
+			name, _ := cutCString(body[1:])
 			switch body[0] {
 			case 'S':
-				delete(c.statements, string(name))
+				delete(c.statementsByName, string(name))
 			case 'P':
-				delete(c.portals, string(name))
+				delete(c.portalsByName, string(name))
 			}
 		}
 	case 'E':
-		name, rest := cstring(body)
-		p, known := c.portals[string(name)]
+		name, rest := cutCString(body)
+		p, known := c.portalsByName[string(name)]
 		if known && p.requestHash != 0 {
 			again := p
 			again.requestHash = 0
-			c.portals[string(name)] = again
+			c.portalsByName[string(name)] = again
 			p.requestHash = c.idleReads.hashBytes(p.requestHash, rest)
 		}
-		return c.request(executing, p.statement, p.requestHash, "execute")
+		return c.beginRequest(executeRequest, p.statement, p.requestHash, "execute")
 	case 'Q':
-		sql, _ := cstring(body)
+		sql, _ := cutCString(body)
 		s := c.parseStatement(sql)
-		if s.Label == startReplication && !c.truncated {
-			s.stream = parseStartReplication(string(sql))
+		if s.Label == startReplicationLabel && !c.isMessageTruncated {
+			s.replicationRequest = parseStartReplication(string(sql))
 		}
-		return c.request(querying, s, s.sqlHash, "")
+		return c.beginRequest(simpleQueryRequest, s, s.sqlHash, "")
 	case 'F':
-		return c.request(querying, &Statement{Label: "function call", Changes: true, parts: []trait{changes}}, 0, "")
+		return c.beginRequest(simpleQueryRequest, &Statement{Label: "function call", MayChangeData: true, traitsPerStatement: []statementTraits{mayChangeData}}, 0, "")
 	case 'S':
-		if c.unsynced && !c.skipping && c.queue.len() == 0 {
+		if c.hasResultsBeforeSync && !c.isSkippingUntilSync && c.pendingRequests.len() == 0 {
 			return c.startSyncExchange()
 		}
-		return c.partEvent(frame.FromClient, c.sync())
+		return c.partEvent(frame.FromClient, c.recordSync())
 	case 'd':
-		if !c.streaming {
-			return c.partEvent(frame.FromClient, c.copyExchange())
+		if !c.isReplicating {
+			return c.partEvent(frame.FromClient, c.currentCopyExchangeID())
 		}
 		if len(body) > 0 && body[0] == 'r' {
 			return c.oneWayEvent(frame.FromClient, c.readStatusUpdate(body))
 		}
 	case 'c', 'f':
-		c.copyIn = false
-		return c.partEvent(frame.FromClient, c.copyExchange())
+		c.isReceivingCopyData = false
+		return c.partEvent(frame.FromClient, c.currentCopyExchangeID())
 	case 'p':
-		return c.partEvent(frame.FromClient, c.queue.at(0).exchangeID())
+		return c.partEvent(frame.FromClient, c.pendingRequests.at(0).unansweredExchangeID())
 	}
 	return c.partEvent(frame.FromClient, 0)
 }
@@ -102,7 +102,7 @@ func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 // parseStatement reads the SQL of a message.
 func (c *Conversation) parseStatement(sql []byte) *Statement {
 	s := c.labeller.label(string(sql))
-	if !c.truncated {
+	if !c.isMessageTruncated {
 		s.sqlHash = c.idleReads.hashBytes(1, sql)
 		if s.prepared != nil {
 			s.prepared.sqlHash = s.sqlHash
@@ -114,17 +114,17 @@ func (c *Conversation) parseStatement(sql []byte) *Statement {
 // newPortal returns the portal that a Bind creates from a statement, its parameters and their formats.
 func (c *Conversation) newPortal(s *Statement, parameters []byte) portal {
 	p := portal{statement: s}
-	if s != nil && s.sqlHash != 0 && !c.truncated {
+	if s != nil && s.sqlHash != 0 && !c.isMessageTruncated {
 		p.requestHash = c.idleReads.hashBytes(s.sqlHash, parameters)
 	}
 	return p
 }
 
-// request records a new request and returns its event. The parameter requestHash is a hash of the statement and
+// beginRequest records a new request and returns its event. The parameter requestHash is a hash of the statement and
 // its parameters, or 0 if they are unknown.
-func (c *Conversation) request(k requestKind, s *Statement, requestHash uint64, label string) []frame.Event {
-	if s != nil && s.execute != "" && len(s.parts) == 1 && c.statements[s.execute] != nil {
-		s = c.statements[s.execute]
+func (c *Conversation) beginRequest(k requestKind, s *Statement, requestHash uint64, label string) []frame.Event {
+	if s != nil && s.executeName != "" && len(s.traitsPerStatement) == 1 && c.statementsByName[s.executeName] != nil {
+		s = c.statementsByName[s.executeName]
 		if requestHash = c.idleReads.hashPair(requestHash, s.sqlHash); s.sqlHash == 0 {
 			requestHash = 0
 		}
@@ -135,73 +135,73 @@ func (c *Conversation) request(k requestKind, s *Statement, requestHash uint64, 
 	if s != nil {
 		label = s.Label
 	}
-	c.exchanges++
-	event := frame.Event{Kind: frame.Request, Exchange: c.exchanges, Label: label}
+	c.lastExchangeID++
+	event := frame.Event{Kind: frame.Request, Exchange: c.lastExchangeID, Label: label}
 	if s != nil {
-		if s.End {
+		if s.EndsTransaction {
 			event.End, event.Idle = true, c.transactionIsIdle()
-			c.open, c.busy = false, false
-			c.transaction++
+			c.clientOpenedTransaction, c.transactionDidWork = false, false
+			c.transactionNumber++
 		}
-		if s.Begin {
+		if s.BeginsTransaction {
 			event.Begin = true
-			if !c.open {
-				c.open, c.busy = true, false
-				c.transaction++
+			if !c.clientOpenedTransaction {
+				c.clientOpenedTransaction, c.transactionDidWork = true, false
+				c.transactionNumber++
 			}
 		}
-		c.updatePrepared(s)
+		c.updatePreparedStatements(s)
 	}
-	c.queue.push(pendingRequest{
-		kind: k, exchange: c.exchanges, label: label, statement: s,
-		transaction: c.transaction, rows: -1, requestHash: requestHash,
+	c.pendingRequests.push(pendingRequest{
+		kind: k, exchangeID: c.lastExchangeID, label: label, statement: s,
+		transactionNumber: c.transactionNumber, rowCount: -1, requestHash: requestHash,
 	})
 	return c.singleEvent(frame.FromClient, event)
 }
 
-// updatePrepared updates the map of prepared statements for a PREPARE or DEALLOCATE. The updates happen in the
+// updatePreparedStatements updates the map of prepared statements for a PREPARE or DEALLOCATE. The updates happen in the
 // order of the requests, just as on the server.
-func (c *Conversation) updatePrepared(s *Statement) {
+func (c *Conversation) updatePreparedStatements(s *Statement) {
 	if s.prepared != nil {
-		remember(c.statements, []byte(s.prepare), s.prepared)
+		storeBounded(c.statementsByName, []byte(s.prepareName), s.prepared)
 	}
-	for _, name := range s.deallocates {
-		delete(c.statements, name)
+	for _, name := range s.deallocatedNames {
+		delete(c.statementsByName, name)
 	}
 	if s.deallocatesAll {
-		clear(c.statements)
+		clear(c.statementsByName)
 	}
 }
 
 // transactionIsIdle reports whether the open transaction has done nothing so far. A statement that is not answered yet counts
 // as work.
 func (c *Conversation) transactionIsIdle() bool {
-	if c.busy {
+	if c.transactionDidWork {
 		return false
 	}
-	for i := range c.queue.len() {
-		e := c.queue.at(i)
-		if e.kind == syncing || e.kind == alreadyAnswered || e.transaction != c.transaction {
+	for i := range c.pendingRequests.len() {
+		e := c.pendingRequests.at(i)
+		if e.kind == syncRequest || e.kind == alreadyAnswered || e.transactionNumber != c.transactionNumber {
 			continue
 		}
-		if e.statement == nil || !e.statement.Quiet {
+		if e.statement == nil || !e.statement.TouchesNoData {
 			return false
 		}
 	}
 	return true
 }
 
-// sync records a Sync message, and returns the number of the request that the Sync commits.
-func (c *Conversation) sync() uint64 {
-	if c.copyIn {
-		return c.copyExchange()
+// recordSync records a Sync message, and returns the number of the request that the Sync commits.
+func (c *Conversation) recordSync() uint64 {
+	if c.isReceivingCopyData {
+		return c.currentCopyExchangeID()
 	}
-	last := c.queue.at(c.queue.len() - 1)
+	last := c.pendingRequests.at(c.pendingRequests.len() - 1)
 	exchange := uint64(0)
-	if last != nil && last.kind == executing {
-		exchange = last.exchange
+	if last != nil && last.kind == executeRequest {
+		exchange = last.exchangeID
 	}
-	c.queue.push(pendingRequest{kind: syncing})
+	c.pendingRequests.push(pendingRequest{kind: syncRequest})
 	return exchange
 }
 
@@ -209,14 +209,14 @@ func (c *Conversation) sync() uint64 {
 // driver that uses a fetch size sends such a Sync. The Sync commits the statements, and the server answers with
 // ReadyForQuery.
 func (c *Conversation) startSyncExchange() []frame.Event {
-	events := c.request(querying, nil, 0, "sync")
-	events[0].End, events[0].Idle = true, !c.worked
+	events := c.beginRequest(simpleQueryRequest, nil, 0, "sync")
+	events[0].End, events[0].Idle = true, !c.didWorkBeforeSync
 	return events
 }
 
-func (c *Conversation) copyExchange() uint64 {
-	if c.copying != 0 {
-		return c.copying
+func (c *Conversation) currentCopyExchangeID() uint64 {
+	if c.copyExchangeID != 0 {
+		return c.copyExchangeID
 	}
-	return c.queue.at(0).exchangeID()
+	return c.pendingRequests.at(0).unansweredExchangeID()
 }

@@ -8,63 +8,63 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxRemembered limits how many statements and portals the codec remembers, so that its memory stays bounded. If a
+// maxRememberedStatements limits how many statements and portals the codec remembers, so that its memory stays bounded. If a
 // client has more, some of its requests get a generic label.
-const maxRemembered = 1 << 14
+const maxRememberedStatements = 1 << 14
 
 // Conversation decodes the traffic of one PostgreSQL connection. Create it with [New].
 //
 // The slice that Read returns is valid only until the next Read of the same direction. Reusing the slice avoids an
 // allocation for each row of a result.
 type Conversation struct {
-	exchanges uint64
-	started   bool
-	// encryptionRequests is the number of SSLRequests and GSSENCRequests that wait for the server's one-byte
+	lastExchangeID    uint64
+	sawStartupMessage bool
+	// pendingEncryptionRequests is the number of SSLRequests and GSSENCRequests that wait for the server's one-byte
 	// answer.
-	encryptionRequests int
-	queue              queue
+	pendingEncryptionRequests int
+	pendingRequests           requestQueue
 
-	statements map[string]*Statement
-	portals    map[string]portal
+	statementsByName map[string]*Statement
+	portalsByName    map[string]portal
 
-	// inBlock is true while the replies show an open transaction block.
-	inBlock bool
-	// wrote is true when the implicit transaction has changed rows.
-	wrote bool
-	// unsynced is true if the server answered an Execute of the implicit transaction before the client sent Sync.
+	// inTransactionBlock is true while the replies show an open transaction block.
+	inTransactionBlock bool
+	// implicitTxChangedRows is true when the implicit transaction has changed rows.
+	implicitTxChangedRows bool
+	// hasResultsBeforeSync is true if the server answered an Execute of the implicit transaction before the client sent Sync.
 	// didWorkBeforeSync is true if such an Execute was not idle.
-	unsynced, worked bool
-	// skipping is true after an error, while the server discards all messages until the next Sync. skipError is
+	hasResultsBeforeSync, didWorkBeforeSync bool
+	// isSkippingUntilSync is true after an error, while the server discards all messages until the next Sync. skipError is
 	// the text of that error.
-	skipping  bool
-	skipError string
-	// copying is the number of the latest request that started a COPY FROM. isReceivingCopyData is true while the
+	isSkippingUntilSync bool
+	skipError           string
+	// copyExchangeID is the number of the latest request that started a COPY FROM. isReceivingCopyData is true while the
 	// server receives the data for that COPY.
-	copying uint64
-	copyIn  bool
-	// streaming is true while the connection is in CopyBoth mode.
-	streaming bool
+	copyExchangeID      uint64
+	isReceivingCopyData bool
+	// isReplicating is true while the connection is in CopyBoth mode.
+	isReplicating bool
 	replication
 
 	// These fields track the transaction as the client's requests show it. The codec uses them to decide at a
 	// COMMIT or ROLLBACK whether the transaction did any work.
-	open        bool
-	transaction uint64
-	busy        bool
+	clientOpenedTransaction bool
+	transactionNumber       uint64
+	transactionDidWork      bool
 
 	idleReads idleReadDetector
-	// truncated is true when the current message is too long for the codec to see all of it.
-	truncated bool
+	// isMessageTruncated is true when the current message is too long for the codec to see all of it.
+	isMessageTruncated bool
 
-	labeller labeller
-	scratch  [2][1]frame.Event
+	labeller       labeller
+	reusableEvents [2][1]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
 
 // New returns a decoder for a new connection.
 func New() *Conversation {
-	return &Conversation{statements: map[string]*Statement{}, portals: map[string]portal{}}
+	return &Conversation{statementsByName: map[string]*Statement{}, portalsByName: map[string]portal{}}
 }
 
 // Read decodes one message. It returns an error only for bytes that are not valid in the protocol. An unusual
@@ -82,21 +82,21 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 			if n+5 > len(f) {
 				break
 			}
-			c.truncated = false
+			c.isMessageTruncated = false
 			c.readClientMessage(f[0], f[5:n])
 			f = f[n:]
 		}
-		c.truncated = isTruncated(f)
+		c.isMessageTruncated = isTruncated(f)
 		return c.readClientMessage(f[0], f[5:]), nil
 	}
-	if c.encryptionRequests > 0 && len(f) == 1 {
-		c.encryptionRequests--
+	if c.pendingEncryptionRequests > 0 && len(f) == 1 {
+		c.pendingEncryptionRequests--
 		return c.partEvent(dir, 0), nil
 	}
 	if len(f) < 5 {
 		return nil, fmt.Errorf("postgres: a server's message of %d bytes", len(f))
 	}
-	c.truncated = isTruncated(f)
+	c.isMessageTruncated = isTruncated(f)
 	return c.readServerMessage(f[0], f[5:]), nil
 }
 
@@ -107,15 +107,15 @@ func (c *Conversation) partEvent(dir frame.Direction, exchange uint64) []frame.E
 
 // singleEvent returns a single event in the direction's reusable slice.
 func (c *Conversation) singleEvent(dir frame.Direction, e frame.Event) []frame.Event {
-	s := &c.scratch[dir]
+	s := &c.reusableEvents[dir]
 	s[0] = e
 	return s[:1:1]
 }
 
 // oneWayEvent numbers a message that gets no reply, and returns its event.
 func (c *Conversation) oneWayEvent(dir frame.Direction, e frame.Event) []frame.Event {
-	c.exchanges++
-	e.Exchange = c.exchanges
+	c.lastExchangeID++
+	e.Exchange = c.lastExchangeID
 	return c.singleEvent(dir, e)
 }
 
@@ -130,9 +130,9 @@ type portal struct {
 	requestHash uint64
 }
 
-// remember stores s under a name. If the map is full, it first removes an arbitrary entry.
-func remember[T any](in map[string]T, name []byte, s T) {
-	if _, known := in[string(name)]; !known && len(in) >= maxRemembered {
+// storeBounded stores s under a name. If the map is full, it first removes an arbitrary entry.
+func storeBounded[T any](in map[string]T, name []byte, s T) {
+	if _, known := in[string(name)]; !known && len(in) >= maxRememberedStatements {
 		for k := range in {
 			delete(in, k)
 			break
@@ -141,9 +141,9 @@ func remember[T any](in map[string]T, name []byte, s T) {
 	in[string(name)] = s
 }
 
-// cstring returns the zero-terminated string at the start of b, and the remaining bytes. The zero may be missing,
+// cutCString returns the zero-terminated string at the start of b, and the remaining bytes. The zero may be missing,
 // because the codec sees only the start of a long message.
-func cstring(b []byte) (s, rest []byte) {
+func cutCString(b []byte) (s, rest []byte) {
 	end := bytes.IndexByte(b, 0)
 	if end < 0 {
 		return b, nil

@@ -52,7 +52,7 @@ func TestReplication(t *testing.T) {
 	k.server(&pgproto3.CopyBothResponse{})
 	k.server(&pgproto3.CopyData{Data: []byte("w.....")}, &pgproto3.CopyData{Data: []byte("k.....")}, &pgproto3.CopyData{Data: []byte("?")}, &pgproto3.CopyData{})
 	k.client(&pgproto3.CopyData{Data: []byte("r.....")}, &pgproto3.CopyData{Data: []byte("h.....")})
-	k.want("request #2 identify_system", "reply #2 identify_system", "request #3 start_replication", "reply #3 start_replication, slot=s unread: "+unreadPlugin,
+	k.want("request #2 identify_system", "reply #2 identify_system", "request #3 start_replication", "reply #3 start_replication, slot=s unread: "+reasonUnknownPlugin,
 		"push #4 xlogdata", "push #5 keepalive, idle", "oneway #6 status, idle")
 	// The stream ends, and the connection takes queries again.
 	k.client(&pgproto3.CopyDone{})
@@ -68,7 +68,7 @@ func TestAStatusThatSaysNothingNewIsIdle(t *testing.T) {
 	k := readyTalk(t)
 	k.client(ask(`START_REPLICATION SLOT "s" LOGICAL 0/0`))
 	k.server(&pgproto3.CopyBothResponse{})
-	k.want("request #2 start_replication", "reply #2 start_replication, slot=s unread: "+unreadPlugin)
+	k.want("request #2 start_replication", "reply #2 start_replication, slot=s unread: "+reasonUnknownPlugin)
 	status := func(flushed uint64) *pgproto3.CopyData {
 		data := append([]byte{'r'}, make([]byte, 8)...) // written
 		return &pgproto3.CopyData{Data: append(binary.BigEndian.AppendUint64(data, flushed), make([]byte, 17)...)}

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// maxDigestedSQL is the length of the longest SQL text that is cached, in bytes.
-	maxDigestedSQL = 1 << 10
+	// maxCachedSQLBytes is the length of the longest SQL text that is cached, in bytes.
+	maxCachedSQLBytes = 1 << 10
 	// maxCachedDigests is the number of digests that one connection caches.
 	maxCachedDigests = 1 << 8
 )
@@ -16,14 +16,14 @@ const (
 // A client that puts its values into the SQL never sends the same text twice. Most of its texts differ only in
 // numbers, and numbers do not affect the label.
 type statementCache struct {
-	statements map[string]Statement // by digest
-	digest     []byte               // the digest of the latest text
+	statementsByDigest map[string]Statement // by digest
+	latestDigest       []byte               // the digest of the latest text
 }
 
 // lookUp returns the cached statement that has the same digest as sql.
 func (m *statementCache) lookUp(sql string) (s Statement, known bool) {
-	if m.digest = digest(m.digest[:0], sql); len(m.digest) > 0 {
-		s, known = m.statements[string(m.digest)]
+	if m.latestDigest = appendSQLDigest(m.latestDigest[:0], sql); len(m.latestDigest) > 0 {
+		s, known = m.statementsByDigest[string(m.latestDigest)]
 	}
 	return s, known
 }
@@ -31,19 +31,19 @@ func (m *statementCache) lookUp(sql string) (s Statement, known bool) {
 // store caches the statement under the digest from the latest lookUp. A PREPARE is not cached, because its parsed
 // form depends on the exact SQL text.
 func (m *statementCache) store(s Statement) {
-	if len(m.digest) == 0 || s.prepared != nil || len(m.statements) == maxCachedDigests {
+	if len(m.latestDigest) == 0 || s.prepared != nil || len(m.statementsByDigest) == maxCachedDigests {
 		return
 	}
-	if m.statements == nil {
-		m.statements = make(map[string]Statement)
+	if m.statementsByDigest == nil {
+		m.statementsByDigest = make(map[string]Statement)
 	}
-	m.statements[string(m.digest)] = s
+	m.statementsByDigest[string(m.latestDigest)] = s
 }
 
-// digest appends sql to d, with each number replaced by 0. It keeps the digits in names, parameters and
+// appendSQLDigest appends sql to d, with each number replaced by 0. It keeps the digits in names, parameters and
 // dollar-quote tags. The result is empty if sql is too long or may contain a quoted name.
-func digest(d []byte, sql string) []byte {
-	if len(sql) > maxDigestedSQL || strings.IndexByte(sql, '"') >= 0 {
+func appendSQLDigest(d []byte, sql string) []byte {
+	if len(sql) > maxCachedSQLBytes || strings.IndexByte(sql, '"') >= 0 {
 		return d[:0]
 	}
 	d = slices.Grow(d, len(sql))[:len(sql)]
@@ -58,7 +58,7 @@ func digest(d []byte, sql string) []byte {
 			}
 			b = '0'
 		}
-		named = named && digit || b == '$' || wordStart(b)
+		named = named && digit || b == '$' || canStartWord(b)
 		number = digit && !named
 		d[n] = b
 		n++

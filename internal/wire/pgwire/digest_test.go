@@ -11,9 +11,9 @@ func TestDigest(t *testing.T) {
 		"select $12, a$3, ü4, 5e10 from o_2":       "select $12, a$3, ü4, 0e10 from o_2",
 		"select 'item 12', $a1$ 345 $a1$ -- 6":     "select 'item 0', $a1$ 0 $a1$ -- 0",
 		`select 1 from "order 12"`:                 "",
-		strings.Repeat("1 ", maxDigestedSQL):       "",
+		strings.Repeat("1 ", maxCachedSQLBytes):    "",
 	} {
-		if got := string(digest(nil, sql)); got != want {
+		if got := string(appendSQLDigest(nil, sql)); got != want {
 			t.Errorf("the digest of %q\n is %q\nwant %q", sql, got, want)
 		}
 	}
@@ -34,7 +34,7 @@ func TestALabellerRemembers(t *testing.T) {
 			t.Errorf("%q is labelled %q, want %q", c.sql, got, c.want)
 		}
 	}
-	if n := len(r.cache.statements); n != 2 {
+	if n := len(r.cache.statementsByDigest); n != 2 {
 		t.Errorf("%d digests are remembered, want 2", n)
 	}
 	first, second := r.label("prepare p as select 1"), r.label("prepare p as select 2")
@@ -44,7 +44,7 @@ func TestALabellerRemembers(t *testing.T) {
 	for i := range 2 * maxCachedDigests {
 		r.label("truncate t" + strings.Repeat("x", i))
 	}
-	if n := len(r.cache.statements); n != maxCachedDigests {
+	if n := len(r.cache.statementsByDigest); n != maxCachedDigests {
 		t.Errorf("%d digests are remembered, want %d", n, maxCachedDigests)
 	}
 }

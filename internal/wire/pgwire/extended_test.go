@@ -248,7 +248,7 @@ func TestUnknownExecute(t *testing.T) {
 
 func TestManyStatementsAreBounded(t *testing.T) {
 	c := New()
-	for i := range maxRemembered + 100 {
+	for i := range maxRememberedStatements + 100 {
 		name := fmt.Sprint("s", i)
 		for _, m := range []pgproto3.FrontendMessage{&pgproto3.Parse{Name: name, Query: "select 1"}, &pgproto3.Bind{DestinationPortal: name, PreparedStatement: name}} {
 			if _, err := c.Read(frame.FromClient, encoded(t, m)); err != nil {
@@ -256,8 +256,8 @@ func TestManyStatementsAreBounded(t *testing.T) {
 			}
 		}
 	}
-	if len(c.statements) != maxRemembered || len(c.portals) != maxRemembered {
-		t.Errorf("%d statements and %d portals are remembered, want %d", len(c.statements), len(c.portals), maxRemembered)
+	if len(c.statementsByName) != maxRememberedStatements || len(c.portalsByName) != maxRememberedStatements {
+		t.Errorf("%d statements and %d portals are remembered, want %d", len(c.statementsByName), len(c.portalsByName), maxRememberedStatements)
 	}
 }
 

@@ -2,45 +2,45 @@ package pgwire
 
 import "strings"
 
-// firstFunction returns the name of the first function that an expression calls. If the expression calls no
+// firstCalledFunction returns the name of the first function that an expression calls. If the expression calls no
 // function, the first table of a sub-query is stored in q instead.
-func (p *parser) firstFunction(q *query, i, end int, known []withEntry) string {
-	if p.depth++; p.depth > maxDepth {
+func (p *parser) firstCalledFunction(q *query, i, end int, known []withEntry) string {
+	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return ""
 	}
-	defer func() { p.depth-- }()
+	defer func() { p.nestingDepth-- }()
 	for j := i; j < end && j < len(p.tokens); j++ {
-		if !p.is(j, opening) {
+		if !p.hasKindAt(j, openParenToken) {
 			continue
 		}
-		inner, last := j+1, min(p.tokens[j].match, end)
-		switch p.word(inner) {
+		inner, last := j+1, min(p.tokens[j].closingParenIndex, end)
+		switch p.wordAt(inner) {
 		case "select", "with":
 			if q.table == "" {
-				q.inheritSource(p.readQuery(inner, last, known))
+				q.copyTableAndFunction(p.readQuery(inner, last, known))
 			}
 		default:
-			if (p.is(j-1, quoted) || p.is(j-1, word) && !isSyntaxWord(p.word(j-1))) && !p.isTypeName(j-1) {
-				text, _, _ := p.name(j - 1)
+			if (p.hasKindAt(j-1, quotedNameToken) || p.hasKindAt(j-1, wordToken) && !isSyntaxWord(p.wordAt(j-1))) && !p.isTypeName(j-1) {
+				text, _, _ := p.parseName(j - 1)
 				return text
 			}
-			if f := p.firstFunction(q, inner, last, known); f != "" {
+			if f := p.firstCalledFunction(q, inner, last, known); f != "" {
 				return f
 			}
 		}
-		j = p.tokens[j].match
+		j = p.tokens[j].closingParenIndex
 	}
-	return q.function
+	return q.functionName
 }
 
 // isTypeName reports whether the token at i is a type name, like numeric in x::numeric(10, 2) or cast(x as
 // numeric(10, 2)).
 func (p *parser) isTypeName(i int) bool {
-	if p.is(i-1, otherToken) {
+	if p.hasKindAt(i-1, otherToken) {
 		t := p.tokens[i-1]
 		return strings.HasSuffix(p.sql[t.start:t.end], "::")
 	}
-	return p.word(i-1) == "as"
+	return p.wordAt(i-1) == "as"
 }
 
 // isSyntaxWord reports whether a word before a parenthesis is SQL syntax and not a function name.
@@ -59,21 +59,21 @@ func isSyntaxWord(w string) bool {
 type functionEffect uint8
 
 const (
-	unknownFunction functionEffect = iota // may change data
-	activeFunction                        // changes no rows, but has an effect
-	quietFunction                         // has no effect that outlives the session
+	unknownFunction    functionEffect = iota // may change data
+	sideEffectFunction                       // changes no rows, but has an effect
+	harmlessFunction                         // has no effect that outlives the session
 )
 
-// effectOf classifies the built-in functions that outboxes and drivers call.
-func effectOf(function string) functionEffect {
+// effectOfFunction classifies the built-in functions that outboxes and drivers call.
+func effectOfFunction(function string) functionEffect {
 	switch function {
 	case "set_config", "current_setting", "version", "now", "clock_timestamp", "statement_timestamp",
 		"transaction_timestamp", "current_database", "current_schema", "current_schemas", "to_regclass",
 		"txid_current", "txid_current_snapshot", "unnest", "generate_series", "gen_random_uuid", "random",
 		"count", "min", "max", "sum", "avg", "format", "concat", "upper", "lower", "length":
-		return quietFunction
+		return harmlessFunction
 	case "nextval", "setval", "lastval", "currval", "pg_notify":
-		return activeFunction
+		return sideEffectFunction
 	case "pg_logical_emit_message":
 		return unknownFunction
 	}
@@ -81,9 +81,9 @@ func effectOf(function string) functionEffect {
 	case strings.HasPrefix(function, "pg_advisory_"), strings.HasPrefix(function, "pg_try_advisory_"),
 		strings.HasPrefix(function, "pg_current_"), strings.HasPrefix(function, "pg_is_"),
 		strings.HasPrefix(function, "pg_snapshot_"), function == "pg_backend_pid", function == "pg_sleep":
-		return quietFunction
+		return harmlessFunction
 	case strings.HasPrefix(function, "pg_"):
-		return activeFunction
+		return sideEffectFunction
 	}
 	return unknownFunction
 }

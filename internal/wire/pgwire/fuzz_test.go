@@ -66,7 +66,7 @@ func piece(script []byte, dir frame.Direction, b []byte) []byte {
 
 func FuzzConversation(f *testing.F) {
 	start := func() []byte {
-		s := piece(nil, frame.FromClient, untyped(codeSSL, ""))
+		s := piece(nil, frame.FromClient, untyped(sslRequestCode, ""))
 		s = piece(s, frame.FromServer, []byte("N"))
 		s = piece(s, frame.FromClient, untyped(3<<16, "user\x00u\x00\x00"))
 		s = piece(s, frame.FromServer, typed('K', "\x00\x00\x00\x01\x00\x00\x00\x02"))
@@ -115,8 +115,8 @@ func FuzzConversation(f *testing.F) {
 		s = piece(s, frame.FromServer, b)
 	}
 	f.Add(piece(s, frame.FromClient, typed('d', "r"+number64(1)+number64(118)+number64(118)+number64(0)+"\x00")))
-	f.Add(piece(piece(nil, frame.FromClient, untyped(codeGSS, "")), frame.FromServer, []byte("G")))
-	f.Add(piece(nil, frame.FromClient, untyped(codeCancel, "12345678")))
+	f.Add(piece(piece(nil, frame.FromClient, untyped(gssRequestCode, "")), frame.FromServer, []byte("G")))
+	f.Add(piece(nil, frame.FromClient, untyped(cancelRequestCode, "12345678")))
 	f.Fuzz(func(t *testing.T, script []byte) {
 		script = script[:min(len(script), 1<<12)]
 		whole := play(script, 1<<20)

@@ -32,46 +32,46 @@ const maxRememberedReads = 64
 // portal, a message longer than [frame.MaxRead] bytes, and SQL that begins or ends a transaction block.
 type idleReadDetector struct {
 	hash maphash.Hash
-	// novelties increases each time the connection sees a write or a new result.
-	novelties uint64
-	// wrote is true when the open transaction block has changed rows.
-	wrote     bool
-	lastReads []lastRead // the oldest first
+	// activityCount increases each time the connection sees a write or a new result.
+	activityCount uint64
+	// transactionChangedRows is true when the open transaction block has changed rows.
+	transactionChangedRows bool
+	lastReads              []lastRead // the oldest first
 }
 
 // lastRead is the last reply to a request.
 type lastRead struct {
 	requestHash, replyHash uint64
-	novelties              uint64 // the value of idleReadDetector.activityCount at that reply
-	exchange               uint64
+	activityCountAtReply   uint64 // the value of idleReadDetector.activityCount at that reply
+	exchangeID             uint64
 }
 
 // onlyReads reports whether the result of s is enough to decide whether s did any work. This is true if s only
 // reads, or changes data only inside a function.
 func (s *Statement) onlyReads() bool {
-	if s == nil || s.Begin || s.End {
+	if s == nil || s.BeginsTransaction || s.EndsTransaction {
 		return false
 	}
 	found := false
-	for _, t := range s.parts {
-		if t&(reads|quiet) == 0 {
+	for _, t := range s.traitsPerStatement {
+		if t&(readsData|touchesNoData) == 0 {
 			return false
 		}
-		found = found || t&reads != 0
+		found = found || t&readsData != 0
 	}
 	return found
 }
 
-// empty reports whether the request neither changed nor read any row.
-func (e *pendingRequest) empty() bool { return e.rows == 0 && !e.active }
+// touchedNoRows reports whether the request neither changed nor read any row.
+func (e *pendingRequest) touchedNoRows() bool { return e.rowCount == 0 && !e.hadEffect }
 
 // recordReply records the reply to the request e. If an earlier request returned the same rows, recordReply
 // returns that request's number, and otherwise 0. The parameter block is true if a transaction block is open after
 // the reply.
 func (r *idleReadDetector) recordReply(e *pendingRequest, block bool) (last uint64) {
-	ended := e.ended != "" && r.wrote
-	r.wrote = (r.wrote || e.requestHash == 0 && e.write) && block
-	if e.err != "" || ended || e.requestHash == 0 && (e.active || e.write) {
+	ended := e.transactionOutcome != "" && r.transactionChangedRows
+	r.transactionChangedRows = (r.transactionChangedRows || e.requestHash == 0 && e.changedRows) && block
+	if e.errorText != "" || ended || e.requestHash == 0 && (e.hadEffect || e.changedRows) {
 		r.forgetReads()
 		return 0
 	}
@@ -79,41 +79,41 @@ func (r *idleReadDetector) recordReply(e *pendingRequest, block bool) (last uint
 		return 0
 	}
 	at := slices.IndexFunc(r.lastReads, func(s lastRead) bool { return s.requestHash == e.requestHash })
-	same := at >= 0 && r.lastReads[at].replyHash == e.replyHash && !e.truncated
+	same := at >= 0 && r.lastReads[at].replyHash == e.replyHash && !e.isReplyTruncated
 	switch {
-	case same && (e.empty() || r.lastReads[at].novelties == r.novelties):
-		if e.rows > 0 {
-			last = r.lastReads[at].exchange
+	case same && (e.touchedNoRows() || r.lastReads[at].activityCountAtReply == r.activityCount):
+		if e.rowCount > 0 {
+			last = r.lastReads[at].exchangeID
 		}
 	case same:
-		if e.write {
-			r.novelties++
+		if e.changedRows {
+			r.activityCount++
 		}
-	case e.empty():
+	case e.touchedNoRows():
 		if at >= 0 {
-			r.novelties++
+			r.activityCount++
 		}
-	case e.statement.Quiet:
-	case e.write:
+	case e.statement.TouchesNoData:
+	case e.changedRows:
 		r.forgetReads()
 		at = -1
 	default:
-		r.novelties++
+		r.activityCount++
 	}
 	if at >= 0 {
 		r.lastReads = slices.Delete(r.lastReads, at, at+1)
 	} else if len(r.lastReads) == maxRememberedReads {
 		r.lastReads = slices.Delete(r.lastReads, 0, 1)
 	}
-	if !e.truncated {
-		r.lastReads = append(r.lastReads, lastRead{e.requestHash, e.replyHash, r.novelties, e.exchange})
+	if !e.isReplyTruncated {
+		r.lastReads = append(r.lastReads, lastRead{e.requestHash, e.replyHash, r.activityCount, e.exchangeID})
 	}
 	return last
 }
 
 // forgetReads forgets all earlier reads, because their results may differ now.
 func (r *idleReadDetector) forgetReads() {
-	r.novelties++
+	r.activityCount++
 	r.lastReads = r.lastReads[:0]
 }
 

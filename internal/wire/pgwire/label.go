@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// maxLabel is the maximum length of a label.
-	maxLabel = 120
-	// maxName is the longest name that Postgres keeps (NAMEDATALEN - 1).
-	maxName = 63
-	// maxListed is the maximum number of statements that one label lists. The same limit applies to the writes
+	// maxLabelBytes is the maximum length of a label.
+	maxLabelBytes = 120
+	// maxIdentifierBytes is the longest name that Postgres keeps (NAMEDATALEN - 1).
+	maxIdentifierBytes = 63
+	// maxLabelParts is the maximum number of statements that one label lists. The same limit applies to the writes
 	// listed for one statement.
-	maxListed = 4
+	maxLabelParts = 4
 )
 
 // Statement holds the label of an SQL text, and what is known about its effect before the server runs it.
@@ -24,60 +24,60 @@ type Statement struct {
 	// or alias. It is one non-empty line of valid UTF-8, at most 120 bytes long. For several statements, up to
 	// four labels are joined with "; ", and consecutive duplicates are removed.
 	Label string
-	// Begin is true if the text opens a transaction block and leaves it open.
-	Begin bool
-	// End is true if the text ends a transaction block that was open before. A text that contains both its begin
-	// and its commit has neither Begin nor End.
-	End bool
-	// Changes is true if the text may change data. That includes a query that calls an unknown function.
-	Changes bool
-	// Quiet is true if the text neither reads nor changes data, like begin, set, show, savepoint, a select without
+	// BeginsTransaction is true if the text opens a transaction block and leaves it open.
+	BeginsTransaction bool
+	// EndsTransaction is true if the text ends a transaction block that was open before. A text that contains both its begin
+	// and its commit has neither BeginsTransaction nor EndsTransaction.
+	EndsTransaction bool
+	// MayChangeData is true if the text may change data. That includes a query that calls an unknown function.
+	MayChangeData bool
+	// TouchesNoData is true if the text neither reads nor changes data, like begin, set, show, savepoint, a select without
 	// a table, or an advisory lock.
-	Quiet bool
+	TouchesNoData bool
 
 	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
-	// parts are the traits of the single statements.
-	parts []trait
-	// prepare is the name that an SQL PREPARE gives to the statement in prepared. executeName is the name that an
+	// traitsPerStatement are the traits of the single statements.
+	traitsPerStatement []statementTraits
+	// prepareName is the name that an SQL PREPARE gives to the statement in prepared. executeName is the name that an
 	// SQL EXECUTE runs. deallocatedNames are the names that a DEALLOCATE drops.
-	prepare     string
-	prepared    *Statement
-	execute     string
-	deallocates []string
-	// stream describes the replication stream that a START_REPLICATION command requests.
-	stream *stream
+	prepareName      string
+	prepared         *Statement
+	executeName      string
+	deallocatedNames []string
+	// replicationRequest describes the replication stream that a START_REPLICATION command requests.
+	replicationRequest *replicationRequest
 	// sqlHash is a hash of the SQL text, or 0 if the codec saw only a part of the text.
 	sqlHash uint64
 }
 
-// trait is a set of flags that describe one statement.
-type trait uint8
+// statementTraits is a set of flags that describe one statement.
+type statementTraits uint8
 
 const (
-	begins     trait = 1 << iota // opens a transaction block
-	ends                         // ends a transaction block
-	chain                        // ends a block and opens the next, as AND CHAIN does
-	rollbackTo                   // has the tag ROLLBACK and ends nothing
-	changes                      // may change data
-	uncounted                    // changes rows that its tag does not count
-	quiet                        // neither reads nor changes data
-	reads                        // a query without a visible change, whose result shows all that it did
+	beginsTransaction    statementTraits = 1 << iota // opens a transaction block
+	endsTransaction                                  // ends a transaction block
+	chainsTransaction                                // ends a block and opens the next, as AND CHAIN does
+	rollsBackToSavepoint                             // has the tag ROLLBACK and ends nothing
+	mayChangeData                                    // may change data
+	changesUncountedRows                             // changes rows that its tag does not count
+	touchesNoData                                    // neither reads nor changes data
+	readsData                                        // a query without a visible change, whose result shows all that it did
 )
 
 // traitsAt returns the traits of the i-th statement, or 0 if they are not known.
-func (s *Statement) traitsAt(i int) trait {
-	if s == nil || i >= len(s.parts) {
+func (s *Statement) traitsAt(i int) statementTraits {
+	if s == nil || i >= len(s.traitsPerStatement) {
 		return 0
 	}
-	return s.parts[i]
+	return s.traitsPerStatement[i]
 }
 
 // Label parses an SQL text and returns its label and its effects. It never fails. An unknown statement gets its
 // first word as its label, and a text without any word gets "statement" or "empty".
-func Label(sql string) Statement { return new(labeller).read(sql) }
+func Label(sql string) Statement { return new(labeller).parseUncached(sql) }
 
-// keepTokens is the largest token buffer that a labeller keeps for reuse.
-const keepTokens = 1 << 10
+// maxRetainedTokens is the largest token buffer that a labeller keeps for reuse.
+const maxRetainedTokens = 1 << 10
 
 // labeller computes the labels of SQL texts, and reuses its buffers between calls.
 type labeller struct {
@@ -88,79 +88,79 @@ type labeller struct {
 func (r *labeller) label(sql string) Statement {
 	s, known := r.cache.lookUp(sql)
 	if !known {
-		s = r.read(sql)
+		s = r.parseUncached(sql)
 		r.cache.store(s)
 	}
 	return s
 }
 
-func (r *labeller) read(sql string) Statement {
+func (r *labeller) parseUncached(sql string) Statement {
 	var (
 		all    Statement
-		labels labels
+		labels labelList
 		open   bool
 		more   bool
 	)
 	tokens := r.tokens
 	lex := lexer{sql: sql}
 	lower := lowerASCII(sql)
-	all.Quiet = true
+	all.TouchesNoData = true
 	for {
-		if tokens, more = lex.statement(tokens); !more {
+		if tokens, more = lex.nextStatement(tokens); !more {
 			break
 		}
 		if len(tokens) == 0 {
 			continue // nothing between two semicolons
 		}
-		p := parser{sql: sql, lower: lower, tokens: tokens}
-		label, t := p.statement(0, &all)
+		p := parser{sql: sql, lowerCaseSQL: lower, tokens: tokens}
+		label, t := p.labelStatement(0, &all)
 		labels.add(label)
-		if t&ends != 0 {
-			all.End = all.End || !open
-			open = t&chain != 0
+		if t&endsTransaction != 0 {
+			all.EndsTransaction = all.EndsTransaction || !open
+			open = t&chainsTransaction != 0
 		}
-		if t&begins != 0 {
+		if t&beginsTransaction != 0 {
 			open = true
 		}
-		all.Changes = all.Changes || t&changes != 0
-		all.Quiet = all.Quiet && t&quiet != 0
-		all.parts = append(all.parts, t)
+		all.MayChangeData = all.MayChangeData || t&mayChangeData != 0
+		all.TouchesNoData = all.TouchesNoData && t&touchesNoData != 0
+		all.traitsPerStatement = append(all.traitsPerStatement, t)
 	}
-	if r.tokens = tokens; cap(tokens) > keepTokens {
+	if r.tokens = tokens; cap(tokens) > maxRetainedTokens {
 		r.tokens = nil
 	}
-	all.Begin = open
+	all.BeginsTransaction = open
 	if all.Label = labels.join("; "); all.Label == "" {
 		all.Label = "empty"
-		all.parts = []trait{quiet}
+		all.traitsPerStatement = []statementTraits{touchesNoData}
 	}
 	return all
 }
 
-// labels is a list of up to maxLabelParts labels without consecutive duplicates.
-type labels struct {
-	list [maxListed]string
-	n    int
-	more bool
+// labelList is a list of up to maxLabelParts labels without consecutive duplicates.
+type labelList struct {
+	list          [maxLabelParts]string
+	count         int
+	hasOverflowed bool
 }
 
-func (l *labels) add(label string) {
+func (l *labelList) add(label string) {
 	switch {
-	case l.n > 0 && l.list[l.n-1] == label && !l.more:
-	case l.n == maxListed:
-		l.more = true
+	case l.count > 0 && l.list[l.count-1] == label && !l.hasOverflowed:
+	case l.count == maxLabelParts:
+		l.hasOverflowed = true
 	default:
-		l.list[l.n] = label
-		l.n++
+		l.list[l.count] = label
+		l.count++
 	}
 }
 
-func (l *labels) join(by string) string {
-	s := strings.Join(l.list[:l.n], by)
-	if l.more {
+func (l *labelList) join(by string) string {
+	s := strings.Join(l.list[:l.count], by)
+	if l.hasOverflowed {
 		s += by + "..."
 	}
-	return truncate(s, maxLabel)
+	return truncate(s, maxLabelBytes)
 }
 
 // truncate shortens s to limit bytes without splitting a rune.
@@ -198,7 +198,7 @@ func lowerASCII(s string) string {
 
 // normalizeName converts an identifier to the form that labels use.
 func normalizeName(s string) string {
-	plain := len(s) <= maxName
+	plain := len(s) <= maxIdentifierBytes
 	for i := 0; plain && i < len(s); i++ {
 		b := s[i]
 		plain = b == '_' || b >= 'a' && b <= 'z' || b >= '0' && b <= '9'
@@ -211,5 +211,5 @@ func normalizeName(s string) string {
 			return '_'
 		}
 		return unicode.ToLower(r)
-	}, s), maxName)
+	}, s), maxIdentifierBytes)
 }

@@ -171,7 +171,7 @@ func TestStatement(t *testing.T) {
 	} {
 		s := Label(c.sql)
 		var got []string
-		for word, set := range map[string]bool{"begin": s.Begin, "end": s.End, "changes": s.Changes, "quiet": s.Quiet} {
+		for word, set := range map[string]bool{"begin": s.BeginsTransaction, "end": s.EndsTransaction, "changes": s.MayChangeData, "quiet": s.TouchesNoData} {
 			if set {
 				got = append(got, word)
 			}
@@ -207,7 +207,7 @@ func TestUncounted(t *testing.T) {
 		{"copy (delete from t returning 1) to stdout", true},
 	} {
 		s := Label(c.sql)
-		if got := s.traitsAt(0)&uncounted != 0; got != c.want {
+		if got := s.traitsAt(0)&changesUncountedRows != 0; got != c.want {
 			t.Errorf("%q: uncounted is %v, want %v", c.sql, got, c.want)
 		}
 	}
@@ -225,15 +225,15 @@ func FuzzLabel(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sql string) {
 		s := Label(sql)
 		switch {
-		case s.Label == "", len(s.Label) > maxLabel, !utf8.ValidString(s.Label), strings.ContainsAny(s.Label, "\"\n\r\x00"):
+		case s.Label == "", len(s.Label) > maxLabelBytes, !utf8.ValidString(s.Label), strings.ContainsAny(s.Label, "\"\n\r\x00"):
 			t.Fatalf("Label(%q) = %q", sql, s.Label)
-		case s.prepared != nil && (len(s.prepared.Label) > maxLabel || s.prepared.Label == ""):
+		case s.prepared != nil && (len(s.prepared.Label) > maxLabelBytes || s.prepared.Label == ""):
 			t.Fatalf("Label(%q) prepares %q", sql, s.prepared.Label)
 		}
 		if again := Label(sql); again.Label != s.Label {
 			t.Fatalf("Label(%q) is %q, then %q", sql, s.Label, again.Label)
 		}
-		if d := string(digest(nil, sql)); d != "" && s.prepared == nil && !reflect.DeepEqual(Label(d), s) {
+		if d := string(appendSQLDigest(nil, sql)); d != "" && s.prepared == nil && !reflect.DeepEqual(Label(d), s) {
 			t.Fatalf("Label(%q) is %+v, of its digest %q %+v", sql, s, d, Label(d))
 		}
 	})
@@ -250,7 +250,7 @@ func TestLabelIsLinear(t *testing.T) {
 		"select " + strings.Repeat("a from (", n/8), strings.Repeat("/*", n/2), strings.Repeat("$a$", n/3), strings.Repeat("with a as (", n/11),
 		strings.Repeat("explain ", n/8), strings.Repeat("prepare a as ", n/13), strings.Repeat("'", n), "select f" + strings.Repeat("(f", n/2),
 	} {
-		if label := Label(sql).Label; label == "" || len(label) > maxLabel {
+		if label := Label(sql).Label; label == "" || len(label) > maxLabelBytes {
 			t.Errorf("%.30q is labelled %q", sql, label)
 		}
 	}

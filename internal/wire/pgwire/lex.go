@@ -11,37 +11,37 @@ type tokenKind uint8
 const (
 	// otherToken is a run of literals, parameters, commas and operators.
 	otherToken tokenKind = iota
-	word
-	quoted // a quoted identifier; its text is without the quotes
-	dot
-	opening
-	closing
+	wordToken
+	quotedNameToken // a quoted identifier; its text is without the quotes
+	dotToken
+	openParenToken
+	closeParenToken
 )
 
 // token is a piece of SQL between two byte offsets.
 type token struct {
 	kind       tokenKind
 	start, end int
-	// match is set for an opening parenthesis, and is the index of the matching closing parenthesis. If there is
+	// closingParenIndex is set for an opening parenthesis, and is the index of the matching closing parenthesis. If there is
 	// no matching one, it is the total number of tokens.
-	match int
+	closingParenIndex int
 }
 
 // lexer splits SQL into statements and tokens. It follows the chapter "SQL Syntax" of the PostgreSQL manual, with
 // standard_conforming_strings on.
 type lexer struct {
-	sql string
-	at  int
+	sql    string
+	offset int
 }
 
-// statement returns the tokens up to the next semicolon. It returns false at the end of the text. The tokens are
+// nextStatement returns the tokens up to the next semicolon. It returns false at the end of the text. The tokens are
 // valid until the next call.
-func (l *lexer) statement(tokens []token) ([]token, bool) {
+func (l *lexer) nextStatement(tokens []token) ([]token, bool) {
 	tokens = tokens[:0]
 	var open []int // the openings that are not closed yet
 	body := 0      // the depth of BEGIN ATOMIC ... END in a routine
-	for l.at < len(l.sql) {
-		kind, start, end := l.next()
+	for l.offset < len(l.sql) {
+		kind, start, end := l.nextToken()
 		if end == start {
 			continue // space or a comment
 		}
@@ -54,37 +54,37 @@ func (l *lexer) statement(tokens []token) ([]token, bool) {
 				tokens[n-1].end = end
 				continue
 			}
-		case opening:
+		case openParenToken:
 			open = append(open, len(tokens))
-		case closing:
+		case closeParenToken:
 			if len(open) == 0 {
 				kind = otherToken
 				break
 			}
-			tokens[open[len(open)-1]].match = len(tokens)
+			tokens[open[len(open)-1]].closingParenIndex = len(tokens)
 			open = open[:len(open)-1]
-		case word:
-			body += routineDepth(l.sql, tokens, l.sql[start:end], body)
-		case quoted:
+		case wordToken:
+			body += functionBodyDepthChange(l.sql, tokens, l.sql[start:end], body)
+		case quotedNameToken:
 			start, end = start+1, end-1
 			end = max(start, end)
 		}
 		tokens = append(tokens, token{kind: kind, start: start, end: end})
 	}
 	for _, i := range open {
-		tokens[i].match = len(tokens)
+		tokens[i].closingParenIndex = len(tokens)
 	}
 	return tokens, len(tokens) > 0
 }
 
-// routineDepth returns how the word w changes the nesting depth inside a BEGIN ATOMIC function body (PostgreSQL 14
+// functionBodyDepthChange returns how the word w changes the nesting depth inside a BEGIN ATOMIC function body (PostgreSQL 14
 // and later). A semicolon inside such a body does not end the statement.
-func routineDepth(sql string, tokens []token, w string, depth int) int {
+func functionBodyDepthChange(sql string, tokens []token, w string, depth int) int {
 	if len(tokens) == 0 {
 		return 0
 	}
 	first, last := tokens[0], tokens[len(tokens)-1]
-	if first.kind != word || first.end-first.start != len("create") || !strings.EqualFold(sql[first.start:first.end], "create") {
+	if first.kind != wordToken || first.end-first.start != len("create") || !strings.EqualFold(sql[first.start:first.end], "create") {
 		return 0
 	}
 	switch {
@@ -100,12 +100,12 @@ func routineDepth(sql string, tokens []token, w string, depth int) int {
 	return 0
 }
 
-// next returns the next token. White space and comments give an empty token.
-func (l *lexer) next() (kind tokenKind, start, end int) {
+// nextToken returns the next token. White space and comments give an empty token.
+func (l *lexer) nextToken() (kind tokenKind, start, end int) {
 	s := l.sql
-	start = l.at
-	skip := func(to int) (tokenKind, int, int) { l.at = to; return otherToken, start, start }
-	take := func(k tokenKind, to int) (tokenKind, int, int) { l.at = to; return k, start, to }
+	start = l.offset
+	skip := func(to int) (tokenKind, int, int) { l.offset = to; return otherToken, start, start }
+	take := func(k tokenKind, to int) (tokenKind, int, int) { l.offset = to; return k, start, to }
 	switch b := s[start]; {
 	case b <= ' ':
 		return skip(start + 1)
@@ -116,18 +116,18 @@ func (l *lexer) next() (kind tokenKind, start, end int) {
 	case b == '\'':
 		return take(otherToken, quoteEnd(s, start, '\'', false))
 	case b == '"':
-		return take(quoted, quoteEnd(s, start, '"', false))
+		return take(quotedNameToken, quoteEnd(s, start, '"', false))
 	case b == '$':
 		return take(otherToken, dollarEnd(s, start))
 	case b >= '0' && b <= '9':
 		return take(otherToken, wordEnd(s, start, true))
 	case b == '.':
-		return take(dot, start+1)
+		return take(dotToken, start+1)
 	case b == '(':
-		return take(opening, start+1)
+		return take(openParenToken, start+1)
 	case b == ')':
-		return take(closing, start+1)
-	case wordStart(b):
+		return take(closeParenToken, start+1)
+	case canStartWord(b):
 		to := wordEnd(s, start, false)
 		if to-start == 1 && to < len(s) {
 			switch prefix := b | 0x20; {
@@ -137,20 +137,20 @@ func (l *lexer) next() (kind tokenKind, start, end int) {
 				return take(otherToken, quoteEnd(s, to+1, '\'', false))
 			case prefix == 'u' && strings.HasPrefix(s[to:], `&"`):
 				start = to + 1
-				return take(quoted, quoteEnd(s, start, '"', false))
+				return take(quotedNameToken, quoteEnd(s, start, '"', false))
 			}
 		}
-		return take(word, to)
+		return take(wordToken, to)
 	}
 	return take(otherToken, start+1)
 }
 
-func wordStart(b byte) bool {
+func canStartWord(b byte) bool {
 	return b == '_' || b|0x20 >= 'a' && b|0x20 <= 'z' || b >= utf8.RuneSelf
 }
 
 func wordEnd(s string, i int, number bool) int {
-	for i < len(s) && (wordStart(s[i]) || s[i] >= '0' && s[i] <= '9' || s[i] == '$' && !number || s[i] == '.' && number) {
+	for i < len(s) && (canStartWord(s[i]) || s[i] >= '0' && s[i] <= '9' || s[i] == '$' && !number || s[i] == '.' && number) {
 		i++
 	}
 	return i
@@ -202,7 +202,7 @@ func quoteEnd(s string, i int, quote byte, backslash bool) int {
 // dollarEnd returns the offset after $tag$ ... $tag$, or after a parameter such as $1.
 func dollarEnd(s string, i int) int {
 	tag := i + 1
-	for tag < len(s) && (wordStart(s[tag]) || tag > i+1 && s[tag] >= '0' && s[tag] <= '9') {
+	for tag < len(s) && (canStartWord(s[tag]) || tag > i+1 && s[tag] >= '0' && s[tag] <= '9') {
 		tag++
 	}
 	if tag >= len(s) || s[tag] != '$' {

@@ -7,45 +7,45 @@ import (
 
 // parser finds the label for the tokens of one statement.
 type parser struct {
-	sql    string
-	lower  string // sql with its ASCII letters lowered, once for all words
-	tokens []token
-	depth  int
+	sql          string
+	lowerCaseSQL string // sql with its ASCII letters lowered, once for all words
+	tokens       []token
+	nestingDepth int
 }
 
-// word returns the token at i in lower case. It returns "" if the token is not a word, or is too long to be a
+// wordAt returns the token at i in lower case. It returns "" if the token is not a word, or is too long to be a
 // keyword.
-func (p *parser) word(i int) string {
-	if i < 0 || i >= len(p.tokens) || p.tokens[i].kind != word {
+func (p *parser) wordAt(i int) string {
+	if i < 0 || i >= len(p.tokens) || p.tokens[i].kind != wordToken {
 		return ""
 	}
 	t := p.tokens[i]
-	if t.end-t.start > maxName {
+	if t.end-t.start > maxIdentifierBytes {
 		return ""
 	}
-	return strings.ToLower(p.lower[t.start:t.end])
+	return strings.ToLower(p.lowerCaseSQL[t.start:t.end])
 }
 
-func (p *parser) is(i int, k tokenKind) bool {
+func (p *parser) hasKindAt(i int, k tokenKind) bool {
 	return i >= 0 && i < len(p.tokens) && p.tokens[i].kind == k
 }
 
-// skip skips the given words, starting at index i, and returns the index of the next token.
-func (p *parser) skip(i int, words ...string) int {
-	for slices.Contains(words, p.word(i)) {
+// skipWords skips the given words, starting at index i, and returns the index of the next token.
+func (p *parser) skipWords(i int, words ...string) int {
+	for slices.Contains(words, p.wordAt(i)) {
 		i++
 	}
 	return i
 }
 
-// name reads a possibly qualified name at i. It returns the last part of the name, the index after it, and whether
+// parseName reads a possibly qualified name at i. It returns the last part of the name, the index after it, and whether
 // the name was unqualified.
-func (p *parser) name(i int) (text string, next int, bare bool) {
+func (p *parser) parseName(i int) (text string, next int, bare bool) {
 	bare = true
-	for p.is(i, word) || p.is(i, quoted) {
+	for p.hasKindAt(i, wordToken) || p.hasKindAt(i, quotedNameToken) {
 		t := p.tokens[i]
-		text = normalizeName(p.lower[t.start:t.end])
-		if i++; !p.is(i, dot) {
+		text = normalizeName(p.lowerCaseSQL[t.start:t.end])
+		if i++; !p.hasKindAt(i, dotToken) {
 			break
 		}
 		bare = false
@@ -57,90 +57,90 @@ func (p *parser) name(i int) (text string, next int, bare bool) {
 // verbAndName joins a verb and the name at i, such as "lock outbox". If there is no name at i, it returns only the
 // verb.
 func (p *parser) verbAndName(verb string, i int) string {
-	text, _, _ := p.name(i)
+	text, _, _ := p.parseName(i)
 	if text == "" {
 		return verb
 	}
 	return verb + " " + text
 }
 
-// statement returns the label and the traits of the statement that begins at i. If the statement creates or drops
+// labelStatement returns the label and the traits of the statement that begins at i. If the statement creates or drops
 // prepared statements, their names are stored in the parameter all.
-func (p *parser) statement(i int, all *Statement) (string, trait) {
-	switch w := p.word(i); w {
+func (p *parser) labelStatement(i int, all *Statement) (string, statementTraits) {
+	switch w := p.wordAt(i); w {
 	case "":
-		if p.is(i, opening) {
-			return p.query(i)
+		if p.hasKindAt(i, openParenToken) {
+			return p.labelQuery(i)
 		}
-		if p.is(i, word) {
-			text, _, _ := p.name(i)
+		if p.hasKindAt(i, wordToken) {
+			text, _, _ := p.parseName(i)
 			return text, 0
 		}
 		return "statement", 0
 	case "select", "with", "values", "table", "insert", "update", "delete", "merge":
-		return p.query(i)
+		return p.labelQuery(i)
 	case "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release":
-		return p.transaction(i, w)
+		return p.labelTransactionControl(i, w)
 	case "set", "show", "reset", "declare", "close":
-		return w, quiet
+		return w, touchesNoData
 	case "lock":
-		return p.verbAndName(w, p.skip(i+1, "table", "only")), quiet
+		return p.verbAndName(w, p.skipWords(i+1, "table", "only")), touchesNoData
 	case "copy":
-		return p.copy(i)
+		return p.labelCopy(i)
 	case "truncate":
-		return p.verbAndName(w, p.skip(i+1, "table", "only")), changes
+		return p.verbAndName(w, p.skipWords(i+1, "table", "only")), mayChangeData
 	case "call":
-		return p.verbAndName(w, i+1) + "()", changes
+		return p.verbAndName(w, i+1) + "()", mayChangeData
 	case "do":
-		return w, changes
+		return w, mayChangeData
 	case "create", "alter", "drop":
-		return p.definition(i, w)
+		return p.labelDDL(i, w)
 	case "explain":
-		return p.explain(i, all)
+		return p.labelExplain(i, all)
 	case "prepare", "execute", "deallocate", "discard":
-		return p.preparedCommand(i, w, all)
+		return p.labelPreparedCommand(i, w, all)
 	default:
 		return normalizeName(w), 0
 	}
 }
 
-// transaction returns the label of a transaction control statement, such as BEGIN, COMMIT or SAVEPOINT.
-func (p *parser) transaction(i int, w string) (string, trait) {
+// labelTransactionControl returns the label of a transaction control statement, such as BEGIN, COMMIT or SAVEPOINT.
+func (p *parser) labelTransactionControl(i int, w string) (string, statementTraits) {
 	switch w {
 	case "start":
-		if p.word(i+1) != "transaction" {
+		if p.wordAt(i+1) != "transaction" {
 			return w, 0
 		}
-		return "begin", begins | quiet
+		return "begin", beginsTransaction | touchesNoData
 	case "begin":
-		return "begin", begins | quiet
+		return "begin", beginsTransaction | touchesNoData
 	case "savepoint", "release":
-		return w, quiet
+		return w, touchesNoData
 	}
 	label := "commit"
 	if w == "rollback" || w == "abort" {
 		label = "rollback"
 	}
-	if p.word(i+1) == "prepared" {
-		return label + " prepared", changes
+	if p.wordAt(i+1) == "prepared" {
+		return label + " prepared", mayChangeData
 	}
-	j := p.skip(i+1, "work", "transaction")
-	if label == "rollback" && p.word(j) == "to" {
-		return "rollback to", rollbackTo | quiet
+	j := p.skipWords(i+1, "work", "transaction")
+	if label == "rollback" && p.wordAt(j) == "to" {
+		return "rollback to", rollsBackToSavepoint | touchesNoData
 	}
-	if p.word(j) == "and" && p.word(j+1) == "chain" {
-		return label, ends | chain | quiet
+	if p.wordAt(j) == "and" && p.wordAt(j+1) == "chain" {
+		return label, endsTransaction | chainsTransaction | touchesNoData
 	}
-	return label, ends | quiet
+	return label, endsTransaction | touchesNoData
 }
 
-// copy returns the label of a COPY statement.
-func (p *parser) copy(i int) (string, trait) {
-	j := p.skip(i+1, "binary")
-	if p.is(j, opening) {
-		q := p.readQuery(j+1, p.tokens[j].match, nil)
-		if len(q.changes) > 0 {
-			return q.label(), changes | uncounted
+// labelCopy returns the label of a COPY statement.
+func (p *parser) labelCopy(i int) (string, statementTraits) {
+	j := p.skipWords(i+1, "binary")
+	if p.hasKindAt(j, openParenToken) {
+		q := p.readQuery(j+1, p.tokens[j].closingParenIndex, nil)
+		if len(q.writeLabels) > 0 {
+			return q.label(), mayChangeData | changesUncountedRows
 		}
 		if q.table == "" {
 			return "copy", 0
@@ -148,27 +148,27 @@ func (p *parser) copy(i int) (string, trait) {
 		return "copy " + q.table, 0
 	}
 	label := p.verbAndName("copy", j)
-	_, j, _ = p.name(j)
-	if p.is(j, opening) {
-		j = p.tokens[j].match + 1
+	_, j, _ = p.parseName(j)
+	if p.hasKindAt(j, openParenToken) {
+		j = p.tokens[j].closingParenIndex + 1
 	}
-	if p.word(j) == "from" {
-		return label, changes
+	if p.wordAt(j) == "from" {
+		return label, mayChangeData
 	}
 	return label, 0
 }
 
-// definition returns the label of a CREATE, ALTER or DROP statement, such as "create table outbox".
-func (p *parser) definition(i int, verb string) (string, trait) {
-	i = p.skip(i+1, "or", "replace", "global", "local", "temp", "temporary", "unlogged",
+// labelDDL returns the label of a CREATE, ALTER or DROP statement, such as "create table outbox".
+func (p *parser) labelDDL(i int, verb string) (string, statementTraits) {
+	i = p.skipWords(i+1, "or", "replace", "global", "local", "temp", "temporary", "unlogged",
 		"unique", "recursive", "trusted", "procedural", "constraint")
-	object := normalizeName(p.word(i))
+	object := normalizeName(p.wordAt(i))
 	i++
 	switch object {
 	case "":
-		return verb, changes
+		return verb, mayChangeData
 	case "materialized", "foreign", "event":
-		if w := p.word(i); w != "" {
+		if w := p.wordAt(i); w != "" {
 			object += " " + normalizeName(w)
 			i++
 		}
@@ -177,83 +177,83 @@ func (p *parser) definition(i int, verb string) (string, trait) {
 	case "table", "view", "materialized view", "foreign table", "sequence", "function", "procedure",
 		"type", "domain", "schema", "extension", "trigger", "event trigger", "rule", "policy",
 		"publication", "subscription", "database", "role", "user":
-		i = p.skip(i, "if", "not", "exists", "only")
-		return p.verbAndName(verb+" "+object, i), changes | uncounted
+		i = p.skipWords(i, "if", "not", "exists", "only")
+		return p.verbAndName(verb+" "+object, i), mayChangeData | changesUncountedRows
 	}
-	return verb + " " + object, changes
+	return verb + " " + object, mayChangeData
 }
 
-// explain labels EXPLAIN together with its statement. EXPLAIN ANALYZE also runs that statement.
-func (p *parser) explain(i int, all *Statement) (string, trait) {
+// labelExplain labels EXPLAIN together with its statement. EXPLAIN ANALYZE also runs that statement.
+func (p *parser) labelExplain(i int, all *Statement) (string, statementTraits) {
 	analyze := false
 	for i++; ; i++ {
 		switch {
-		case p.word(i) == "analyze" || p.word(i) == "analyse":
+		case p.wordAt(i) == "analyze" || p.wordAt(i) == "analyse":
 			analyze = true
 			continue
-		case p.word(i) == "verbose":
+		case p.wordAt(i) == "verbose":
 			continue
-		case p.is(i, opening) && p.word(i+1) != "select" && p.word(i+1) != "with" && p.word(i+1) != "values":
-			for j := i + 1; j < p.tokens[i].match; j++ {
-				analyze = analyze || p.word(j) == "analyze" || p.word(j) == "analyse"
+		case p.hasKindAt(i, openParenToken) && p.wordAt(i+1) != "select" && p.wordAt(i+1) != "with" && p.wordAt(i+1) != "values":
+			for j := i + 1; j < p.tokens[i].closingParenIndex; j++ {
+				analyze = analyze || p.wordAt(j) == "analyze" || p.wordAt(j) == "analyse"
 			}
-			i = min(p.tokens[i].match, len(p.tokens)-1)
+			i = min(p.tokens[i].closingParenIndex, len(p.tokens)-1)
 			continue
 		}
 		break
 	}
-	if p.depth++; i >= len(p.tokens) || p.depth > maxDepth || p.word(i) == "explain" {
-		return "explain", quiet
+	if p.nestingDepth++; i >= len(p.tokens) || p.nestingDepth > maxNestingDepth || p.wordAt(i) == "explain" {
+		return "explain", touchesNoData
 	}
-	label, t := p.statement(i, &Statement{})
+	label, t := p.labelStatement(i, &Statement{})
 	if !analyze {
-		return "explain " + label, quiet
+		return "explain " + label, touchesNoData
 	}
-	return "explain " + label, t & (changes | uncounted)
+	return "explain " + label, t & (mayChangeData | changesUncountedRows)
 }
 
-// preparedCommand reads PREPARE, EXECUTE, DEALLOCATE and DISCARD.
-func (p *parser) preparedCommand(i int, w string, all *Statement) (string, trait) {
+// labelPreparedCommand reads PREPARE, EXECUTE, DEALLOCATE and DISCARD.
+func (p *parser) labelPreparedCommand(i int, w string, all *Statement) (string, statementTraits) {
 	i++
 	switch w {
 	case "discard":
-		all.deallocatesAll = all.deallocatesAll || p.word(i) == "all"
-		return w, quiet
+		all.deallocatesAll = all.deallocatesAll || p.wordAt(i) == "all"
+		return w, touchesNoData
 	case "deallocate":
-		i = p.skip(i, "prepare")
-		if p.word(i) == "all" {
+		i = p.skipWords(i, "prepare")
+		if p.wordAt(i) == "all" {
 			all.deallocatesAll = true
 		} else if text := p.exactName(i); text != "" {
-			all.deallocates = append(all.deallocates, text)
+			all.deallocatedNames = append(all.deallocatedNames, text)
 		}
-		return w, quiet
+		return w, touchesNoData
 	case "execute":
-		all.execute = p.exactName(i)
-		return w, uncounted
+		all.executeName = p.exactName(i)
+		return w, changesUncountedRows
 	}
-	if p.word(i) == "transaction" {
-		return "prepare transaction", ends | changes
+	if p.wordAt(i) == "transaction" {
+		return "prepare transaction", endsTransaction | mayChangeData
 	}
 	text := p.exactName(i)
-	_, i, _ = p.name(i)
-	if p.is(i, opening) {
-		i = p.tokens[i].match + 1
+	_, i, _ = p.parseName(i)
+	if p.hasKindAt(i, openParenToken) {
+		i = p.tokens[i].closingParenIndex + 1
 	}
-	if p.word(i) == "as" && text != "" && i+1 < len(p.tokens) && p.word(i+1) != "prepare" {
-		label, t := p.statement(i+1, &Statement{})
-		all.prepare = text
-		all.prepared = &Statement{Label: truncate(label, maxLabel), Changes: t&changes != 0, Quiet: t&quiet != 0, parts: []trait{t}}
+	if p.wordAt(i) == "as" && text != "" && i+1 < len(p.tokens) && p.wordAt(i+1) != "prepare" {
+		label, t := p.labelStatement(i+1, &Statement{})
+		all.prepareName = text
+		all.prepared = &Statement{Label: truncate(label, maxLabelBytes), MayChangeData: t&mayChangeData != 0, TouchesNoData: t&touchesNoData != 0, traitsPerStatement: []statementTraits{t}}
 	}
-	return w, quiet
+	return w, touchesNoData
 }
 
 // exactName returns the name at i exactly as the server stores it. The result can be compared with the statement
 // names in Parse and Bind messages.
 func (p *parser) exactName(i int) string {
 	switch {
-	case p.is(i, word):
-		return p.word(i)
-	case p.is(i, quoted):
+	case p.hasKindAt(i, wordToken):
+		return p.wordAt(i)
+	case p.hasKindAt(i, quotedNameToken):
 		return strings.ReplaceAll(p.sql[p.tokens[i].start:p.tokens[i].end], `""`, `"`)
 	}
 	return ""

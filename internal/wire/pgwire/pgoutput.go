@@ -6,19 +6,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxText is how many bytes of a row an event carries at most.
-const maxText = 64 << 10
+// maxRowTextBytes is how many bytes of a row an event carries at most.
+const maxRowTextBytes = 64 << 10
 
-// walHeader is the length of the header of an XLogData message. The header holds the byte 'w', two WAL positions
+// walHeaderBytes is the length of the header of an XLogData message. The header holds the byte 'w', two WAL positions
 // and a timestamp ("Streaming Replication Protocol").
-const walHeader = 25
+const walHeaderBytes = 25
 
 const (
-	unreadStreamed = "transactions are sent before they commit: turn streaming and two_phase off for the trial"
-	unreadMessage  = "the stream has a message that the plugin pgoutput does not send"
+	reasonStreamedTransaction = "transactions are sent before they commit: turn streaming and two_phase off for the trial"
+	reasonUnknownMessage      = "the stream has a message that the plugin pgoutput does not send"
 )
 
-// pgoutput decodes the messages of the plugin pgoutput ("Logical Replication Message Formats"). It remembers only
+// pgoutputDecoder decodes the messages of the plugin pgoutput ("Logical Replication Message Formats"). It remembers only
 // the WAL position of the current transaction's commit.
 //
 // The "final" position in a Begin message is the WAL position where the commit record starts. After a restart, the
@@ -29,78 +29,78 @@ const (
 // Protocol version 2 can stream a transaction before it commits, and version 3 can send a prepared transaction.
 // The rows of such transactions have another format and arrive before their commit position is known. The codec
 // stops decoding the stream at the first such transaction.
-type pgoutput struct {
-	commit uint64 // the commit position of the current transaction, or 0 between transactions
-	ended  bool   // the codec has stopped decoding this stream
+type pgoutputDecoder struct {
+	commitLSN       uint64 // the commit position of the current transaction, or 0 between transactions
+	stoppedDecoding bool   // the codec has stopped decoding this stream
 }
 
 // read decodes one message of the plugin. It returns nil for a message that has no row.
-func (p *pgoutput) read(b []byte) *frame.Replication {
-	if p.ended || len(b) == 0 {
+func (p *pgoutputDecoder) read(b []byte) *frame.Replication {
+	if p.stoppedDecoding || len(b) == 0 {
 		return nil
 	}
-	switch kind, r := b[0], (&frame.Fields{Rest: b[1:]}); kind {
+	switch kind, r := b[0], (&frame.FieldReader{Rest: b[1:]}); kind {
 	case 'B':
-		position := r.Number(8)
-		if position == 0 || p.commit != 0 {
-			return p.end(unreadMessage)
+		position := r.ReadUint(8)
+		if position == 0 || p.commitLSN != 0 {
+			return p.stopDecoding(reasonUnknownMessage)
 		}
-		p.commit = position
+		p.commitLSN = position
 		return nil
 	case 'C':
-		if p.commit == 0 {
-			return p.end(unreadMessage)
+		if p.commitLSN == 0 {
+			return p.stopDecoding(reasonUnknownMessage)
 		}
-		p.commit = 0
+		p.commitLSN = 0
 		return nil
 	case 'I', 'U', 'D':
-		if p.commit == 0 {
-			return p.end(unreadMessage)
+		if p.commitLSN == 0 {
+			return p.stopDecoding(reasonUnknownMessage)
 		}
-		return &frame.Replication{Position: p.commit, Text: rowText(r)}
+		return &frame.Replication{Position: p.commitLSN, Text: rowText(r)}
 	case 'M':
-		return p.message(r)
+		return p.readLogicalMessage(r)
 	case 'R', 'Y', 'O', 'T': // a table, a type, an origin, an emptied table
 		return nil
 	case 'S', 'E', 'c', 'A', 'b', 'P', 'K', 'r', 'p':
-		return p.end(unreadStreamed)
+		return p.stopDecoding(reasonStreamedTransaction)
 	}
-	return p.end(unreadMessage)
+	return p.stopDecoding(reasonUnknownMessage)
 }
 
-// message decodes a message that pg_logical_emit_message wrote. A transactional message is treated as a row of its
+// readLogicalMessage decodes a message that pg_logical_emit_message wrote. A transactional message is treated as a row of its
 // transaction. A non-transactional message is treated as a separate transaction.
-func (p *pgoutput) message(r *frame.Fields) *frame.Replication {
-	flags := r.Number(1)
-	position := r.Number(8)
+func (p *pgoutputDecoder) readLogicalMessage(r *frame.FieldReader) *frame.Replication {
+	flags := r.ReadUint(1)
+	position := r.ReadUint(8)
 	if transactional := flags&1 != 0; transactional {
-		position = p.commit
+		position = p.commitLSN
 	}
-	if r.Missing || position == 0 {
-		return p.end(unreadMessage)
+	if r.IsTruncated || position == 0 {
+		return p.stopDecoding(reasonUnknownMessage)
 	}
 	var text strings.Builder
-	_, r.Rest = cstring(r.Rest) // its prefix
+	_, r.Rest = cutCString(r.Rest) // its prefix
 	appendColumn(r, &text)
 	return &frame.Replication{Position: position, Text: text.String()}
 }
 
-func (p *pgoutput) end(why string) *frame.Replication {
-	p.ended = true
+func (p *pgoutputDecoder) stopDecoding(why string) *frame.Replication {
+	p.stoppedDecoding = true
 	return &frame.Replication{Unread: why}
 }
 
 // rowText returns the columns of an insert, update or delete as text. The message has the table's OID, followed by
 // the old row, the new row, or both.
-func rowText(r *frame.Fields) string {
+func rowText(r *frame.FieldReader) string {
 	var text strings.Builder
-	r.Take(4)
+	r.ReadBytes(4)
 	for {
-		if kind := r.Number(1); kind != 'N' && kind != 'K' && kind != 'O' {
+		if kind := r.ReadUint(1); kind != 'N' && kind != 'K' && kind != 'O' {
 			return text.String()
 		}
-		for range r.Number(2) {
-			if kind := r.Number(1); kind == 't' || kind == 'b' {
+		for range r.ReadUint(2) {
+			if kind := r.ReadUint(1); kind == 't' || kind == 'b' {
 				appendColumn(r, &text)
 			}
 		}
@@ -109,14 +109,14 @@ func rowText(r *frame.Fields) string {
 
 // appendColumn appends one length-prefixed column to the text. It appends a binary column unchanged, because the binary
 // form of a text is the text itself.
-func appendColumn(r *frame.Fields, text *strings.Builder) {
-	length := r.Number(4)
-	if r.Missing {
+func appendColumn(r *frame.FieldReader, text *strings.Builder) {
+	length := r.ReadUint(4)
+	if r.IsTruncated {
 		return
 	}
-	value := r.Take(min(length, uint64(len(r.Rest)))) // the message may be cut short
-	if text.Len() > 0 && text.Len() < maxText {
+	value := r.ReadBytes(min(length, uint64(len(r.Rest)))) // the message may be cut short
+	if text.Len() > 0 && text.Len() < maxRowTextBytes {
 		text.WriteByte('\n')
 	}
-	text.Write(value[:min(len(value), maxText-text.Len())])
+	text.Write(value[:min(len(value), maxRowTextBytes-text.Len())])
 }

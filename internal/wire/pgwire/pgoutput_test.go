@@ -81,21 +81,21 @@ func TestRowsOfAStream(t *testing.T) {
 		{"a delete by its key", []string{beginning(70), "D" + number32(1) + "K" + tuple("t7", "n")}, []string{"", `position=70 text="7"`}},
 		{"a row cut short", []string{beginning(70), insertion("tabcdef")[:15]}, []string{"", `position=70 text="ab"`}},
 		{"a row without its columns", []string{beginning(70), "I"}, []string{"", "position=70"}},
-		{"a long row", []string{beginning(70), insertion("t"+strings.Repeat("x", maxText-2), "tyz", "tw")},
-			[]string{"", fmt.Sprintf("position=70 text=%q", strings.Repeat("x", maxText-2)+"\ny")}},
+		{"a long row", []string{beginning(70), insertion("t"+strings.Repeat("x", maxRowTextBytes-2), "tyz", "tw")},
+			[]string{"", fmt.Sprintf("position=70 text=%q", strings.Repeat("x", maxRowTextBytes-2)+"\ny")}},
 		{"a message in a transaction", []string{beginning(70), logical(1, 60, "p", "o1"), ending(70)}, []string{"", `position=70 text="o1"`, ""}},
 		{"a message alone", []string{logical(0, 60, "p", "o1"), beginning(70)}, []string{`position=60 text="o1"`, ""}},
 		{"an origin, a type and an emptied table", []string{beginning(70), "O" + number64(3) + "x\x00", "Y....", "T....", insertion("to1")},
 			[]string{"", "", "", "", `position=70 text="o1"`}},
 		{"a transaction streamed before it commits", []string{beginning(70), insertion("to1"), ending(70), "S" + number32(9) + "\x01", "I" + number32(9) + number32(1) + "N" + tuple("to2"), "E", beginning(90), insertion("to3")},
-			[]string{"", `position=70 text="o1"`, "", "unread: " + unreadStreamed, "", "", "", ""}},
-		{"a prepared transaction", []string{"b" + number64(5) + number64(6)}, []string{"unread: " + unreadStreamed}},
-		{"a row outside a transaction", []string{insertion("to1"), beginning(70), insertion("to2")}, []string{"unread: " + unreadMessage, "", ""}},
-		{"an end without a beginning", []string{ending(70)}, []string{"unread: " + unreadMessage}},
-		{"a beginning in a transaction", []string{beginning(70), beginning(80)}, []string{"", "unread: " + unreadMessage}},
-		{"a beginning cut short", []string{beginning(70)[:5]}, []string{"unread: " + unreadMessage}},
-		{"a message that is none", []string{"?"}, []string{"unread: " + unreadMessage}},
-		{"a message of a transaction outside one", []string{logical(1, 60, "p", "o1")}, []string{"unread: " + unreadMessage}},
+			[]string{"", `position=70 text="o1"`, "", "unread: " + reasonStreamedTransaction, "", "", "", ""}},
+		{"a prepared transaction", []string{"b" + number64(5) + number64(6)}, []string{"unread: " + reasonStreamedTransaction}},
+		{"a row outside a transaction", []string{insertion("to1"), beginning(70), insertion("to2")}, []string{"unread: " + reasonUnknownMessage, "", ""}},
+		{"an end without a beginning", []string{ending(70)}, []string{"unread: " + reasonUnknownMessage}},
+		{"a beginning in a transaction", []string{beginning(70), beginning(80)}, []string{"", "unread: " + reasonUnknownMessage}},
+		{"a beginning cut short", []string{beginning(70)[:5]}, []string{"unread: " + reasonUnknownMessage}},
+		{"a message that is none", []string{"?"}, []string{"unread: " + reasonUnknownMessage}},
+		{"a message of a transaction outside one", []string{logical(1, 60, "p", "o1")}, []string{"unread: " + reasonUnknownMessage}},
 		{"nothing", []string{""}, []string{""}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestTheNextStreamBeginsAnew(t *testing.T) {
 	k.server(&pgproto3.CopyDone{}, done("START_STREAMING"), idle)
 	k.client(ask(strings.Replace(pgoutputStream, `"s"`, "other", 1)))
 	k.server(&pgproto3.CopyBothResponse{}, walData(insertion("to1")))
-	k.want("push #3 xlogdata", "request #4 start_replication", "reply #4 start_replication, slot=other", "push #5 xlogdata, unread: "+unreadMessage)
+	k.want("push #3 xlogdata", "request #4 start_replication", "reply #4 start_replication, slot=other", "push #5 xlogdata, unread: "+reasonUnknownMessage)
 }
 
 // TestOtherPluginsAreNotRead: what they send may look like a message of pgoutput.
@@ -146,17 +146,17 @@ func TestOtherPluginsAreNotRead(t *testing.T) {
 		{pgoutputStream, "slot=s"},
 		{`start_replication slot s logical 16/B374D848 ("proto_version" '2', "streaming" 'on', publication_names 'a,b', messages)`, "slot=s"},
 		{`START_REPLICATION SLOT "a ""b""" LOGICAL 0/0 (publication_names 'it''s', proto_version '1')`, `slot=a "b"`},
-		{`START_REPLICATION SLOT Relay LOGICAL 0/0 ("include-xids" '1')`, "slot=relay unread: " + unreadPlugin},
-		{`START_REPLICATION SLOT s LOGICAL 0/0`, "slot=s unread: " + unreadPlugin},
-		{`START_REPLICATION SLOT s LOGICAL 0/0 (note 'proto_version', other 'publication_names')`, "slot=s unread: " + unreadPlugin},
-		{`START_REPLICATION SLOT s LOGICAL 0/0 (publication_names 'a')`, "slot=s unread: " + unreadPlugin},
-		{`START_REPLICATION SLOT s LOGICAL 0/0 (proto_version '1')`, "slot=s unread: " + unreadPlugin},
-		{`START_REPLICATION SLOT s PHYSICAL 0/0 TIMELINE 1`, "slot=s unread: " + unreadPhysical},
-		{`START_REPLICATION SLOT s 0/0`, "slot=s unread: " + unreadPhysical},
-		{`START_REPLICATION 0/0`, "unread: " + unreadPhysical},
-		{`START_REPLICATION`, "unread: " + unreadPhysical},
-		{`START_REPLICATION SLOT`, "unread: " + unreadPhysical},
-		{`START_REPLICATION SLOT "s`, "slot=s unread: " + unreadPhysical},
+		{`START_REPLICATION SLOT Relay LOGICAL 0/0 ("include-xids" '1')`, "slot=relay unread: " + reasonUnknownPlugin},
+		{`START_REPLICATION SLOT s LOGICAL 0/0`, "slot=s unread: " + reasonUnknownPlugin},
+		{`START_REPLICATION SLOT s LOGICAL 0/0 (note 'proto_version', other 'publication_names')`, "slot=s unread: " + reasonUnknownPlugin},
+		{`START_REPLICATION SLOT s LOGICAL 0/0 (publication_names 'a')`, "slot=s unread: " + reasonUnknownPlugin},
+		{`START_REPLICATION SLOT s LOGICAL 0/0 (proto_version '1')`, "slot=s unread: " + reasonUnknownPlugin},
+		{`START_REPLICATION SLOT s PHYSICAL 0/0 TIMELINE 1`, "slot=s unread: " + reasonPhysicalReplication},
+		{`START_REPLICATION SLOT s 0/0`, "slot=s unread: " + reasonPhysicalReplication},
+		{`START_REPLICATION 0/0`, "unread: " + reasonPhysicalReplication},
+		{`START_REPLICATION`, "unread: " + reasonPhysicalReplication},
+		{`START_REPLICATION SLOT`, "unread: " + reasonPhysicalReplication},
+		{`START_REPLICATION SLOT "s`, "slot=s unread: " + reasonPhysicalReplication},
 	} {
 		t.Run(c.command, func(t *testing.T) {
 			k := readyTalk(t)

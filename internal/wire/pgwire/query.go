@@ -1,28 +1,28 @@
 package pgwire
 
-// maxDepth limits how many levels of parentheses the parser follows.
-const maxDepth = 64
+// maxNestingDepth limits how many levels of parentheses the parser follows.
+const maxNestingDepth = 64
 
 // query describes a SELECT, VALUES, TABLE, INSERT, UPDATE, DELETE or MERGE, including its WITH list and
 // sub-queries.
 type query struct {
 	verb string
 	// table is the first table in the FROM clause. For a call of a function f, it is "f()".
-	table   string
-	changes []string // the data-changing parts, in the order of the text
-	// hasHiddenChanges is true if a part changes rows that the command tag does not count.
-	hasHiddenChanges bool
-	// into is true for SELECT INTO, which creates a table.
-	into bool
-	// function is the function's name if the query reads from a function instead of a table.
-	function string
+	table       string
+	writeLabels []string // the data-changing parts, in the order of the text
+	// hasUncountedWrites is true if a part changes rows that the command tag does not count.
+	hasUncountedWrites bool
+	// isSelectInto is true for SELECT INTO, which creates a table.
+	isSelectInto bool
+	// functionName is the function's name if the query reads from a function instead of a table.
+	functionName string
 }
 
 func (q query) label() string {
 	switch {
-	case len(q.changes) > 0:
-		var l labels
-		for _, c := range q.changes {
+	case len(q.writeLabels) > 0:
+		var l labelList
+		for _, c := range q.writeLabels {
 			l.add(c)
 		}
 		return l.join(", ")
@@ -32,32 +32,32 @@ func (q query) label() string {
 	return q.verb
 }
 
-// query returns the label and the traits of the query that begins at i.
-func (p *parser) query(i int) (string, trait) {
+// labelQuery returns the label and the traits of the query that begins at i.
+func (p *parser) labelQuery(i int) (string, statementTraits) {
 	q := p.readQuery(i, len(p.tokens), nil)
-	var t trait
+	var t statementTraits
 	switch {
-	case len(q.changes) > 0:
-		t = changes
-		if q.hasHiddenChanges {
-			t |= uncounted
+	case len(q.writeLabels) > 0:
+		t = mayChangeData
+		if q.hasUncountedWrites {
+			t |= changesUncountedRows
 		}
-	case q.into:
-		t = changes | uncounted
-	case q.function != "":
-		switch effectOf(q.function) {
-		case quietFunction:
-			t = quiet | reads
+	case q.isSelectInto:
+		t = mayChangeData | changesUncountedRows
+	case q.functionName != "":
+		switch effectOfFunction(q.functionName) {
+		case harmlessFunction:
+			t = touchesNoData | readsData
 		case unknownFunction:
-			t = changes | reads
+			t = mayChangeData | readsData
 		}
 	case q.table == "":
-		t = quiet | reads
+		t = touchesNoData | readsData
 	default:
-		t = reads
+		t = readsData
 	}
 	if q.verb == "" {
-		if q.verb = p.word(i); q.verb == "" { // WITH and no statement behind it
+		if q.verb = p.wordAt(i); q.verb == "" { // WITH and no statement behind it
 			q.verb = "statement"
 		}
 	}
@@ -67,68 +67,68 @@ func (p *parser) query(i int) (string, trait) {
 // readQuery parses the query in tokens[i:end]. The parameter outer lists the WITH entries of the enclosing
 // queries.
 func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
-	if p.depth++; p.depth > maxDepth {
+	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return query{verb: "select"}
 	}
-	defer func() { p.depth-- }()
-	if p.is(i, opening) {
-		return p.readQuery(i+1, min(p.tokens[i].match, end), outer)
+	defer func() { p.nestingDepth-- }()
+	if p.hasKindAt(i, openParenToken) {
+		return p.readQuery(i+1, min(p.tokens[i].closingParenIndex, end), outer)
 	}
 	var list []withEntry
-	if p.word(i) == "with" {
+	if p.wordAt(i) == "with" {
 		list, i = p.readWithList(i+1, end, outer)
 	}
 	known := append(list, outer...)
 	main := i
-	q.verb = normalizeName(p.word(i))
+	q.verb = normalizeName(p.wordAt(i))
 	switch q.verb {
 	case "insert", "update", "delete", "merge":
-		if change := p.change(i); change != "" {
-			q.changes = append(q.changes, change)
+		if change := p.labelWriteStatement(i); change != "" {
+			q.writeLabels = append(q.writeLabels, change)
 		}
 	case "table":
 		q.verb = "select"
-		q.table, _, _ = p.name(p.skip(i+1, "only"))
+		q.table, _, _ = p.parseName(p.skipWords(i+1, "only"))
 	case "select":
 		p.readSelect(&q, i+1, end, known)
 	case "":
-		if p.is(i, opening) && i < end {
+		if p.hasKindAt(i, openParenToken) && i < end {
 			q = p.readQuery(i, end, known)
 		}
 	}
 	var before []string
 	for _, w := range list {
-		before = append(before, w.query.changes...)
+		before = append(before, w.query.writeLabels...)
 	}
 	if len(before) > 0 {
-		q.hasHiddenChanges = q.hasHiddenChanges || p.hidesChanges(list, main, end)
-		q.changes = append(before, q.changes...)
+		q.hasUncountedWrites = q.hasUncountedWrites || p.hasUncountedWrites(list, main, end)
+		q.writeLabels = append(before, q.writeLabels...)
 	}
 	return q
 }
 
-// change returns the label of the data-changing statement at i, such as "update outbox". It returns "" if no such
+// labelWriteStatement returns the label of the data-changing statement at i, such as "update outbox". It returns "" if no such
 // statement starts at i. For example, insert, update and delete are also valid column names.
-func (p *parser) change(i int) string {
-	verb := p.word(i)
+func (p *parser) labelWriteStatement(i int) string {
+	verb := p.wordAt(i)
 	i++
 	switch verb {
 	case "insert", "merge":
-		if p.word(i) != "into" {
+		if p.wordAt(i) != "into" {
 			return ""
 		}
 		i++
 	case "delete":
-		if p.word(i) != "from" {
+		if p.wordAt(i) != "from" {
 			return ""
 		}
 		i++
 	}
-	i = p.skip(i, "only")
-	if p.is(i, opening) { // ONLY (t)
+	i = p.skipWords(i, "only")
+	if p.hasKindAt(i, openParenToken) { // ONLY (t)
 		i++
 	}
-	text, _, _ := p.name(i)
+	text, _, _ := p.parseName(i)
 	if text == "" {
 		return ""
 	}
@@ -138,68 +138,68 @@ func (p *parser) change(i int) string {
 // readSelect parses a SELECT, starting after its first word.
 func (p *parser) readSelect(q *query, i, end int, known []withEntry) {
 	for j := i; j < end && j < len(p.tokens); j++ {
-		if p.is(j, opening) {
-			j = p.tokens[j].match
+		if p.hasKindAt(j, openParenToken) {
+			j = p.tokens[j].closingParenIndex
 			continue
 		}
-		switch p.word(j) {
+		switch p.wordAt(j) {
 		case "into":
-			q.into = true
+			q.isSelectInto = true
 		case "from":
 			// This FROM is part of "x IS DISTINCT FROM y" and does not start a FROM clause.
-			if p.word(j-1) == "distinct" && (p.word(j-2) == "is" || p.word(j-2) == "not") {
+			if p.wordAt(j-1) == "distinct" && (p.wordAt(j-2) == "is" || p.wordAt(j-2) == "not") {
 				continue
 			}
 			p.readFromItem(q, j+1, end, known)
 			return
 		}
 	}
-	if q.function = p.firstFunction(q, i, end, known); q.function != "" {
-		q.table = q.function + "()"
+	if q.functionName = p.firstCalledFunction(q, i, end, known); q.functionName != "" {
+		q.table = q.functionName + "()"
 	}
 }
 
 // readFromItem reads the first item of a FROM list.
 func (p *parser) readFromItem(q *query, i, end int, known []withEntry) {
-	if p.depth++; p.depth > maxDepth {
+	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return
 	}
-	defer func() { p.depth-- }()
-	i = p.skip(i, "only", "lateral")
-	if p.word(i) == "rows" && p.word(i+1) == "from" && p.is(i+2, opening) {
+	defer func() { p.nestingDepth-- }()
+	i = p.skipWords(i, "only", "lateral")
+	if p.wordAt(i) == "rows" && p.wordAt(i+1) == "from" && p.hasKindAt(i+2, openParenToken) {
 		i += 3
 	}
 	if i >= end {
 		return
 	}
-	if p.is(i, opening) {
-		inner, last := i+1, min(p.tokens[i].match, end)
-		switch p.word(inner) {
+	if p.hasKindAt(i, openParenToken) {
+		inner, last := i+1, min(p.tokens[i].closingParenIndex, end)
+		switch p.wordAt(inner) {
 		case "select", "with", "values", "table":
-			q.inheritSource(p.readQuery(inner, last, known))
+			q.copyTableAndFunction(p.readQuery(inner, last, known))
 		default:
 			p.readFromItem(q, inner, last, known)
 		}
 		return
 	}
-	text, next, bare := p.name(i)
+	text, next, bare := p.parseName(i)
 	if text == "" {
 		return
 	}
-	if p.is(next, opening) {
-		q.function, q.table = text, text+"()"
+	if p.hasKindAt(next, openParenToken) {
+		q.functionName, q.table = text, text+"()"
 		return
 	}
 	for _, w := range known {
 		if bare && w.name == text {
-			q.inheritSource(w.query)
+			q.copyTableAndFunction(w.query)
 			return
 		}
 	}
 	q.table = text
 }
 
-// inheritSource copies the table and the function of a sub-query.
-func (q *query) inheritSource(from query) {
-	q.table, q.function = from.table, from.function
+// copyTableAndFunction copies the table and the function of a sub-query.
+func (q *query) copyTableAndFunction(from query) {
+	q.table, q.functionName = from.table, from.functionName
 }

@@ -4,112 +4,112 @@ package pgwire
 type requestKind uint8
 
 const (
-	connecting      requestKind = iota
-	executing                   // an Execute
-	querying                    // a simple Query or a FunctionCall
-	syncing                     // a Sync: no exchange, but a ReadyForQuery will answer it
-	alreadyAnswered             // a query already replied to, whose ReadyForQuery is still to come
+	startupRequest     requestKind = iota
+	executeRequest                 // an Execute
+	simpleQueryRequest             // a simple Query or a FunctionCall
+	syncRequest                    // a Sync: no exchange, but a ReadyForQuery will answer it
+	alreadyAnswered                // a query already replied to, whose ReadyForQuery is still to come
 )
 
 // pendingRequest is one exchange, or one Sync, that the server has yet to answer.
 type pendingRequest struct {
-	kind     requestKind
-	exchange uint64
-	label    string
+	kind       requestKind
+	exchangeID uint64
+	label      string
 	// statement is nil when the SQL is not known.
 	statement *Statement
-	// next is the index of the statement in a simple query that completes next.
-	next int
-	// transaction is a counter value that identifies the transaction that the request belongs to.
-	transaction uint64
+	// nextStatementIndex is the index of the statement in a simple query that completes next.
+	nextStatementIndex int
+	// transactionNumber is a counter value that identifies the transaction that the request belongs to.
+	transactionNumber uint64
 
-	rows     int64 // -1 until a command tag gives a count
-	dataRows int64
-	write    bool
-	active   bool // a statement did, or may have done, something
-	ended    string
-	err      string
+	rowCount           int64 // -1 until a command tag gives a count
+	dataRowCount       int64
+	changedRows        bool
+	hadEffect          bool // a statement did, or may have done, something
+	transactionOutcome string
+	errorText          string
 
 	// requestHash is a hash of the request, or 0 if the reply does not show the request's effect. replyHash is a
 	// hash of the rows and command tags of the reply. See [idleReadDetector].
 	requestHash, replyHash uint64
-	// truncated is true if a part of the reply was too long for the codec to see all of it.
-	truncated bool
+	// isReplyTruncated is true if a part of the reply was too long for the codec to see all of it.
+	isReplyTruncated bool
 }
 
-// exchangeID returns the number of the request e, for use in the events of its reply. It returns 0 for a Sync and
+// unansweredExchangeID returns the number of the request e, for use in the events of its reply. It returns 0 for a Sync and
 // for a request that is already answered.
-func (e *pendingRequest) exchangeID() uint64 {
-	if e == nil || e.kind == syncing || e.kind == alreadyAnswered {
+func (e *pendingRequest) unansweredExchangeID() uint64 {
+	if e == nil || e.kind == syncRequest || e.kind == alreadyAnswered {
 		return 0
 	}
-	return e.exchange
+	return e.exchangeID
 }
 
-// withholdableExchangeID is like exchangeID, but returns 0 during authentication, so that the proxy withholds
+// withholdableExchangeID is like unansweredExchangeID, but returns 0 during authentication, so that the proxy withholds
 // nothing then. The client must answer the server's authentication messages before the server can become ready.
 func (e *pendingRequest) withholdableExchangeID() uint64 {
-	if e != nil && e.kind == connecting {
+	if e != nil && e.kind == startupRequest {
 		return 0
 	}
-	return e.exchangeID()
+	return e.unansweredExchangeID()
 }
 
 // endsAtReadyForQuery reports whether the reply to the request ends with a ReadyForQuery message.
-func (e *pendingRequest) endsAtReadyForQuery() bool { return e.kind != executing }
+func (e *pendingRequest) endsAtReadyForQuery() bool { return e.kind != executeRequest }
 
-// queue holds the unanswered requests in the order in which they were sent. Pointers to its entries are valid
+// requestQueue holds the unanswered requests in the order in which they were sent. Pointers to its entries are valid
 // until the next push or drop.
-type queue struct {
-	entries []pendingRequest
-	first   int
+type requestQueue struct {
+	entries    []pendingRequest
+	frontIndex int
 }
 
-func (q *queue) len() int { return len(q.entries) - q.first }
+func (q *requestQueue) len() int { return len(q.entries) - q.frontIndex }
 
 // at returns the i-th entry from the front, or nil.
-func (q *queue) at(i int) *pendingRequest {
+func (q *requestQueue) at(i int) *pendingRequest {
 	if i < 0 || i >= q.len() {
 		return nil
 	}
-	return &q.entries[q.first+i]
+	return &q.entries[q.frontIndex+i]
 }
 
-func (q *queue) push(e pendingRequest) { q.entries = append(q.entries, e) }
+func (q *requestQueue) push(e pendingRequest) { q.entries = append(q.entries, e) }
 
-// drop removes n entries from the front.
-func (q *queue) drop(n int) {
+// dropFront removes n entries from the front.
+func (q *requestQueue) dropFront(n int) {
 	n = min(n, q.len())
-	clear(q.entries[q.first : q.first+n])
-	q.first += n
-	if q.first == len(q.entries) {
-		q.entries, q.first = q.entries[:0], 0
-	} else if q.first > 256 && q.first > len(q.entries)/2 {
-		kept := copy(q.entries, q.entries[q.first:])
+	clear(q.entries[q.frontIndex : q.frontIndex+n])
+	q.frontIndex += n
+	if q.frontIndex == len(q.entries) {
+		q.entries, q.frontIndex = q.entries[:0], 0
+	} else if q.frontIndex > 256 && q.frontIndex > len(q.entries)/2 {
+		kept := copy(q.entries, q.entries[q.frontIndex:])
 		clear(q.entries[kept:])
-		q.entries, q.first = q.entries[:kept], 0
+		q.entries, q.frontIndex = q.entries[:kept], 0
 	}
 }
 
-// dropSyncs removes the Syncs directly behind the first entry.
-func (q *queue) dropSyncs() {
-	for q.len() > 1 && q.at(1).kind == syncing {
-		i := q.first + 1
+// dropSyncsAfterFirst removes the Syncs directly behind the first entry.
+func (q *requestQueue) dropSyncsAfterFirst() {
+	for q.len() > 1 && q.at(1).kind == syncRequest {
+		i := q.frontIndex + 1
 		q.entries = append(q.entries[:i], q.entries[i+1:]...)
 	}
 }
 
 // followedBySync reports whether a Sync is the next entry after the i-th one. Messages such as a Close of the portal have
 // no entry.
-func (q *queue) followedBySync(i int) bool {
+func (q *requestQueue) followedBySync(i int) bool {
 	next := q.at(i + 1)
-	return next != nil && next.kind == syncing
+	return next != nil && next.kind == syncRequest
 }
 
 // countBeforeSync is the number of entries before the first Sync.
-func (q *queue) countBeforeSync() int {
+func (q *requestQueue) countBeforeSync() int {
 	for i := range q.len() {
-		if q.at(i).kind == syncing {
+		if q.at(i).kind == syncRequest {
 			return i
 		}
 	}

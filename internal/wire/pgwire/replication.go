@@ -8,17 +8,17 @@ import (
 
 // replication is the state of a connection in CopyBoth mode.
 type replication struct {
-	// unconfirmed is true if the server has sent WAL data after the client's latest confirmation.
-	unconfirmed bool
-	confirmed   uint64
-	wal         pgoutput
+	// hasUnconfirmedData is true if the server has sent WAL data after the client's latest confirmation.
+	hasUnconfirmedData bool
+	confirmedLSN       uint64
+	walDecoder         pgoutputDecoder
 }
 
 // startStream resets the state for a new replication stream, and returns the stream's description for the reply
 // event.
-func (r *replication) startStream(s stream) *frame.Replication {
-	*r = replication{wal: pgoutput{ended: s.unread != ""}}
-	return &frame.Replication{Slot: s.slot, Unread: s.unread}
+func (r *replication) startStream(s replicationRequest) *frame.Replication {
+	*r = replication{walDecoder: pgoutputDecoder{stoppedDecoding: s.undecodableReason != ""}}
+	return &frame.Replication{Slot: s.slotName, Unread: s.undecodableReason}
 }
 
 // readReplication decodes a server message in CopyBoth mode: WAL data or a keepalive. A keepalive only says how
@@ -26,10 +26,10 @@ func (r *replication) startStream(s stream) *frame.Replication {
 func (c *Conversation) readReplication(body []byte) (event frame.Event, ok bool) {
 	switch body[0] {
 	case 'w':
-		c.unconfirmed = true
+		c.hasUnconfirmedData = true
 		event = frame.Event{Kind: frame.Push, Label: "xlogdata"}
-		if len(body) > walHeader {
-			event.Replication = c.wal.read(body[walHeader:])
+		if len(body) > walHeaderBytes {
+			event.Replication = c.walDecoder.read(body[walHeaderBytes:])
 		}
 		return event, true
 	case 'k':
@@ -50,9 +50,9 @@ func (c *Conversation) readStatusUpdate(body []byte) frame.Event {
 	}
 	position := binary.BigEndian.Uint64(body[flushed:end])
 	event.Replication = &frame.Replication{Position: position}
-	if position > c.confirmed {
-		event.Idle = !c.unconfirmed
-		c.confirmed, c.unconfirmed = position, false
+	if position > c.confirmedLSN {
+		event.Idle = !c.hasUnconfirmedData
+		c.confirmedLSN, c.hasUnconfirmedData = position, false
 	}
 	return event
 }

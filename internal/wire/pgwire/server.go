@@ -8,15 +8,15 @@ import (
 
 // readServerMessage decodes a server message that has a type byte.
 func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
-	first := c.queue.at(0)
+	first := c.pendingRequests.at(0)
 	switch tag {
 	case 'D':
 		if first != nil {
-			first.dataRows++
+			first.dataRowCount++
 			c.hashReplyPart(first, tag, body)
 		}
 	case 'd':
-		if c.streaming && len(body) > 0 {
+		if c.isReplicating && len(body) > 0 {
 			if event, ok := c.readReplication(body); ok {
 				return c.oneWayEvent(frame.FromServer, event)
 			}
@@ -26,7 +26,7 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 	case 'A':
 		return c.oneWayEvent(frame.FromServer, frame.Event{Kind: frame.Push, Label: "notify"})
 	case 'C':
-		text, _ := cstring(body)
+		text, _ := cutCString(body)
 		return c.completeStatement(string(text))
 	case 'I', 's', 'V':
 		return c.completeStatement("")
@@ -39,13 +39,13 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 		}
 		return c.readReadyForQuery(status)
 	case 'G':
-		c.copyIn, c.copying = true, first.exchangeID()
-		c.queue.dropSyncs()
+		c.isReceivingCopyData, c.copyExchangeID = true, first.unansweredExchangeID()
+		c.pendingRequests.dropSyncsAfterFirst()
 		// The client sends its data only after this message, so the proxy must never withhold it.
 		return c.partEvent(frame.FromServer, 0)
 	case 'W':
-		if first.exchangeID() != 0 {
-			c.streaming = true
+		if first.unansweredExchangeID() != 0 {
+			c.isReplicating = true
 			event := c.replyEvent(first)
 			event.Replication = c.startStream(first.statement.requestedStream())
 			first.kind = alreadyAnswered
@@ -62,69 +62,69 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 // completeStatement handles the end of one statement. A CommandComplete has a tag; an EmptyQueryResponse, PortalSuspended
 // or FunctionCallResponse has none.
 func (c *Conversation) completeStatement(tag string) []frame.Event {
-	first := c.queue.at(0)
-	number := first.exchangeID()
+	first := c.pendingRequests.at(0)
+	number := first.unansweredExchangeID()
 	if number == 0 {
 		return c.partEvent(frame.FromServer, 0)
 	}
 	c.hashReplyPart(first, 'C', []byte(tag))
 	c.recordOutcome(first, tag)
-	if first.kind != executing || c.queue.followedBySync(0) {
+	if first.kind != executeRequest || c.pendingRequests.followedBySync(0) {
 		return c.partEvent(frame.FromServer, number)
 	}
 	event := c.replyEvent(first)
 	// Outside a transaction block, the implicit transaction stays open until a Sync, unless this statement ended
 	// it.
-	event.InTransaction = c.inBlock || first.ended == ""
-	c.unsynced, c.worked = event.InTransaction && !c.inBlock, c.worked || !event.Idle
-	c.queue.drop(1)
+	event.InTransaction = c.inTransactionBlock || first.transactionOutcome == ""
+	c.hasResultsBeforeSync, c.didWorkBeforeSync = event.InTransaction && !c.inTransactionBlock, c.didWorkBeforeSync || !event.Idle
+	c.pendingRequests.dropFront(1)
 	return c.singleEvent(frame.FromServer, event)
 }
 
 // recordOutcome records the result of one statement in its request, and updates the transaction state.
 func (c *Conversation) recordOutcome(e *pendingRequest, tag string) {
-	t := e.statement.traitsAt(e.next)
-	e.next++
-	verb, rows := readTag(tag)
-	if tag == "" && e.dataRows > 0 {
-		rows = e.dataRows // a suspended portal has no tag
+	t := e.statement.traitsAt(e.nextStatementIndex)
+	e.nextStatementIndex++
+	verb, rows := parseCommandTag(tag)
+	if tag == "" && e.dataRowCount > 0 {
+		rows = e.dataRowCount // a suspended portal has no tag
 	}
 	if rows >= 0 {
-		e.rows = max(e.rows, 0) + rows
+		e.rowCount = max(e.rowCount, 0) + rows
 	}
-	untouched := rows == 0 && t&uncounted == 0
-	if !untouched && t&quiet == 0 && !quietTag(verb) {
-		e.active = true
+	untouched := rows == 0 && t&changesUncountedRows == 0
+	if !untouched && t&touchesNoData == 0 && !tagTouchesNoData(verb) {
+		e.hadEffect = true
 	}
-	wrote := !untouched && (t&changes != 0 || rows > 0 && tagCountsChanges(verb))
-	e.write = e.write || wrote
+	wrote := !untouched && (t&mayChangeData != 0 || rows > 0 && tagCountsChanges(verb))
+	e.changedRows = e.changedRows || wrote
 	switch verb {
 	case "BEGIN", "START TRANSACTION":
-		c.inBlock = true
+		c.inTransactionBlock = true
 	case "COMMIT":
-		e.ended, c.inBlock, c.wrote = "commit", t&chain != 0, false
+		e.transactionOutcome, c.inTransactionBlock, c.implicitTxChangedRows = "commit", t&chainsTransaction != 0, false
 		return
 	case "COMMIT PREPARED":
-		e.ended = "commit"
+		e.transactionOutcome = "commit"
 	case "ROLLBACK":
-		if t&rollbackTo != 0 {
+		if t&rollsBackToSavepoint != 0 {
 			break
 		}
-		if e.ended == "" {
-			e.ended = "rollback"
+		if e.transactionOutcome == "" {
+			e.transactionOutcome = "rollback"
 		}
-		c.inBlock, c.wrote = t&chain != 0, false
+		c.inTransactionBlock, c.implicitTxChangedRows = t&chainsTransaction != 0, false
 		return
 	case "ROLLBACK PREPARED":
-		if e.ended == "" {
-			e.ended = "rollback"
+		if e.transactionOutcome == "" {
+			e.transactionOutcome = "rollback"
 		}
 	case "PREPARE TRANSACTION":
-		c.inBlock, c.wrote = false, false
+		c.inTransactionBlock, c.implicitTxChangedRows = false, false
 		return
 	}
-	if wrote && !c.inBlock {
-		c.wrote = true
+	if wrote && !c.inTransactionBlock {
+		c.implicitTxChangedRows = true
 	}
 }
 
@@ -132,25 +132,25 @@ func (c *Conversation) recordOutcome(e *pendingRequest, tag string) {
 func (c *Conversation) hashReplyPart(e *pendingRequest, tag byte, body []byte) {
 	if e.requestHash != 0 {
 		e.replyHash = c.idleReads.hashBytes(e.replyHash+uint64(tag), body)
-		e.truncated = e.truncated || c.truncated
+		e.isReplyTruncated = e.isReplyTruncated || c.isMessageTruncated
 	}
 }
 
 // replyEvent returns the event that ends e.
 func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
-	same := c.idleReads.recordReply(e, c.inBlock)
-	if e.transaction == c.transaction && (e.active && same == 0 || e.err != "") {
-		c.busy = true
+	same := c.idleReads.recordReply(e, c.inTransactionBlock)
+	if e.transactionNumber == c.transactionNumber && (e.hadEffect && same == 0 || e.errorText != "") {
+		c.transactionDidWork = true
 	}
 	event := frame.Event{
-		Kind: frame.Reply, Exchange: e.exchange, Label: e.label, Ended: e.ended, InTransaction: c.inBlock,
-		Error: e.err, Rows: -1,
+		Kind: frame.Reply, Exchange: e.exchangeID, Label: e.label, Ended: e.transactionOutcome, InTransaction: c.inTransactionBlock,
+		Error: e.errorText, Rows: -1,
 	}
-	if e.err == "" {
-		event.Rows, event.Write = e.rows, e.write
-		event.Idle, event.Same = e.empty() || same != 0, same
-	} else if e.ended == "commit" {
-		event.Write = e.write // a part of the query was committed before the error
+	if e.errorText == "" {
+		event.Rows, event.Write = e.rowCount, e.changedRows
+		event.Idle, event.Same = e.touchedNoRows() || same != 0, same
+	} else if e.transactionOutcome == "commit" {
+		event.Write = e.changedRows // a part of the query was committed before the error
 	}
 	return event
 }
@@ -158,60 +158,60 @@ func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
 // readError handles an ErrorResponse.
 func (c *Conversation) readError(body []byte) []frame.Event {
 	text, fatal := errorText(body)
-	first := c.queue.at(0)
-	number := first.exchangeID()
+	first := c.pendingRequests.at(0)
+	number := first.unansweredExchangeID()
 	switch {
-	case fatal || first != nil && first.kind == connecting:
-		return c.failAll(text)
+	case fatal || first != nil && first.kind == startupRequest:
+		return c.failAllPendingRequests(text)
 	case first != nil && first.kind == alreadyAnswered:
 		return c.partEvent(frame.FromServer, 0)
-	case first != nil && first.kind == querying:
-		c.copyIn = false
-		if first.err == "" {
-			first.err = text
+	case first != nil && first.kind == simpleQueryRequest:
+		c.isReceivingCopyData = false
+		if first.errorText == "" {
+			first.errorText = text
 		}
 		return c.partEvent(frame.FromServer, number)
 	}
-	c.copyIn, c.wrote = false, false
-	c.skipping, c.skipError = true, text
-	n := c.queue.countBeforeSync()
+	c.isReceivingCopyData, c.implicitTxChangedRows = false, false
+	c.isSkippingUntilSync, c.skipError = true, text
+	n := c.pendingRequests.countBeforeSync()
 	var events []frame.Event
 	gone := 0
 	for i := range n {
-		e := c.queue.at(i)
+		e := c.pendingRequests.at(i)
 		if i == 0 {
-			e.err = text
+			e.errorText = text
 		} else {
-			e.err = "skipped: " + text
+			e.errorText = "skipped: " + text
 		}
-		if !c.queue.followedBySync(i) {
+		if !c.pendingRequests.followedBySync(i) {
 			events = append(events, c.replyEvent(e))
 			gone++
 		}
 	}
-	c.queue.drop(gone)
+	c.pendingRequests.dropFront(gone)
 	if events == nil {
 		return c.partEvent(frame.FromServer, number)
 	}
 	return events
 }
 
-// failAll ends all open exchanges, because the server answers nothing after a fatal error.
-func (c *Conversation) failAll(text string) []frame.Event {
+// failAllPendingRequests ends all open exchanges, because the server answers nothing after a fatal error.
+func (c *Conversation) failAllPendingRequests(text string) []frame.Event {
 	var events []frame.Event
-	c.inBlock = false
-	for i := range c.queue.len() {
-		e := c.queue.at(i)
-		if e.exchangeID() == 0 {
+	c.inTransactionBlock = false
+	for i := range c.pendingRequests.len() {
+		e := c.pendingRequests.at(i)
+		if e.unansweredExchangeID() == 0 {
 			continue
 		}
-		e.err = text
+		e.errorText = text
 		if len(events) > 0 {
-			e.err = "skipped: " + text
+			e.errorText = "skipped: " + text
 		}
 		events = append(events, c.replyEvent(e))
 	}
-	c.queue.drop(c.queue.len())
+	c.pendingRequests.dropFront(c.pendingRequests.len())
 	if events == nil {
 		return c.partEvent(frame.FromServer, 0)
 	}
@@ -221,33 +221,33 @@ func (c *Conversation) failAll(text string) []frame.Event {
 // readReadyForQuery handles a ReadyForQuery message. That message completes one Sync or one simple query, and all
 // unanswered requests before it.
 func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
-	n := c.countAnswered()
-	wasBlock, wrote := c.inBlock, c.wrote
-	c.inBlock, c.wrote = status != 'I', false
-	c.unsynced, c.worked = false, false
-	events := c.scratch[frame.FromServer][:0]
+	n := c.countAnsweredRequests()
+	wasBlock, wrote := c.inTransactionBlock, c.implicitTxChangedRows
+	c.inTransactionBlock, c.implicitTxChangedRows = status != 'I', false
+	c.hasResultsBeforeSync, c.didWorkBeforeSync = false, false
+	events := c.reusableEvents[frame.FromServer][:0]
 	for i := range n {
-		e := c.queue.at(i)
-		if e.exchangeID() == 0 {
+		e := c.pendingRequests.at(i)
+		if e.unansweredExchangeID() == 0 {
 			continue
 		}
-		if c.skipping && e.err == "" {
-			e.err = "skipped: " + c.skipError
+		if c.isSkippingUntilSync && e.errorText == "" {
+			e.errorText = "skipped: " + c.skipError
 		}
 		events = append(events, c.replyEvent(e))
 	}
-	c.queue.drop(n)
-	c.skipping, c.skipError = false, ""
-	c.copying, c.copyIn, c.streaming, c.replication = 0, false, false, replication{}
-	if c.queue.len() == 0 {
-		c.open = c.inBlock
+	c.pendingRequests.dropFront(n)
+	c.isSkippingUntilSync, c.skipError = false, ""
+	c.copyExchangeID, c.isReceivingCopyData, c.isReplicating, c.replication = 0, false, false, replication{}
+	if c.pendingRequests.len() == 0 {
+		c.clientOpenedTransaction = c.inTransactionBlock
 	}
 	if len(events) == 0 {
-		return c.singleEvent(frame.FromServer, frame.Event{Kind: frame.Part, InTransaction: c.inBlock})
+		return c.singleEvent(frame.FromServer, frame.Event{Kind: frame.Part, InTransaction: c.inTransactionBlock})
 	}
 	last := &events[len(events)-1]
 	switch {
-	case last.Ended != "" || c.inBlock:
+	case last.Ended != "" || c.inTransactionBlock:
 	case last.Error != "" && wasBlock:
 		last.Ended = "rollback"
 	case last.Error == "" && wrote:
@@ -256,17 +256,17 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 	return events
 }
 
-// countAnswered is the number of entries that a ReadyForQuery answers.
-func (c *Conversation) countAnswered() int {
-	if c.skipping {
-		if n := c.queue.countBeforeSync(); n < c.queue.len() {
+// countAnsweredRequests is the number of entries that a ReadyForQuery answers.
+func (c *Conversation) countAnsweredRequests() int {
+	if c.isSkippingUntilSync {
+		if n := c.pendingRequests.countBeforeSync(); n < c.pendingRequests.len() {
 			return n + 1
 		}
 	}
-	for i := range c.queue.len() {
-		if c.queue.at(i).endsAtReadyForQuery() {
+	for i := range c.pendingRequests.len() {
+		if c.pendingRequests.at(i).endsAtReadyForQuery() {
 			return i + 1
 		}
 	}
-	return c.queue.len()
+	return c.pendingRequests.len()
 }

@@ -70,7 +70,7 @@ func TestSimpleQueries(t *testing.T) {
 			k.want(c.want...)
 			k.client(ask("select 1")) // the conversation is in step afterwards
 			k.server(row, done("SELECT 1"), idle)
-			if last := k.c.queue.len(); last != 0 {
+			if last := k.c.pendingRequests.len(); last != 0 {
 				t.Errorf("%d entries are left in the queue", last)
 			}
 		})
@@ -136,7 +136,7 @@ func TestIdleTransactions(t *testing.T) {
 				if c.idle {
 					idleMark = " idle"
 				}
-				n := fmt.Sprint(k.c.exchanges)
+				n := fmt.Sprint(k.c.lastExchangeID)
 				k.want("request #"+n+" "+end.sql+", end"+idleMark, "reply #"+n+" "+end.sql+", ended="+end.sql)
 			})
 		}

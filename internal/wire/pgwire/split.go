@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// maxStartup is the server's MAX_STARTUP_PACKET_LENGTH.
-	maxStartup = 10000
-	// maxMessage is the server's largest allocation, 1 GB.
-	maxMessage = 1 << 30
+	// maxStartupBytes is the server's MAX_STARTUP_PACKET_LENGTH.
+	maxStartupBytes = 10000
+	// maxMessageBytes is the server's largest allocation, 1 GB.
+	maxMessageBytes = 1 << 30
 	// tlsHandshake is the first byte of a TLS record that carries a ClientHello.
 	tlsHandshake = 0x16
 )
@@ -31,17 +31,17 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if dir == frame.FromClient {
 		switch {
 		case p[0] == 0:
-			return splitStartup(p)
+			return startupPacketLength(p)
 		case p[0] == tlsHandshake:
 			return 0, errTLS
-		case !clientType(p[0]):
+		case !isClientMessageType(p[0]):
 			return 0, fmt.Errorf("postgres: byte %#x does not begin a client's message", p[0])
 		case p[0] == 'B':
-			return splitBind(p)
+			return bindAndExecuteLength(p)
 		}
-		return splitTyped(p)
+		return typedMessageLength(p)
 	}
-	if c.encryptionRequests > 0 {
+	if c.pendingEncryptionRequests > 0 {
 		switch p[0] {
 		case 'N':
 			return 1, nil
@@ -51,40 +51,40 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 			return 0, errGSS
 		}
 	}
-	if !serverType(p[0]) {
+	if !isServerMessageType(p[0]) {
 		return 0, fmt.Errorf("postgres: byte %#x does not begin a server's message", p[0])
 	}
-	return splitTyped(p)
+	return typedMessageLength(p)
 }
 
-func splitStartup(p []byte) (int, error) {
+func startupPacketLength(p []byte) (int, error) {
 	if len(p) < 4 {
 		return 0, nil
 	}
 	n := binary.BigEndian.Uint32(p)
-	if n < 8 || n > maxStartup {
+	if n < 8 || n > maxStartupBytes {
 		return 0, fmt.Errorf("postgres: a start-up packet of %d bytes", n)
 	}
 	return int(n), nil
 }
 
-func splitTyped(p []byte) (int, error) {
+func typedMessageLength(p []byte) (int, error) {
 	if len(p) < 5 {
 		return 0, nil
 	}
 	n := binary.BigEndian.Uint32(p[1:])
-	if n < 4 || n > maxMessage {
+	if n < 4 || n > maxMessageBytes {
 		return 0, fmt.Errorf("postgres: message %q says it has %d bytes", p[0], n)
 	}
 	return int(n) + 1, nil
 }
 
-// splitBind joins a Bind and the Execute after it into one frame. The server takes the snapshot of a SELECT at the
+// bindAndExecuteLength joins a Bind and the Execute after it into one frame. The server takes the snapshot of a SELECT at the
 // Bind (PortalStart in tcop/pquery.c). If the proxy delayed only the Execute, the SELECT would not see the commits
 // made during the delay. Waiting for the message after a Bind is safe, because the client gets no answer until it
 // sends Sync or Flush.
-func splitBind(p []byte) (int, error) {
-	bind, err := splitTyped(p)
+func bindAndExecuteLength(p []byte) (int, error) {
+	bind, err := typedMessageLength(p)
 	if bind == 0 || err != nil {
 		return bind, err
 	}
@@ -95,7 +95,7 @@ func splitBind(p []byte) (int, error) {
 		if p[at] != 'D' && p[at] != 'E' {
 			break
 		}
-		n, err := splitTyped(p[at:])
+		n, err := typedMessageLength(p[at:])
 		if n == 0 && err == nil {
 			return 0, nil
 		}
@@ -109,7 +109,7 @@ func splitBind(p []byte) (int, error) {
 	return bind, nil
 }
 
-func clientType(b byte) bool {
+func isClientMessageType(b byte) bool {
 	switch b {
 	case 'B', 'C', 'D', 'E', 'F', 'H', 'P', 'Q', 'S', 'X', 'c', 'd', 'f', 'p':
 		return true
@@ -117,7 +117,7 @@ func clientType(b byte) bool {
 	return false
 }
 
-func serverType(b byte) bool {
+func isServerMessageType(b byte) bool {
 	switch b {
 	case '1', '2', '3', 'A', 'C', 'D', 'E', 'G', 'H', 'I', 'K', 'N', 'R', 'S', 'T', 'V', 'W', 'Z', 'c', 'd', 'n', 's', 't', 'v':
 		return true

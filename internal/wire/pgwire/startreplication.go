@@ -2,27 +2,27 @@ package pgwire
 
 import "strings"
 
-// stream describes the replication stream that a START_REPLICATION command requests.
-type stream struct {
-	slot string // empty for none
-	// unread is the reason why the codec cannot decode the stream, or empty if the stream can be decoded.
-	unread string
+// replicationRequest describes the replication stream that a START_REPLICATION command requests.
+type replicationRequest struct {
+	slotName string // empty for none
+	// undecodableReason is the reason why the codec cannot decode the stream, or empty if the stream can be decoded.
+	undecodableReason string
 }
 
 const (
-	startReplication = "start_replication" // the command's label
+	startReplicationLabel = "start_replication" // the command's label
 
-	unreadPhysical = "the stream is a physical one, and says nothing of transactions"
-	unreadPlugin   = "the stream does not show itself as one of the plugin pgoutput, by the options proto_version and publication_names"
+	reasonPhysicalReplication = "the stream is a physical one, and says nothing of transactions"
+	reasonUnknownPlugin       = "the stream does not show itself as one of the plugin pgoutput, by the options proto_version and publication_names"
 )
 
 // requestedStream returns the replication stream that the statement requests. If the statement was not parsed, the
 // stream is marked as undecodable.
-func (s *Statement) requestedStream() stream {
-	if s == nil || s.stream == nil {
-		return stream{unread: unreadPlugin}
+func (s *Statement) requestedStream() replicationRequest {
+	if s == nil || s.replicationRequest == nil {
+		return replicationRequest{undecodableReason: reasonUnknownPlugin}
 	}
-	return *s.stream
+	return *s.replicationRequest
 }
 
 // parseStartReplication parses a START_REPLICATION command. The syntax follows "Streaming Replication Protocol" and
@@ -37,15 +37,15 @@ func (s *Statement) requestedStream() stream {
 //
 // The codec ignores the start position X/X, because that position confirms nothing. A client that later connects
 // without a start position still receives the transactions that it skipped.
-func parseStartReplication(sql string) *stream {
-	s := &stream{unread: unreadPhysical}
-	words := commandWords{sql: sql}
-	words.next() // START_REPLICATION
+func parseStartReplication(sql string) *replicationRequest {
+	s := &replicationRequest{undecodableReason: reasonPhysicalReplication}
+	words := replicationLexer{sql: sql}
+	words.nextWord() // START_REPLICATION
 	logical := false
-	w, _ := words.next()
+	w, _ := words.nextWord()
 	if w == "slot" {
-		s.slot, _ = words.next()
-		w, _ = words.next()
+		s.slotName, _ = words.nextWord()
+		w, _ = words.nextWord()
 		logical = w == "logical"
 	}
 	if !logical {
@@ -53,31 +53,31 @@ func parseStartReplication(sql string) *stream {
 	}
 	options := map[string]bool{}
 	for w != "" && w != "(" {
-		w, _ = words.next()
+		w, _ = words.nextWord()
 	}
 	for w != "" {
 		var literal bool
-		if w, literal = words.next(); !literal {
+		if w, literal = words.nextWord(); !literal {
 			options[w] = true
 		}
 	}
-	if s.unread = ""; !options["proto_version"] || !options["publication_names"] {
-		s.unread = unreadPlugin
+	if s.undecodableReason = ""; !options["proto_version"] || !options["publication_names"] {
+		s.undecodableReason = reasonUnknownPlugin
 	}
 	return s
 }
 
-// commandWords splits a command of the replication protocol into words.
-type commandWords struct {
-	sql string
-	at  int
+// replicationLexer splits a command of the replication protocol into words.
+type replicationLexer struct {
+	sql    string
+	offset int
 }
 
-// next returns the next word, or "" at the end of the command. An unquoted name is converted to lower case. A
+// nextWord returns the next word, or "" at the end of the command. An unquoted name is converted to lower case. A
 // quoted name or a literal is returned without its quotes. Any other character is a word of its own.
-func (c *commandWords) next() (text string, literal bool) {
-	rest := strings.TrimLeft(c.sql[c.at:], " \t\r\n\f\v")
-	c.at = len(c.sql) - len(rest)
+func (c *replicationLexer) nextWord() (text string, literal bool) {
+	rest := strings.TrimLeft(c.sql[c.offset:], " \t\r\n\f\v")
+	c.offset = len(c.sql) - len(rest)
 	if rest == "" {
 		return "", false
 	}
@@ -90,14 +90,14 @@ func (c *commandWords) next() (text string, literal bool) {
 			}
 			end++
 		}
-		c.at += min(end+1, len(rest))
+		c.offset += min(end+1, len(rest))
 		quote := string(q)
 		return strings.ReplaceAll(rest[1:min(end, len(rest))], quote+quote, quote), q == '\''
 	case word > 0:
-		c.at += word
+		c.offset += word
 		return strings.ToLower(rest[:word]), false
 	default:
-		c.at++
+		c.offset++
 		return rest[:1], false
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// readTag splits a command tag: "INSERT 0 1" gives INSERT and 1. It returns -1 rows for a tag without a count.
-func readTag(tag string) (verb string, rows int64) {
+// parseCommandTag splits a command tag: "INSERT 0 1" gives INSERT and 1. It returns -1 rows for a tag without a count.
+func parseCommandTag(tag string) (verb string, rows int64) {
 	i := strings.LastIndexByte(tag, ' ')
 	if i < 0 {
 		return tag, -1
@@ -34,9 +34,9 @@ func tagCountsChanges(verb string) bool {
 	return false
 }
 
-// quietTag reports whether a command tag belongs to a statement that has no effect on data. The codec needs this
+// tagTouchesNoData reports whether a command tag belongs to a statement that has no effect on data. The codec needs this
 // check when it does not know the statement's SQL.
-func quietTag(verb string) bool {
+func tagTouchesNoData(verb string) bool {
 	switch verb {
 	case "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "SHOW":
 		return true
@@ -51,7 +51,7 @@ func errorText(body []byte) (text string, fatal bool) {
 	for len(body) > 1 && body[0] != 0 {
 		field := body[0]
 		var value []byte
-		value, body = cstring(body[1:])
+		value, body = cutCString(body[1:])
 		switch field {
 		case 'C':
 			code = value

@@ -12,46 +12,46 @@ import (
 )
 
 const (
-	sendAction    = "SendMessage"
-	deleteAction  = "DeleteMessage"
-	changeAction  = "ChangeMessageVisibility"
-	receiveAction = "ReceiveMessage"
-	batch         = "Batch"
+	sendAction             = "SendMessage"
+	deleteAction           = "DeleteMessage"
+	changeVisibilityAction = "ChangeMessageVisibility"
+	receiveAction          = "ReceiveMessage"
+	batchSuffix            = "Batch"
 
-	// maxAction is longer than the name of any action.
-	maxAction = 64
-	// maxEntries and maxAttributes are safely above the SQS limits of 10 entries per batch and 10 attributes per
+	// maxActionLength is longer than the name of any action.
+	maxActionLength = 64
+	// maxBatchEntries and maxAttributes are safely above the SQS limits of 10 entries per batch and 10 attributes per
 	// message.
-	maxEntries    = 100
-	maxAttributes = 100
+	maxBatchEntries = 100
+	maxAttributes   = 100
 )
 
 // request is a decoded SQS request in the JSON protocol or the query protocol.
 type request struct {
-	action string
-	queue  string // the queue's name
+	action    string
+	queueName string // the queue's name
 	// entries holds the entries of a batch request, or a single entry for any other request. It is empty if the
 	// request body could not be decoded.
-	entries []entry
+	entries []requestEntry
 }
 
-// entry is a request for one message, alone or in a batch.
-type entry struct {
+// requestEntry is a request for one message, alone or in a batch.
+type requestEntry struct {
 	ID                string `json:"Id"` // set only in a batch
 	MessageBody       string
 	MessageGroupID    string `json:"MessageGroupId"`
-	MessageAttributes map[string]attribute
+	MessageAttributes map[string]messageAttribute
 	ReceiptHandle     string
 	VisibilityTimeout int
 }
 
-// attribute is the value of a message attribute.
-type attribute struct {
+// messageAttribute is the value of a message attribute.
+type messageAttribute struct {
 	StringValue string
 	BinaryValue []byte
 }
 
-func headerOf(attributes map[string]attribute) map[string][]string {
+func attributesToHeader(attributes map[string]messageAttribute) map[string][]string {
 	if len(attributes) == 0 {
 		return nil
 	}
@@ -66,8 +66,8 @@ func headerOf(attributes map[string]attribute) map[string][]string {
 	return h
 }
 
-// requestOf decodes a request. The body may be truncated.
-func requestOf(h *http.Request, body []byte, whole bool) request {
+// parseRequest decodes a request. The body may be truncated.
+func parseRequest(h *http.Request, body []byte, whole bool) request {
 	if _, action, isJSON := strings.Cut(h.Header.Get("X-Amz-Target"), "."); isJSON {
 		return requestFromJSON(action, body, whole)
 	}
@@ -84,53 +84,53 @@ func requestFromJSON(action string, body []byte, whole bool) request {
 	var decoded struct {
 		QueueURL  string `json:"QueueUrl"`
 		QueueName string
-		Entries   []entry
+		Entries   []requestEntry
 	}
 	if !whole || json.Unmarshal(body, &decoded) != nil {
 		return r
 	}
-	r.queue = nameOf(decoded.QueueURL, decoded.QueueName)
-	if strings.HasSuffix(action, batch) {
+	r.queueName = queueNameOf(decoded.QueueURL, decoded.QueueName)
+	if strings.HasSuffix(action, batchSuffix) {
 		r.entries = decoded.Entries
 		return r
 	}
-	var alone entry
+	var alone requestEntry
 	switch action {
-	case sendAction, deleteAction, changeAction:
+	case sendAction, deleteAction, changeVisibilityAction:
 		if json.Unmarshal(body, &alone) != nil {
 			return r
 		}
 	}
 	alone.ID = ""
-	r.entries = []entry{alone}
+	r.entries = []requestEntry{alone}
 	return r
 }
 
 func requestFromForm(form url.Values, where string, whole bool) request {
-	r := request{action: form.Get("Action"), queue: nameOf(form.Get("QueueUrl"), form.Get("QueueName"))}
-	if r.queue == "" {
-		r.queue = nameOf(where, "")
+	r := request{action: form.Get("Action"), queueName: queueNameOf(form.Get("QueueUrl"), form.Get("QueueName"))}
+	if r.queueName == "" {
+		r.queueName = queueNameOf(where, "")
 	}
 	switch {
 	case !whole:
-	case strings.HasSuffix(r.action, batch):
-		for i := 1; i <= maxEntries; i++ {
+	case strings.HasSuffix(r.action, batchSuffix):
+		for i := 1; i <= maxBatchEntries; i++ {
 			at := r.action + "RequestEntry." + strconv.Itoa(i) + "."
 			if !form.Has(at + "Id") {
 				break
 			}
-			r.entries = append(r.entries, entryAt(form, at))
+			r.entries = append(r.entries, entryFromForm(form, at))
 		}
 	default:
-		alone := entryAt(form, "")
+		alone := entryFromForm(form, "")
 		alone.ID = ""
-		r.entries = []entry{alone}
+		r.entries = []requestEntry{alone}
 	}
 	return r
 }
 
-func entryAt(form url.Values, at string) entry {
-	e := entry{
+func entryFromForm(form url.Values, at string) requestEntry {
+	e := requestEntry{
 		ID: form.Get(at + "Id"), MessageBody: form.Get(at + "MessageBody"), MessageGroupID: form.Get(at + "MessageGroupId"),
 		ReceiptHandle: form.Get(at + "ReceiptHandle"),
 	}
@@ -141,20 +141,20 @@ func entryAt(form url.Values, at string) entry {
 		if name == "" {
 			break
 		}
-		a := attribute{StringValue: form.Get(one + "Value.StringValue")}
+		a := messageAttribute{StringValue: form.Get(one + "Value.StringValue")}
 		if packed := form.Get(one + "Value.BinaryValue"); packed != "" {
 			a.BinaryValue, _ = base64.StdEncoding.DecodeString(packed)
 		}
 		if e.MessageAttributes == nil {
-			e.MessageAttributes = map[string]attribute{}
+			e.MessageAttributes = map[string]messageAttribute{}
 		}
 		e.MessageAttributes[name] = a
 	}
 	return e
 }
 
-// nameOf returns a queue's name: the last part of its URL, or the given name if there is no URL.
-func nameOf(address, name string) string {
+// queueNameOf returns a queue's name: the last part of its URL, or the given name if there is no URL.
+func queueNameOf(address, name string) string {
 	if address == "" {
 		return name
 	}
@@ -169,24 +169,24 @@ func nameOf(address, name string) string {
 
 // labelOf returns the label of a request, such as "publish" or "api create queue".
 func labelOf(r request) string {
-	switch strings.TrimSuffix(r.action, batch) {
+	switch strings.TrimSuffix(r.action, batchSuffix) {
 	case sendAction:
 		return publishLabel
 	case deleteAction:
 		return ackLabel
 	case receiveAction:
 		return pullLabel
-	case changeAction:
+	case changeVisibilityAction:
 		if len(r.entries) > 0 && r.entries[0].VisibilityTimeout == 0 {
 			return nackLabel
 		}
 	}
-	return "api " + actionWords(r.action)
+	return "api " + splitActionName(r.action)
 }
 
-// actionWords turns CreateQueue into "create queue". It returns "other" for a text that cannot be an action.
-func actionWords(action string) string {
-	if action == "" || len(action) > maxAction {
+// splitActionName turns CreateQueue into "create queue". It returns "other" for a text that cannot be an action.
+func splitActionName(action string) string {
+	if action == "" || len(action) > maxActionLength {
 		return "other"
 	}
 	var b strings.Builder

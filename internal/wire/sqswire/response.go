@@ -9,66 +9,66 @@ import (
 	"strings"
 )
 
-// maxText limits the length of a server's error text.
-const maxText = 200
+// maxErrorTextBytes limits the length of a server's error text.
+const maxErrorTextBytes = 200
 
 // response is a decoded SQS response in the JSON protocol or the query protocol.
 type response struct {
-	// failure is the error if the whole request failed.
-	failure string
-	// unread is true if the body could not be decoded.
-	unread bool
-	// entries is a map from the id of a batch entry to its error text, which is empty on success.
-	entries map[string]string
-	// stored is a map from the id of a batch entry to the message id that the server assigned. A message outside a
+	// requestError is the error if the whole request failed.
+	requestError string
+	// isUndecodable is true if the body could not be decoded.
+	isUndecodable bool
+	// errorsByEntryID is a map from the id of a batch entry to its error text, which is empty on success.
+	errorsByEntryID map[string]string
+	// messageIDsByEntryID is a map from the id of a batch entry to the message id that the server assigned. A message outside a
 	// batch has the key "".
-	stored   map[string]string
-	messages []message
+	messageIDsByEntryID map[string]string
+	messages            []receivedMessage
 }
 
-type message struct {
+type receivedMessage struct {
 	ReceiptHandle     string
 	Body              string
 	Attributes        map[string]string
-	MessageAttributes map[string]attribute
+	MessageAttributes map[string]messageAttribute
 }
 
-// result is the outcome of one entry of a batch.
-type result struct {
+// entryResult is the outcome of one entry of a batch.
+type entryResult struct {
 	ID        string `json:"Id" xml:"Id"`
 	MessageID string `json:"MessageId" xml:"MessageId"`
 	Code      string
 	Message   string
 }
 
-// outcome returns the error of one batch entry, or of a request that is not a batch.
-func (r response) outcome(id string) string {
-	if r.failure != "" || id == "" || id == undecodedBatchID {
-		return r.failure
+// errorForEntry returns the error of one batch entry, or of a request that is not a batch.
+func (r response) errorForEntry(id string) string {
+	if r.requestError != "" || id == "" || id == undecodedBatchID {
+		return r.requestError
 	}
-	text, decoded := r.entries[id]
+	text, decoded := r.errorsByEntryID[id]
 	if !decoded {
 		return "the server does not tell what became of it"
 	}
 	return text
 }
 
-func (r *response) add(succeeded, failed []result) {
-	if r.entries == nil {
-		r.entries = make(map[string]string, len(succeeded)+len(failed))
+func (r *response) addEntryResults(succeeded, failed []entryResult) {
+	if r.errorsByEntryID == nil {
+		r.errorsByEntryID = make(map[string]string, len(succeeded)+len(failed))
 	}
 	for _, e := range succeeded {
-		r.entries[e.ID] = ""
-		r.stored[e.ID] = e.MessageID
+		r.errorsByEntryID[e.ID] = ""
+		r.messageIDsByEntryID[e.ID] = e.MessageID
 	}
 	for _, e := range failed {
-		r.entries[e.ID] = errorText(e.Code, e.Message)
+		r.errorsByEntryID[e.ID] = errorText(e.Code, e.Message)
 	}
 }
 
-// responseOf decodes a response. The body may be truncated.
-func responseOf(status int, body []byte, whole bool) response {
-	r := response{stored: map[string]string{}}
+// parseResponse decodes a response. The body may be truncated.
+func parseResponse(status int, body []byte, whole bool) response {
+	r := response{messageIDsByEntryID: map[string]string{}}
 	var code, text string
 	if body = bytes.TrimSpace(body); whole && len(body) > 0 {
 		if body[0] == '{' {
@@ -77,13 +77,13 @@ func responseOf(status int, body []byte, whole bool) response {
 			code, text = r.readXML(body)
 		}
 	} else {
-		r.unread = !whole
+		r.isUndecodable = !whole
 	}
 	if status >= http.StatusBadRequest {
 		if code == "" {
 			code, text = http.StatusText(status), ""
 		}
-		r.failure = errorText(code, text)
+		r.requestError = errorText(code, text)
 	}
 	return r
 }
@@ -93,16 +93,16 @@ func (r *response) readJSON(body []byte) (code, text string) {
 		Type       string `json:"__type"`
 		Message    string `json:"message"`
 		MessageID  string `json:"MessageId"`
-		Successful []result
-		Failed     []result
-		Messages   []message
+		Successful []entryResult
+		Failed     []entryResult
+		Messages   []receivedMessage
 	}
 	if json.Unmarshal(body, &decoded) != nil {
-		r.unread = true
+		r.isUndecodable = true
 		return "", ""
 	}
-	r.stored[""] = decoded.MessageID
-	r.add(decoded.Successful, decoded.Failed)
+	r.messageIDsByEntryID[""] = decoded.MessageID
+	r.addEntryResults(decoded.Successful, decoded.Failed)
 	r.messages = decoded.Messages
 	return decoded.Type[strings.LastIndexByte(decoded.Type, '#')+1:], decoded.Message
 }
@@ -110,14 +110,14 @@ func (r *response) readJSON(body []byte) (code, text string) {
 func (r *response) readXML(body []byte) (code, text string) {
 	type field struct{ Name, Value string }
 	var decoded struct {
-		Error    result
-		Alone    result   `xml:"SendMessageResult"`
-		Sent     []result `xml:"SendMessageBatchResult>SendMessageBatchResultEntry"`
-		Unsent   []result `xml:"SendMessageBatchResult>BatchResultErrorEntry"`
-		Deleted  []result `xml:"DeleteMessageBatchResult>DeleteMessageBatchResultEntry"`
-		Left     []result `xml:"DeleteMessageBatchResult>BatchResultErrorEntry"`
-		Changed  []result `xml:"ChangeMessageVisibilityBatchResult>ChangeMessageVisibilityBatchResultEntry"`
-		Same     []result `xml:"ChangeMessageVisibilityBatchResult>BatchResultErrorEntry"`
+		Error    entryResult
+		Alone    entryResult   `xml:"SendMessageResult"`
+		Sent     []entryResult `xml:"SendMessageBatchResult>SendMessageBatchResultEntry"`
+		Unsent   []entryResult `xml:"SendMessageBatchResult>BatchResultErrorEntry"`
+		Deleted  []entryResult `xml:"DeleteMessageBatchResult>DeleteMessageBatchResultEntry"`
+		Left     []entryResult `xml:"DeleteMessageBatchResult>BatchResultErrorEntry"`
+		Changed  []entryResult `xml:"ChangeMessageVisibilityBatchResult>ChangeMessageVisibilityBatchResultEntry"`
+		Same     []entryResult `xml:"ChangeMessageVisibilityBatchResult>BatchResultErrorEntry"`
 		Messages []struct {
 			ReceiptHandle, Body string
 			Attribute           []field
@@ -131,20 +131,20 @@ func (r *response) readXML(body []byte) (code, text string) {
 		} `xml:"ReceiveMessageResult>Message"`
 	}
 	if xml.Unmarshal(body, &decoded) != nil {
-		r.unread = true
+		r.isUndecodable = true
 		return "", ""
 	}
-	r.stored[""] = decoded.Alone.MessageID
-	r.add(decoded.Sent, decoded.Unsent)
-	r.add(decoded.Deleted, decoded.Left)
-	r.add(decoded.Changed, decoded.Same)
+	r.messageIDsByEntryID[""] = decoded.Alone.MessageID
+	r.addEntryResults(decoded.Sent, decoded.Unsent)
+	r.addEntryResults(decoded.Deleted, decoded.Left)
+	r.addEntryResults(decoded.Changed, decoded.Same)
 	for _, m := range decoded.Messages {
-		one := message{ReceiptHandle: m.ReceiptHandle, Body: m.Body, Attributes: map[string]string{}, MessageAttributes: map[string]attribute{}}
+		one := receivedMessage{ReceiptHandle: m.ReceiptHandle, Body: m.Body, Attributes: map[string]string{}, MessageAttributes: map[string]messageAttribute{}}
 		for _, a := range m.Attribute {
 			one.Attributes[a.Name] = a.Value
 		}
 		for _, a := range m.MessageAttribute {
-			v := attribute{StringValue: a.Value.StringValue}
+			v := messageAttribute{StringValue: a.Value.StringValue}
 			if a.Value.BinaryValue != nil {
 				v.BinaryValue = *a.Value.BinaryValue
 			}
@@ -161,8 +161,8 @@ func errorText(code, text string) string {
 		code += ": " + text
 	}
 	code = strings.Join(strings.Fields(code), " ")
-	if len(code) > maxText {
-		code = strings.ToValidUTF8(code[:maxText], "") + "..."
+	if len(code) > maxErrorTextBytes {
+		code = strings.ToValidUTF8(code[:maxErrorTextBytes], "") + "..."
 	}
 	if code == "" {
 		return "the server does not say why"

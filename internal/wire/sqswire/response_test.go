@@ -12,7 +12,7 @@ func TestTheIDOfASentMessage(t *testing.T) {
 		`<R><SendMessageResult><MessageId>m</MessageId></SendMessageResult></R>`:                                                                                "",
 		`<R><SendMessageBatchResult><SendMessageBatchResultEntry><Id>a</Id><MessageId>m</MessageId></SendMessageBatchResultEntry></SendMessageBatchResult></R>`: "a",
 	} {
-		if got := responseOf(http.StatusOK, []byte(body), true).stored; got[entry] != "m" || got["b"] != "" {
+		if got := parseResponse(http.StatusOK, []byte(body), true).messageIDsByEntryID; got[entry] != "m" || got["b"] != "" {
 			t.Errorf("%s tells %v", body, got)
 		}
 	}

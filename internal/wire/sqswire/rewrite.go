@@ -15,27 +15,27 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// maxBufferedResponse is the size of the largest response that the codec buffers completely. The limit is enough
+// maxBufferedResponseBytes is the size of the largest response that the codec buffers completely. The limit is enough
 // for 1000 queue URLs, which is the most that a server lists at once.
-const maxBufferedResponse = 1 << 22
+const maxBufferedResponseBytes = 1 << 22
 
-// redirector puts the proxy's address into the queue URLs in a server's responses. It processes the responses as
+// urlRewriter puts the proxy's address into the queue URLs in a server's responses. It processes the responses as
 // they arrive, before [Conversation.Read] sees them.
-type redirector struct {
-	addr        string // the address at which clients reach the proxy
-	undecodable bool   // the connection cannot be decoded, and passes unchanged
-	edit        frame.Editor
+type urlRewriter struct {
+	proxyAddress string // the address at which clients reach the proxy
+	undecodable  bool   // the connection cannot be decoded, and passes unchanged
+	editor       frame.StreamEditor
 }
 
 // SetProxyAddress sets the address that replaces the server's address in queue URLs.
-func (c *Conversation) SetProxyAddress(addr string) { c.redirect.addr = addr }
+func (c *Conversation) SetProxyAddress(addr string) { c.urlRewriter.proxyAddress = addr }
 
 // Rewrite changes the responses that contain the URL of a queue. The caller owns the returned bytes.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir == frame.FromClient {
 		return p
 	}
-	return c.redirect.edit.Edit(p, c.redirect.next)
+	return c.urlRewriter.editor.Edit(p, c.urlRewriter.rewriteNextResponse)
 }
 
 // Rest returns the buffered start of an incomplete response.
@@ -43,28 +43,28 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	if dir == frame.FromClient {
 		return nil
 	}
-	return c.redirect.edit.Rest()
+	return c.urlRewriter.editor.Flush()
 }
 
-// next checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
+// rewriteNextResponse checks the response at the start of p, and returns its length and its replacement, if any. It returns 0 if
 // it needs more bytes.
-func (r *redirector) next(p []byte) (n int, changed []byte) {
-	if r.undecodable || r.addr == "" {
+func (r *urlRewriter) rewriteNextResponse(p []byte) (n int, changed []byte) {
+	if r.undecodable || r.proxyAddress == "" {
 		return len(p), nil
 	}
-	h, err := headOf(frame.FromServer, p)
+	h, err := parseHTTPHead(frame.FromServer, p)
 	switch {
 	case err != nil:
 		r.undecodable = true
 		return len(p), nil
-	case h.size == 0:
+	case h.headLength == 0:
 		return 0, nil
-	case h.body > maxBufferedResponse:
-		return h.size + h.body, nil
+	case h.bodyLength > maxBufferedResponseBytes:
+		return h.headLength + h.bodyLength, nil
 	}
-	body, n, err := bodyOf(h, p)
+	body, n, err := readHTTPBody(h, p)
 	// A chunked body has no known length until it ends, so check what has arrived.
-	tooLong := h.body < 0 && (n > maxBufferedResponse || n == 0 && len(p) > maxBufferedResponse)
+	tooLong := h.bodyLength < 0 && (n > maxBufferedResponseBytes || n == 0 && len(p) > maxBufferedResponseBytes)
 	if err != nil || tooLong {
 		r.undecodable = true
 		return len(p), nil
@@ -72,23 +72,23 @@ func (r *redirector) next(p []byte) (n int, changed []byte) {
 	if n == 0 || h.header.Get("Content-Encoding") != "" {
 		return n, nil
 	}
-	if body = r.redirect(body); body == nil {
+	if body = r.rewriteQueueURLs(body); body == nil {
 		return n, nil
 	}
-	return n, withBody(p[:h.size], body)
+	return n, replaceBody(p[:h.headLength], body)
 }
 
-// bodyOf returns the body of the message at the start of p, and the length of the whole message. The length is 0
+// readHTTPBody returns the body of the message at the start of p, and the length of the whole message. The length is 0
 // until all of it has arrived.
-func bodyOf(h head, p []byte) (body []byte, n int, err error) {
-	if h.body >= 0 {
-		if n = h.size + h.body; n > len(p) {
+func readHTTPBody(h httpHead, p []byte) (body []byte, n int, err error) {
+	if h.bodyLength >= 0 {
+		if n = h.headLength + h.bodyLength; n > len(p) {
 			return nil, 0, nil
 		}
-		return p[h.size:n], n, nil
+		return p[h.headLength:n], n, nil
 	}
-	for n = h.size; ; {
-		length, from, to, err := chunkOf(p[n:])
+	for n = h.headLength; ; {
+		length, from, to, err := findFirstChunk(p[n:])
 		if err != nil || length == 0 || n+length > len(p) {
 			return nil, 0, err
 		}
@@ -99,20 +99,20 @@ func bodyOf(h head, p []byte) (body []byte, n int, err error) {
 	}
 }
 
-// redirect returns the body with the proxy's address in every queue URL, or nil if nothing changes.
-func (r *redirector) redirect(body []byte) []byte {
+// rewriteQueueURLs returns the body with the proxy's address in every queue URL, or nil if nothing changes.
+func (r *urlRewriter) rewriteQueueURLs(body []byte) []byte {
 	if !bytes.Contains(body, []byte("ueueUrl")) { // matches both QueueUrl and queueUrls
 		return nil
 	}
 	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
-		return r.redirectJSON(body)
+		return r.rewriteJSON(body)
 	}
-	return r.redirectXML(body)
+	return r.rewriteXML(body)
 }
 
-// redirectJSON rewrites the queue URLs in a JSON response. It changes only top-level fields, because a queued
+// rewriteJSON rewrites the queue URLs in a JSON response. It changes only top-level fields, because a queued
 // message may contain the same field names.
-func (r *redirector) redirectJSON(body []byte) []byte {
+func (r *urlRewriter) rewriteJSON(body []byte) []byte {
 	var decoded map[string]json.RawMessage
 	if json.Unmarshal(body, &decoded) != nil {
 		return nil
@@ -157,10 +157,10 @@ func (r *redirector) redirectJSON(body []byte) []byte {
 	return out
 }
 
-// redirectXML rewrites the queue URLs in an XML response. It changes only the response types that return queue
+// rewriteXML rewrites the queue URLs in an XML response. It changes only the response types that return queue
 // URLs, because a queued message may contain the same tags.
-func (r *redirector) redirectXML(body []byte) []byte {
-	switch rootOf(body) {
+func (r *urlRewriter) rewriteXML(body []byte) []byte {
+	switch xmlRootName(body) {
 	case "CreateQueueResponse", "GetQueueUrlResponse", "ListQueuesResponse", "ListDeadLetterSourceQueuesResponse":
 	default:
 		return nil
@@ -183,8 +183,8 @@ func (r *redirector) redirectXML(body []byte) []byte {
 	return out
 }
 
-// rootOf returns the name of the root element of an XML document.
-func rootOf(body []byte) string {
+// xmlRootName returns the name of the root element of an XML document.
+func xmlRootName(body []byte) string {
 	for d := xml.NewDecoder(bytes.NewReader(body)); ; {
 		t, err := d.RawToken()
 		if err != nil {
@@ -197,17 +197,17 @@ func rootOf(body []byte) string {
 }
 
 // proxyURL returns the queue's URL with the proxy's address. A text that is not a URL stays unchanged.
-func (r *redirector) proxyURL(address string) string {
+func (r *urlRewriter) proxyURL(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" {
 		return address
 	}
-	u.Scheme, u.Host = "http", r.addr
+	u.Scheme, u.Host = "http", r.proxyAddress
 	return u.String()
 }
 
-// withBody returns a message with a new body, and updates the header lines that describe the body.
-func withBody(head, body []byte) []byte {
+// replaceBody returns a message with a new body, and updates the header lines that describe the body.
+func replaceBody(head, body []byte) []byte {
 	out := make([]byte, 0, len(head)+len(body)+64)
 	for line := range bytes.SplitSeq(bytes.TrimSuffix(head, []byte(lineEnd+lineEnd)), []byte(lineEnd)) {
 		name, _, _ := bytes.Cut(line, []byte(":"))

@@ -32,8 +32,8 @@ func TestRewrite(t *testing.T) {
 		"in a message, in XML":  {answer(200, `<ReceiveMessageResponse><Body><QueueUrl>`+there+`</QueueUrl></Body></ReceiveMessageResponse>`).text, ""},
 		"packed":                {sized("HTTP/1.1 200 OK\r\nContent-Encoding: x", `{"QueueUrl":"`+there+`"}`), ""},
 		"no URL":                {answer(200, `{"QueueUrl":"orders","QueueUrls":7}`).text, ""},
-		"long":                  {answer(200, `{"QueueUrl":"`+there+`","x":"`+strings.Repeat("x", maxBufferedResponse)+`"}`).text, ""},
-		"long chunks":           {chunked("HTTP/1.1 200 OK", `{"QueueUrl":"`+there+`","x":"`, strings.Repeat("x", maxBufferedResponse), `"}`), ""},
+		"long":                  {answer(200, `{"QueueUrl":"`+there+`","x":"`+strings.Repeat("x", maxBufferedResponseBytes)+`"}`).text, ""},
+		"long chunks":           {chunked("HTTP/1.1 200 OK", `{"QueueUrl":"`+there+`","x":"`, strings.Repeat("x", maxBufferedResponseBytes), `"}`), ""},
 		"no HTTP":               {"hello\r\n\r\n" + there, ""},
 		"a response that stops": {answer(200, `{"QueueUrl":"`+there+`"}`).text[:60], ""},
 	} {
