@@ -23,7 +23,7 @@ type conn struct {
 	toServer, toClient connDirection
 	backendID          uint64 // the server's id for the connection, or 0 until the server sends it
 	closeReported      bool   // the observer has been told that the connection closed
-	isBroken           bool   // a fault has broken the connection, so nothing more passes
+	isBroken           bool   // the proxy has broken the connection, so nothing more passes
 	clientKilled       bool   // the client process is gone
 	keepServerSideOpen bool   // the server's side stays open although the connection is dead
 	keepClientSideOpen bool   // the client's side stays open although the connection is dead

@@ -10,12 +10,12 @@ import (
 // buffer is large enough for all bytes that a codec needs to decode one frame.
 const maxBufferedBytes = 4 * frame.MaxRead
 
-// connDirection is the state of one direction of a connection. Its pipe is the goroutine that forwards the bytes.
-// Board.mu guards all fields, but the pipe writes to the socket without holding that lock.
+// connDirection is the state of one direction of a connection. One goroutine forwards its bytes.
+// Board.mu guards all fields, but the forwarding goroutine writes to the socket without holding that lock.
 type connDirection struct {
 	conn        *conn
 	dir         frame.Direction
-	wakeSignal  chan struct{} // signals the pipe to check its state again
+	wakeSignal  chan struct{} // signals the forwarding goroutine to check its state again
 	sourceEnded chan struct{} // closed when the source has ended
 
 	buffer         []byte        // bytes at the proxy that have not passed yet
@@ -23,9 +23,9 @@ type connDirection struct {
 	queuedBytes    int           // the total length of the queued frames; a long frame may extend beyond buffer
 	senderClosed   bool          // the source has ended
 	receiverClosed bool          // the destination is being closed
-	undecodable    bool          // discard can no longer decode the bytes that it drops
+	undecodable    bool          // discardBuffer can no longer decode the bytes that it drops
 
-	currentWrite pendingWrite // the bytes that may pass; only the pipe uses this field
+	currentWrite pendingWrite // the bytes that may pass; only the forwarding goroutine uses this field
 }
 
 // queuedFrame is a frame that has been decoded but not yet forwarded.

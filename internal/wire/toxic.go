@@ -43,7 +43,7 @@ type pendingWrite struct {
 	faultsToReport  []*armedFault
 	flushRequested  bool
 	closeAfterWrite bool // the destination is closed afterwards
-	isBufferFull    bool // the pipe must not read from its source
+	isBufferFull    bool // the forwarding goroutine must not read from its source
 	// isLastBuffered is true if no more bytes are buffered after this delivery. The forwarding goroutine can then sleep
 	// until it is woken or new bytes arrive.
 	isLastBuffered bool
@@ -71,7 +71,7 @@ func (d *pendingWrite) reuseInputChunk(c *stream.StreamChunk) {
 	}
 }
 
-// runForwardingLoop forwards the bytes of one direction. This loop is called the pipe. It keeps reading while it writes, and
+// runForwardingLoop forwards the bytes of one direction. It keeps reading while it writes, and
 // every blocking step can be interrupted. Otherwise the loop could not notice a dead peer, and Toxiproxy's
 // goroutines would wait forever. The loop ends when the sender has closed its side and the receiver's side is
 // closed too.
