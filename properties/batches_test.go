@@ -34,7 +34,7 @@ func TestWhatABatchPromises(t *testing.T) {
 			b.next(broker, map[string]string{WirePush: "batch ack", WireOneWay: "publish"}[w.What], w)
 		}
 		h := b.drain(BasisPromise).end()
-		why := strings.Join(rules.JudgeLostEvents(facts.New(h)).Why, "; ")
+		why := strings.Join(rules.JudgeLostEvents(facts.New(h)).UnknownReasons, "; ")
 		if got := Judge(h).Verdict; got != c.want || strings.Contains(why, "the broker lost") != (c.want == UnknownResult) {
 			t.Errorf("%s: %s, want %s: %s", c.name, got, c.want, why)
 		}
@@ -46,7 +46,7 @@ func TestABatchIsDeliveredWhenItIsConfirmed(t *testing.T) {
 	b, own := begin("o1").place("o1"), &Batch{ID: "b", First: 1, Last: 1}
 	b.next(broker, "publish", Wire{What: WireRequest, Order: "o1", EventID: "e-o1", Batch: own}, reply)
 	h := b.next(broker, "batch ack", Wire{What: WirePush, Batch: own}).message("o1").end()
-	if e := h[facts.New(h).Publishes.StoredSince()[Carried{Order: "o1", EventID: "e-o1"}]-1]; e.Wire == nil || e.Wire.Label != "batch ack" {
+	if e := h[facts.New(h).Publishes.StoredSeqByEvent()[Carried{Order: "o1", EventID: "e-o1"}]-1]; e.Wire == nil || e.Wire.Label != "batch ack" {
 		t.Errorf("it is delivered with %+v", e)
 	}
 }

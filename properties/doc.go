@@ -7,29 +7,31 @@
 //
 // # The rules of soundness
 //
-// The checker may miss a bug, but what it reports is a bug:
+// The checker may miss a bug, but every violation that it reports is a real bug:
 //
-//   - The checker validates the history first. An invalid history gets the verdict unknown, with the
-//     reason. Examples are a ledger that was not read, an answer without a call, and a reply without
-//     a request. A rule that panics gives unknown, too.
+//   - The checker validates the history first. An invalid history gets the verdict unknown, with the reason.
+//     Examples are a ledger that was not read, an answer without a call, and a reply without a request. If a
+//     rule panics, its verdict is unknown too.
 //   - Fail outranks unknown, and unknown outranks pass.
-//   - The ledgers and the wire decide. The app's answer, ok or failed, proves neither a loss nor a ghost.
-//   - A loss needs evidence. Every fault must be healed, and every process that has work must be
-//     running. Then either nothing was pending, or everything was healthy for ten times the delivery
-//     deadline, in polls and in time. All of that counts from when the order is known to be committed.
-//   - The wire is a ledger too. If the broker acknowledged an event and no longer holds it, the broker
-//     has lost it, and the relay has not.
-//   - An event is a ghost if no reading of the whole trial finds its order, and no commit can have
-//     written the order. That means that no commit completed on a link of the app while the order was
-//     being placed, and that no commit was left without an answer. A row that is archived or deleted
-//     later does not make a ghost.
-//   - The wire does not show which row an event comes from. So a confirmed position is a violation only
-//     if it is beyond every transaction that the relay had received, from any slot, when it published
+//   - Only the ledgers and the recorded traffic decide a verdict. The app's answer, ok or failed, proves
+//     neither a lost event nor a ghost event.
+//   - A loss needs evidence. Every fault must be healed, and every process that has work must be running.
+//     Then either nothing was pending, or everything was healthy for ten times the delivery deadline, in
+//     polls and in time. The wait counts only from the time at which the order is known to be committed.
+//   - The recorded traffic is evidence too. If the broker acknowledged an event and no longer holds it, the
+//     broker has lost it, and the relay has not.
+//   - An event is a ghost if no reading of the whole trial finds its order, and no commit can have written
+//     the order. That means that no commit completed on a link of the app while the order was being placed,
+//     and that no commit was left without an answer. A row that is archived or deleted later does not make a
+//     ghost.
+//   - The traffic does not show which row an event comes from. So a confirmed WAL position is a violation
+//     only if it is beyond every transaction that the relay had received, from any slot, when it published
 //     the event.
-//   - What the harness cannot read never fails a target. If a verdict depends on an unreadable link, a
-//     message without an order, or a connection that bypasses the proxies, it is unknown.
-//   - A pass must be earned; see [Earned]. A fault-free run with empty ledgers, bypassed proxies or
-//     unreadable events is unknown. So is a run in which a planned fault did not fire.
+//   - A target never fails because of data that the harness cannot read. If a verdict depends on an
+//     unreadable link, a message without an order, or a connection that bypasses the proxies, the verdict is
+//     unknown.
+//   - A trial passes only if it tested enough; see [Earned]. A fault-free run with empty ledgers, bypassed
+//     proxies or unreadable events is unknown. A run in which a planned fault did not fire is unknown too.
 //
 // This package does not know which target it judges, injects no fault, and talks to no server.
 package properties

@@ -39,7 +39,7 @@ type (
 	Basis    = history.Basis    // the evidence on which that wait ended
 )
 
-// The kinds of events.
+// These constants are the kinds of events in a history.
 const (
 	KindTrial    = history.KindTrial
 	KindCall     = history.KindCall
@@ -56,14 +56,14 @@ const (
 	KindEnd      = history.KindEnd
 )
 
-// The outcomes of a call.
+// These constants are the possible outcomes of a call to the app.
 const (
 	OK      = history.OK
 	Failed  = history.Failed
 	Unknown = history.Unknown
 )
 
-// The ledgers, for the name of a [Ledger].
+// These constants are the values of a [Ledger]'s Name field.
 const (
 	LedgerCommitted = history.LedgerCommitted
 	LedgerLog       = history.LedgerLog
@@ -75,7 +75,7 @@ const (
 	LedgerCommits   = history.LedgerCommits
 )
 
-// What happened on the wire, for [Wire].
+// These constants are the values of a [Wire]'s What field.
 const (
 	WireOpen     = history.WireOpen
 	WireClose    = history.WireClose
@@ -90,7 +90,7 @@ const (
 	WireOpaque   = history.WireOpaque
 )
 
-// The bases of a [Drain], from the strongest to none.
+// These constants are the reasons why a [Drain] can end, from the strongest evidence to no evidence.
 const (
 	BasisComplete    = history.BasisComplete
 	BasisPendingZero = history.BasisPendingZero
@@ -103,11 +103,11 @@ const MaxLine = history.MaxLine
 
 // Read reads a history with one JSON object on each line. It does not close r.
 //
-// Read is strict. It refuses an unknown key, another version, a gap in the numbering, a line without the payload
-// of its kind, and a line longer than [MaxLine]. The error names the line and the fix. A history that stops early
-// is read as far as it goes, and [Judge] gives it the verdict unknown.
+// Read is strict. It rejects an unknown key, another format version, a gap in the sequence numbers, an event
+// without its payload, and a line longer than [MaxLine]. The error gives the line number and says how to fix the
+// problem. Read accepts a history that has no end event, but [Judge] gives such a history the verdict unknown.
 func Read(r io.Reader) ([]Event, error) { return history.Read(r) }
 
-// Write writes a history in the format that [Read] reads. It returns an error for an event that Read would refuse,
-// and if w fails. The lines written until then stay in w.
+// Write writes a history in the format that [Read] reads. It returns an error if Read would reject an event, or if
+// writing to w fails. After an error, w may contain the first part of the history.
 func Write(w io.Writer, h []Event) error { return history.Write(w, h) }

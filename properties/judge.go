@@ -13,7 +13,7 @@ import (
 // Verdict is pass, fail or unknown. Fail outranks unknown, and unknown outranks pass.
 type Verdict string
 
-// The verdicts.
+// These constants are the three possible verdicts.
 const (
 	Pass          Verdict = "pass"
 	Fail          Verdict = "fail"
@@ -38,7 +38,7 @@ type Violation struct {
 	Order    string `json:"order,omitempty"`
 	EventID  string `json:"event_id,omitempty"`
 	Consumer string `json:"consumer,omitempty"`
-	// Evidence are the lines with which a person can check the violation, in order.
+	// Evidence holds the lines with which a person can check the violation, in order.
 	Evidence []string `json:"evidence"`
 }
 
@@ -56,34 +56,35 @@ type Result struct {
 type Judgement struct {
 	Verdict Verdict  `json:"verdict"`
 	Results []Result `json:"results"`
-	// Why lists the reasons for unknown that belong to no single property: the history is invalid, or a pass was
-	// not earned.
+	// Why lists the reasons for an unknown verdict that concern the whole trial. Either the history is invalid, or
+	// the trial did not test enough to pass.
 	Why []string `json:"why,omitempty"`
-	// Blame is set if events are missing through no fault of the target, because the broker no longer holds what
-	// it had acknowledged.
+	// Blame is set if the broker lost events that it had acknowledged. The target is not responsible for such a
+	// loss.
 	Blame string `json:"blame,omitempty"`
-	// Caveat says which facts had to be taken from the wire, because the log of Postgres could not be read.
+	// Caveat is set if the log of Postgres could not be read. It says which facts the harness took from the
+	// network traffic instead.
 	Caveat string `json:"caveat,omitempty"`
 }
 
-// Judge returns what every property says about the history. It is pure, accepts any events, and
-// never panics. Whatever it cannot judge is unknown, with the reason.
+// Judge checks the history against every property. It has no side effects, accepts any events, and never panics. A
+// property that Judge cannot decide gets the verdict unknown, with a reason.
 func Judge(h []Event) Judgement {
 	var claims []string
 	if len(h) > 0 && h[0].Trial != nil {
 		claims = h[0].Trial.Claims
 	}
-	j := Judgement{Verdict: Pass, Caveat: caveat(history.NewView(h))}
+	j := Judgement{Verdict: Pass, Caveat: unreadPostgresLogCaveat(history.NewView(h))}
 	f, invalid := factsOf(h)
 	for _, rule := range rules.All() {
-		claimed := rule.Always || slices.Contains(claims, rule.Name)
+		claimed := rule.IsAlwaysRequired || slices.Contains(claims, rule.Name)
 		finding := rules.Finding{NotApplicable: true}
 		if f == nil {
-			finding.Why = []string{"nothing can be judged: " + invalid[0]}
+			finding.UnknownReasons = []string{"nothing can be judged: " + invalid[0]}
 		} else {
 			finding = applyRule(rule, f)
 		}
-		if claimed || !rule.Optional || !finding.NotApplicable {
+		if claimed || !rule.MayNotApply || !finding.NotApplicable {
 			j.add(rule.Name, claimed, finding)
 		}
 	}
@@ -91,13 +92,13 @@ func Judge(h []Event) Judgement {
 		j.Why = invalid
 		return j
 	}
-	for _, claim := range claims { // a claim without a rule must not pass in silence
+	for _, claim := range claims { // a claim that no rule checks must not pass silently
 		if !slices.ContainsFunc(j.Results, func(r Result) bool { return r.Property == claim }) {
-			j.add(claim, true, rules.Finding{Why: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"}})
+			j.add(claim, true, rules.Finding{UnknownReasons: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"}})
 		}
 	}
-	crash := guard("checking whether the broker lost events", func() { j.Blame = check.Blame(f) })
-	if j.Why = append(unearned(f), crash...); len(j.Why) > 0 {
+	crash := runCatchingPanic("checking whether the broker lost events", func() { j.Blame = check.DescribeBrokerLoss(f) })
+	if j.Why = append(reasonsNotToPass(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)
 	}
 	return j
@@ -105,7 +106,7 @@ func Judge(h []Event) Judgement {
 
 // add appends the result of one property, and updates the overall verdict.
 func (j *Judgement) add(property string, claimed bool, finding rules.Finding) {
-	r := Result{Property: property, Claimed: claimed, Verdict: Pass, Why: finding.Why}
+	r := Result{Property: property, Claimed: claimed, Verdict: Pass, Why: finding.UnknownReasons}
 	if len(r.Why) > 0 {
 		r.Verdict = UnknownResult
 	}
@@ -117,15 +118,15 @@ func (j *Judgement) add(property string, claimed bool, finding rules.Finding) {
 	}
 }
 
-// Earned returns the reasons why a history without a violation does not earn a pass. It returns
-// none if the pass is earned. A fault-free run must have exercised everything that the rules read.
-// A run with faults must have injected each of them.
+// Earned returns the reasons why a history without a violation has not tested enough to pass. The list is empty if
+// the history can pass. A fault-free run must have produced all the data that the rules read. A run with faults
+// must have injected every planned fault.
 func Earned(h []Event) []string {
 	f, invalid := factsOf(h)
 	if f == nil {
 		return invalid
 	}
-	return unearned(f)
+	return reasonsNotToPass(f)
 }
 
 // BaselineOf returns the baseline of a fault-free history, or nil if the history does not pass.
@@ -136,18 +137,18 @@ func BaselineOf(h []Event) *Baseline {
 	return facts.New(h).Baseline()
 }
 
-// PositionShown reports whether a relay confirmed a slot's position after the broker had an event.
-// A fault-free run needs that to show anything about [PositionNeverPassesDelivery]. The result is
-// also true if nothing streams from a replication slot.
+// PositionShown reports whether a relay confirmed a slot's WAL position after the broker had stored an event.
+// Without such a confirmation, a fault-free run cannot test [PositionNeverPassesDelivery]. The result is also true
+// if no client streams from a replication slot.
 func PositionShown(h []Event) bool {
 	f := facts.New(h)
 	replication := f.Traffic.Replication()
-	return replication.Streams == 0 || replication.ConfirmedAfterAny(f.Publishes.StoredSince())
+	return replication.StreamCount == 0 || replication.ConfirmedAfterFirstEvent(f.Publishes.StoredSeqByEvent())
 }
 
 // factsOf returns the facts of a valid history. For any other history it returns nil and the reasons.
 func factsOf(h []Event) (f *facts.Facts, invalid []string) {
-	crash := guard("checking the history", func() {
+	crash := runCatchingPanic("checking the history", func() {
 		if invalid = check.Validate(h); len(invalid) == 0 {
 			f = facts.New(h)
 		}
@@ -156,18 +157,19 @@ func factsOf(h []Event) (f *facts.Facts, invalid []string) {
 }
 
 func applyRule(rule rules.Rule, f *facts.Facts) (finding rules.Finding) {
-	crash := guard("judging "+rule.Name, func() { finding = rule.Judge(f) })
-	finding.Why = append(finding.Why, crash...)
+	crash := runCatchingPanic("judging "+rule.Name, func() { finding = rule.Judge(f) })
+	finding.UnknownReasons = append(finding.UnknownReasons, crash...)
 	return finding
 }
 
-func unearned(f *facts.Facts) (reasons []string) {
-	crash := guard("checking whether a pass was earned", func() { reasons = check.Unearned(f) })
+func reasonsNotToPass(f *facts.Facts) (reasons []string) {
+	crash := runCatchingPanic("checking whether a pass was earned", func() { reasons = check.ReasonsNotToPass(f) })
 	return append(reasons, crash...)
 }
 
-// guard runs a step and turns a panic into a reason for unknown: a checker that crashes has proved nothing.
-func guard(step string, run func()) (reasons []string) {
+// runCatchingPanic calls run. If run panics, the result is a reason for the verdict unknown, because a check that crashed has
+// proved nothing.
+func runCatchingPanic(step string, run func()) (reasons []string) {
 	defer func() {
 		if p := recover(); p != nil {
 			reasons = []string{fmt.Sprintf("%s failed, which is a defect of outboxtest: %v", step, p)}
@@ -177,8 +179,8 @@ func guard(step string, run func()) (reasons []string) {
 	return nil
 }
 
-// caveat says what the verdict takes from the wire if the log of Postgres could not be read.
-func caveat(view *history.View) string {
+// unreadPostgresLogCaveat returns the text for [Judgement.Caveat], or "" if the log of Postgres was readable.
+func unreadPostgresLogCaveat(view *history.View) string {
 	for _, reading := range view.Readings(LedgerCommits) {
 		if why := reading.Ledger.Unread; why != "" {
 			return why + ". So the harness has only the SQL text and its replies to tell which request commits an order, which exchanges are idle, " +

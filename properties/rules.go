@@ -2,7 +2,7 @@ package properties
 
 import "github.com/outboxtest/outboxtest/properties/internal/rules"
 
-// The names of the properties that this package judges.
+// These constants are the names of the properties that this package checks.
 const (
 	NoLostEvent                 = rules.NoLostEvent                 // "no-lost-event"
 	NoGhostEvent                = rules.NoGhostEvent                // "no-ghost-event"
@@ -19,15 +19,15 @@ type Rule struct {
 	Name string
 	// About explains the property in one paragraph.
 	About string
-	// Always means that every outbox must have the property. Any other property counts only if
-	// the target claims it. If the target does not, its result is only for information.
+	// Always means that every outbox must have the property. Any other property affects the verdict only if the
+	// target claims it. The result of an unclaimed property is only for information.
 	Always bool
 }
 
 // All returns the rules, in the order in which they are reported.
 func All() (list []Rule) {
 	for _, r := range rules.All() {
-		list = append(list, Rule{Name: r.Name, About: r.About, Always: r.Always})
+		list = append(list, Rule{Name: r.Name, About: r.Description, Always: r.IsAlwaysRequired})
 	}
 	return list
 }

@@ -153,7 +153,7 @@ func TestWorse(t *testing.T) {
 func TestAllAreExplained(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range rules.All() {
-		if r.Name == "" || seen[r.Name] || len(r.About) < 100 || r.Judge == nil {
+		if r.Name == "" || seen[r.Name] || len(r.Description) < 100 || r.Judge == nil {
 			t.Errorf("rule %+v", r)
 		}
 		seen[r.Name] = true

@@ -9,14 +9,15 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Advice says which settings to lower for a faster sweep, and which settings of the manifest do not fit the measured pace.
+// Advice says which settings to lower for a faster sweep, and which settings of the manifest do not fit the
+// measured timings.
 func (p Pace) Advice(m targets.Manifest) (list []string) {
 	advise := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if p.Poll > time.Second {
 		advise("the relay polls every %s: lower its poll interval for the tests, to 100ms or so, because every trial waits for several polls", shortDuration(p.Poll))
 	}
 	for _, role := range faults.Roles() {
-		// A role that the harness plays itself starts slowly only on a busy machine.
+		// If the harness provides the role itself, a slow start only means that the machine is busy.
 		playedByHarness := role == faults.App && len(m.App.SQL) > 0 || role == faults.Consumer && m.Consumer == nil
 		if start := p.Starts[string(role)]; start > time.Second && !playedByHarness {
 			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start%s", role, shortDuration(start), jvmAdvice(m.Process(string(role)).Start))

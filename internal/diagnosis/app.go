@@ -12,9 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// minRepeats is how often the same thing must go wrong before a running trial is given up.
-// One failure may be a timeout on a busy machine.
-const minRepeats = 3
+// minFailuresToGiveUp is the number of identical failures after which the harness stops a running trial. A single failure
+// may be just a timeout on a busy machine.
+const minFailuresToGiveUp = 3
 
 func (o *observation) checkApp() Step {
 	if len(o.manifest.App.SQL) > 0 {
@@ -68,15 +68,15 @@ func (o *observation) checkOrder() Step {
 	case a.Accepted:
 		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202)", o.order))
 	case a.Outcome == history.Failed:
-		return o.facts.wrongStep(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixRefusal(a.Error), log...).certainIf(refusesEveryOrder(o.view))
+		return o.facts.failedStepIfEnded(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixForRefusedOrder(a.Error), log...).markCertainIf(refusesEveryOrder(o.view))
 	}
-	return o.facts.wrongStep(fmt.Sprintf("the outcome of %s is unknown: %s", o.order, truncate(a.Error)), "read the app's log to see why it does not answer", log...)
+	return o.facts.failedStepIfEnded(fmt.Sprintf("the outcome of %s is unknown: %s", o.order, truncate(a.Error)), "read the app's log to see why it does not answer", log...)
 }
 
-func (o *observation) fixRefusal(appError string) string {
+func (o *observation) fixForRefusedOrder(appError string) string {
 	switch {
-	case o.traffic.between(faults.App, faults.Postgres).isSilent() && strings.Contains(strings.ToLower(appError), "connect"):
-		return fixAddress(faults.App, faults.Postgres)
+	case o.traffic.summarizeBetween(faults.App, faults.Postgres).isSilent() && strings.Contains(strings.ToLower(appError), "connect"):
+		return proxyAddressAdvice(faults.App, faults.Postgres)
 	case len(o.manifest.App.SQL) > 0:
 		return "correct that statement of app.sql: all statements run in one transaction, in the database that the schema created"
 	case o.manifest.App.Stdio:
@@ -95,15 +95,15 @@ func refusesEveryOrder(v *history.View) bool {
 			refused++
 		}
 	}
-	return refused >= minRepeats
+	return refused >= minFailuresToGiveUp
 }
 
-// checkCommitted checks that the committed query returns the order.
+// checkCommitted checks that the manifest's committed query returns the order.
 func (o *observation) checkCommitted() Step {
-	if !o.ledgers.rowsRead {
+	if !o.ledgers.hasCommittedQueryRun {
 		return Step{State: NotTried}
 	}
-	for _, row := range o.ledgers.rows {
+	for _, row := range o.ledgers.committedRows {
 		if row.Order == o.order && row.ID == "" {
 			return okStep("the query returns " + o.order)
 		} else if row.Order == o.order {
@@ -112,33 +112,33 @@ func (o *observation) checkCommitted() Step {
 	}
 	why, fix := o.whyNotCommitted()
 	evidence := append(o.ledgers.rowEvidence(o.manifest.Committed), o.traffic.evidence(faults.App, faults.Postgres)...)
-	return o.facts.wrongStep(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).certainIf(o.committedBeforeAnswer())
+	return o.facts.failedStepIfEnded(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).markCertainIf(o.committedBeforeAnswer())
 }
 
 func (o *observation) whyNotCommitted() (why, fix string) {
 	const commitFirst = "commit before the app answers; an app that commits later must answer with HTTP 202"
 	const readOrders = "make committed read the table that holds the orders"
-	switch db, table := o.traffic.between(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
-	case db.unreadable:
-		return "the app's connection to Postgres cannot be read", fixUnreadable
-	case !db.used:
-		return "nothing passed between the app and its proxy to Postgres, so the app writes to another database or to none", fixAddress(faults.App, faults.Postgres)
-	case !db.committed && !db.wrote:
+	switch db, table := o.traffic.summarizeBetween(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
+	case db.isUnreadable:
+		return "the app's connection to Postgres cannot be read", disableTLSAdvice
+	case !db.hasTraffic:
+		return "nothing passed between the app and its proxy to Postgres, so the app writes to another database or to none", proxyAddressAdvice(faults.App, faults.Postgres)
+	case !db.hasCommit && !db.hasWrite:
 		return "the app talked to Postgres and wrote nothing", commitFirst
-	case !db.committed:
+	case !db.hasCommit:
 		return "the app wrote, but its transaction was not committed", commitFirst
-	case len(o.ledgers.rows) > 0:
-		return fmt.Sprintf("it returns %s, and none names %s", plural(len(o.ledgers.rows), "row"), o.order),
+	case len(o.ledgers.committedRows) > 0:
+		return fmt.Sprintf("it returns %s, and none names %s", plural(len(o.ledgers.committedRows), "row"), o.order),
 			fmt.Sprintf("the first column must hold the order that app.place or app.sql sent: %s, or its UUID %s, or a text that contains one of them", o.order, manifest.UUID(o.order))
 	case table != "" && len(db.writtenTables) > 0 && !slices.Contains(db.writtenTables, table):
-		return fmt.Sprintf("it reads the table %s, and the app wrote into %s", table, db.tablesText()), readOrders
+		return fmt.Sprintf("it reads the table %s, and the app wrote into %s", table, db.describeWrittenTables()), readOrders
 	default:
-		return "it returns no row, and the app wrote into " + db.tablesText(), readOrders + ", and check what its WHERE excludes"
+		return "it returns no row, and the app wrote into " + db.describeWrittenTables(), readOrders + ", and check what its WHERE excludes"
 	}
 }
 
-// committedBeforeAnswer reports whether the app committed a transaction between the call and its answer, ok.
-// Then whatever the app wrote for the order is already visible.
+// committedBeforeAnswer reports whether the app committed a transaction after the call and before it answered ok.
+// If so, everything that the app wrote for the order is already visible.
 func (o *observation) committedBeforeAnswer() bool {
 	return o.call != nil && o.answer != nil && o.answer.Answer.Outcome == history.OK && slices.ContainsFunc(o.view.Events, func(e history.Event) bool {
 		return e.Seq > o.call.Seq && e.Seq < o.answer.Seq && e.Wire != nil && e.Wire.Ended == history.EndedCommit &&
@@ -151,7 +151,7 @@ func (o *observation) checkPending() Step {
 	switch pending := o.view.Latest(history.LedgerPending).Pending; {
 	case pending != nil:
 		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))
-	case !o.facts.Ended || !o.ledgers.rowsRead:
+	case !o.facts.Ended || !o.ledgers.hasCommittedQueryRun:
 		return Step{State: NotTried}
 	}
 	return okStep("the query runs")

@@ -26,57 +26,57 @@ func (o *observation) checkApplied() Step {
 
 // missingEffect explains why some consumers have no effect although the event could be read.
 type missingEffect struct {
-	o         *observation
-	consumers []string
+	observation *observation
+	consumers   []string
 }
 
 func (e missingEffect) wrongStep(why, fix string) Step {
-	o := e.o
-	backlog := showFirst(o.view.Latest(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
+	o := e.observation
+	backlog := formatFirstItems(o.view.Latest(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
 		return fmt.Sprintf("the broker's consumer %s: %d not delivered yet, %d delivered and not acknowledged", truncate(b.Consumer), b.Pending, b.Unacked)
 	})
 	evidence := slices.Concat(o.ledgers.effectEvidence(), backlog,
 		o.traffic.evidence(faults.Consumer, faults.Broker), o.traffic.evidence(faults.Consumer, faults.Postgres), o.facts.logEvidence(faults.Consumer))
 	what := fmt.Sprintf("no effect of %s is seen: %s", strings.Join(e.consumers, ", "), why)
-	return o.facts.wrongStep(what, fix, evidence...).certainIf(!o.facts.stillRunning && o.manifest.Consumer != nil)
+	return o.facts.failedStepIfEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
 }
 
 func (e missingEffect) explain() Step {
-	o := e.o
+	o := e.observation
 	if o.manifest.Consumer == nil {
 		return e.wrongStep("this is the harness's own consumer, and it did not finish in time", "try again when the machine is less busy; the consumer's log says what delayed it")
 	}
 	if step, found := e.explainMismatch(); found {
-		return step.certainIf(o.allEventsPublished() || !o.facts.stillRunning)
+		return step.markCertainIf(o.allEventsPublished() || !o.facts.isTrialRunning)
 	}
 	const readLog = "read the consumer's log to see what happened to the message"
-	db, broker := o.traffic.between(faults.Consumer, faults.Postgres), o.traffic.between(faults.Consumer, faults.Broker)
+	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
 	query := truncate(o.manifest.Consumer.Applied)
 	others := strings.Join(slices.DeleteFunc(slices.Clone(o.view.Trial.Consumers), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
 	switch {
-	case broker.unreadable || db.unreadable:
-		return e.wrongStep("the consumer sends traffic that the proxies cannot read", fixUnreadable)
-	case !broker.used:
-		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), fixAddress(faults.Consumer, faults.Broker))
-	case broker.counts[label.Deliver] == 0:
-		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", fixSubscription(brokers.Of(o.manifest.Broker.Kind)))
-	case !db.used:
-		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), fixAddress(faults.Consumer, faults.Postgres))
-	case !db.wrote && !db.committed:
+	case broker.isUnreadable || db.isUnreadable:
+		return e.wrongStep("the consumer sends traffic that the proxies cannot read", disableTLSAdvice)
+	case !broker.hasTraffic:
+		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Broker))
+	case broker.countByLabel[label.Deliver] == 0:
+		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind)))
+	case !db.hasTraffic:
+		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres))
+	case !db.hasWrite && !db.hasCommit:
 		return e.wrongStep("a message was delivered, and the consumer wrote nothing to Postgres", readLog)
-	case broker.counts[label.Ack] == 0 && !db.committed:
+	case broker.countByLabel[label.Ack] == 0 && !db.hasCommit:
 		return e.wrongStep("a message was delivered, and the consumer neither committed nor acknowledged it", readLog)
 	case others != "":
 		return e.wrongStep("a message was delivered, and the applied query finds only the effect of "+others,
-			fmt.Sprintf("check why %s applies nothing while %s does, or how the applied query spells its name: %s", strings.Join(e.consumers, ", "), others, query)).mayBeOutbox()
+			fmt.Sprintf("check why %s applies nothing while %s does, or how the applied query spells its name: %s", strings.Join(e.consumers, ", "), others, query)).markPossibleOutboxBug()
 	}
-	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", db.tablesText()),
+	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", db.describeWrittenTables()),
 		"make the applied query return event id, consumer and the number of effects from the table that the consumer writes: "+query)
 }
 
 // explainMismatch looks for effects whose consumer is not in the manifest, or whose event id is not in the broker's log.
 func (e missingEffect) explainMismatch() (Step, bool) {
-	l, consumers := e.o.ledgers, e.o.view.Trial.Consumers
+	l, consumers := e.observation.ledgers, e.observation.view.Trial.Consumers
 	var unknownNames []string
 	for _, effect := range l.effects {
 		if !slices.Contains(consumers, effect.Consumer) {
@@ -89,15 +89,15 @@ func (e missingEffect) explainMismatch() (Step, bool) {
 	}
 	for _, effect := range l.effects {
 		if slices.Contains(e.consumers, effect.Consumer) && !l.isInLog(effect.EventID) {
-			return e.wrongStep(fmt.Sprintf("the applied query returns the event id %q, but the broker's log has %q", truncate(effect.EventID), truncate(l.log[0].EventID)),
-				"make the first column of the applied query the value that event.id finds: "+e.o.manifest.Event.ID), true
+			return e.wrongStep(fmt.Sprintf("the applied query returns the event id %q, but the broker's log has %q", truncate(effect.EventID), truncate(l.brokerLog[0].EventID)),
+				"make the first column of the applied query the value that event.id finds: "+e.observation.manifest.Event.ID), true
 		}
 	}
 	return Step{}, false
 }
 
-// fixSubscription says how a consumer receives the trial's messages from this broker.
-func fixSubscription(broker brokers.Descriptor) string {
+// subscriptionAdvice says how a consumer receives the trial's messages from this broker.
+func subscriptionAdvice(broker brokers.Descriptor) string {
 	switch {
 	case broker.HasExchanges:
 		return fmt.Sprintf("consume from a queue that is bound to the exchange {{.Topic}} (the variable %s), in the virtual host of {{.Broker.URL}}", targets.EnvTopic)

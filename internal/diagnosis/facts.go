@@ -27,7 +27,8 @@ type Message = history.RawMessage
 type Facts struct {
 	Manifest targets.Manifest
 	Failures []Failure
-	// Published holds the first messages on the links. Stored holds the first messages in the broker's log.
+	// Published holds the first messages that passed the proxies. StoredMessages holds the first messages in the broker's
+	// log.
 	Published, Stored []Message
 	// Subjects are the subjects that the trial's stream accepts.
 	Subjects []string
@@ -35,23 +36,24 @@ type Facts struct {
 	Logs map[string]string
 	// Ended means that the trial has ended, so whatever the history lacks did not happen.
 	Ended bool
-	// Idle means that the relays have finished all the work that they found. Resting means that they
-	// never reached Postgres, and have done almost nothing for as long as the delivery deadline.
+	// Idle means that the relays have finished all the work that they found. AreRelaysInactive means that the relays never
+	// connected to Postgres, and have done almost nothing for one delivery deadline.
 	Idle, Resting bool
 
-	// stillRunning means that [Certain] has set Whole for a trial that has not ended.
-	stillRunning bool
+	// isTrialRunning means that the trial is still running, although [CertainlyWrongStep] has set HasTrialEnded.
+	isTrialRunning bool
 }
 
-// wrongStep reports that something is missing from the history. Until the trial has ended, the step is only undecided.
-func (f Facts) wrongStep(what, fix string, evidence ...string) Step {
+// failedStepIfEnded returns a failed step for something that is missing from the history. If the trial has not ended, the
+// step has the state [NotTried] instead.
+func (f Facts) failedStepIfEnded(what, fix string, evidence ...string) Step {
 	if !f.Ended {
 		return Step{State: NotTried}
 	}
 	return Step{State: Wrong, What: what, Mend: fix, Evidence: evidence, Seen: true}
 }
 
-// failureOf returns the step with the error that belongs to it, if there is such an error.
+// failureOf returns the named step as failed, if the trial reported an error for that step.
 func (f Facts) failureOf(name string) (Step, bool) {
 	for _, failure := range f.Failures {
 		if failure.Step == name {
@@ -61,9 +63,9 @@ func (f Facts) failureOf(name string) (Step, bool) {
 	return Step{}, false
 }
 
-// explainUntried marks one step as wrong if a finished trial left steps untried. It prefers a step
+// explainUntriedSteps marks one step as wrong if a finished trial left steps untried. It prefers a step
 // with an error of its own, because that error may have kept the earlier steps from finishing.
-func (f Facts) explainUntried(steps []Step) {
+func (f Facts) explainUntriedSteps(steps []Step) {
 	for i, s := range steps {
 		if failed, found := f.failureOf(s.Name); found {
 			steps[i] = failed

@@ -31,36 +31,37 @@ func observe(h []history.Event, f Facts) *observation {
 
 // allEventsPublished reports whether the relays are idle, and the broker's log has as many messages as there are committed orders.
 func (o *observation) allEventsPublished() bool {
-	return o.facts.Idle && o.ledgers.messageCount() >= len(o.ledgers.rows)
+	return o.facts.Idle && o.ledgers.messageCount() >= len(o.ledgers.committedRows)
 }
 
 // ledgers holds the most informative reading of each ledger.
 type ledgers struct {
-	// rows is the result of the committed query. rowsRead says whether that query has run.
-	rows     []history.Row
-	rowsRead bool
-	// log holds the events at the broker. nonEvents counts the messages there that event.when excludes.
-	log       []history.Message
-	nonEvents int
-	effects   []history.Effect
-	// bypassed describes the connections that did not go through a proxy.
-	bypassed []string
+	// committedRows is the result of the manifest's committed query.
+	committedRows        []history.Row
+	hasCommittedQueryRun bool
+	// brokerLog holds the events at the broker. ignoredMessageCount is the number of messages that the manifest's
+	// event.when excludes.
+	brokerLog           []history.Message
+	ignoredMessageCount int
+	effects             []history.Effect
+	// bypassingConnections describes the connections that did not go through a proxy.
+	bypassingConnections []string
 }
 
 func readLedgers(v *history.View) ledgers {
 	l := ledgers{effects: v.Latest(history.LedgerApplied).Applied}
 	for _, e := range v.Readings(history.LedgerCommitted) {
-		if l.rowsRead = true; len(e.Ledger.Committed) > 0 { // a row counts even if the target deletes it later
-			l.rows = e.Ledger.Committed
+		if l.hasCommittedQueryRun = true; len(e.Ledger.Committed) > 0 { // a row counts even if the target deletes it later
+			l.committedRows = e.Ledger.Committed
 		}
 	}
 	for _, e := range v.Readings(history.LedgerLog) {
-		if r := e.Ledger; r.Final || len(r.Log)+r.Other >= len(l.log)+l.nonEvents {
-			l.log, l.nonEvents = r.Log, r.Other
+		if r := e.Ledger; r.Final || len(r.Log)+r.Other >= len(l.brokerLog)+l.ignoredMessageCount {
+			l.brokerLog, l.ignoredMessageCount = r.Log, r.Other
 		}
 	}
 	for _, e := range v.Readings(history.LedgerBackends) {
-		l.bypassed = append(l.bypassed, e.Ledger.Bypassed...)
+		l.bypassingConnections = append(l.bypassingConnections, e.Ledger.Bypassed...)
 	}
 	return l
 }
@@ -68,19 +69,19 @@ func readLedgers(v *history.View) ledgers {
 // messageCount counts the messages in the broker's log. One message may hold several events.
 func (l ledgers) messageCount() int {
 	positions := map[uint64]bool{}
-	for _, m := range l.log {
+	for _, m := range l.brokerLog {
 		positions[m.Position] = true
 	}
-	return len(positions) + l.nonEvents
+	return len(positions) + l.ignoredMessageCount
 }
 
 // isRowID reports whether a value is the id of the order's row.
 func (l ledgers) isRowID(order, value string) bool {
-	return value != "" && slices.Contains(l.rows, history.Row{Order: order, ID: value})
+	return value != "" && slices.Contains(l.committedRows, history.Row{Order: order, ID: value})
 }
 
 func (l ledgers) isInLog(eventID string) bool {
-	return eventID != "" && slices.ContainsFunc(l.log, func(m history.Message) bool { return m.EventID == eventID })
+	return eventID != "" && slices.ContainsFunc(l.brokerLog, func(m history.Message) bool { return m.EventID == eventID })
 }
 
 // hasApplied reports whether a consumer applied an event of the broker's log.
@@ -90,7 +91,7 @@ func (l ledgers) hasApplied(consumer string) bool {
 
 // rowEvidence shows the first rows that the committed query returned.
 func (l ledgers) rowEvidence(query string) []string {
-	return showFirst(l.rows, "committed returned no row: "+truncate(query), func(row history.Row) string {
+	return formatFirstItems(l.committedRows, "committed returned no row: "+truncate(query), func(row history.Row) string {
 		if row.ID != "" {
 			row.Order += " | " + row.ID
 		}
@@ -100,16 +101,16 @@ func (l ledgers) rowEvidence(query string) []string {
 
 // effectEvidence shows the first rows that the applied query returned.
 func (l ledgers) effectEvidence() []string {
-	return showFirst(l.effects, "applied returned no row", func(e history.Effect) string {
+	return formatFirstItems(l.effects, "applied returned no row", func(e history.Effect) string {
 		return "applied returned: " + truncate(fmt.Sprintf("%s | %s | %d", e.EventID, e.Consumer, e.Count))
 	})
 }
 
-// bypassNote is the clause that names the connections which bypassed the proxies. It is empty if there are none.
-// The table of third-party targets looks for the words "past the proxies" in results.
+// bypassNote returns a clause that names the connections which bypassed the proxies, or "" if there are none. Keep
+// the words "past the proxies", because the table of third-party targets searches results for them.
 func (l ledgers) bypassNote() string {
-	if len(l.bypassed) == 0 {
+	if len(l.bypassingConnections) == 0 {
 		return ""
 	}
-	return "; some connections went past the proxies: " + strings.Join(l.bypassed, ", ")
+	return "; some connections went past the proxies: " + strings.Join(l.bypassingConnections, ", ")
 }

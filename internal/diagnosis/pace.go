@@ -13,8 +13,8 @@ import (
 
 // Pace holds the timings of a target, measured in fault-free trials. A value that could not be measured is 0.
 type Pace struct {
-	// Starts holds, by role, the median time that an instance needs to become ready.
-	// Without a ready rule, the instance's first connection counts.
+	// Starts is a map from each role to the median time that an instance needs to become ready. If the manifest
+	// has no ready rule, an instance is ready at its first connection.
 	Starts map[string]time.Duration `json:"starts_ns,omitempty"`
 	// Poll is the median time from a poll that found nothing to the relay's next poll.
 	Poll time.Duration `json:"poll_ns,omitempty"`
@@ -22,9 +22,9 @@ type Pace struct {
 	// Slowest is the longest such time. The time before the relay runs does not count.
 	Event   time.Duration `json:"event_ns,omitempty"`
 	Slowest time.Duration `json:"slowest_ns,omitempty"`
-	// Return is the time from the kill of a relay until the event that it was handling is published. It covers
-	// the restart, the rest of a lease, and a poll. Restart is the part until the new relay first connects.
-	// The caller that killed a relay sets both from [ReturnOf].
+	// Return is the time from killing a relay until the event that the relay was handling is published. This time
+	// includes the restart, the rest of a lease, and a poll. Restart is the time from the kill until the new relay
+	// first connects. The caller that killed the relay sets both fields from [RecoveryTimes].
 	Return  time.Duration `json:"return_ns,omitempty"`
 	Restart time.Duration `json:"restart_ns,omitempty"`
 	// Stranded means that the killed relay's event was lost.
@@ -39,7 +39,7 @@ type Pace struct {
 	AckWait time.Duration `json:"ack_wait_ns,omitempty"`
 }
 
-// MeasurePace measures the histories of fault-free trials.
+// MeasurePace computes a target's timings from the histories of fault-free trials.
 func MeasurePace(histories [][]history.Event) (p Pace) {
 	starts := map[faults.Role][]time.Duration{}
 	var polls, events, orders []time.Duration
@@ -120,11 +120,12 @@ func pollIntervals(v *history.View) (intervals []time.Duration) {
 	return intervals
 }
 
-// publishDelays returns the times from the answer to each order until the broker confirms its event.
+// publishDelays returns, for each order, the time from the app's answer until the broker confirms the order's
+// event.
 //
-// In a batch run the relays start only after the last answer, so a delay counts from their first connection at the
-// earliest. For overlapping orders it counts from the last of their answers: a correct relay may wait for an older
-// transaction, and the harness keeps that transaction open.
+// In a batch run the relays start only after the last answer, so no delay starts before the first connection of a
+// relay. For concurrent orders, the delay starts at the last of their answers. The reason is that a correct relay
+// may wait for an older transaction, which the harness keeps open.
 func publishDelays(h []history.Event) (delays []time.Duration) {
 	calledAt, answeredAt := map[string]time.Duration{}, map[string]time.Duration{}
 	var relayConnectedAt time.Duration
@@ -163,8 +164,9 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 	return delays
 }
 
-// RecoveryTimes measures two times from a trial's first fault: until the broker next confirms an event, and
-// until the affected instance connects again. Both are 0 if no fault fired, or no event was confirmed.
+// RecoveryTimes returns two durations that start at a trial's first fault. The first ends when the broker next
+// confirms an event. The second ends when the affected instance connects again. Both are 0 if no fault fired, or
+// no event was confirmed.
 func RecoveryTimes(h []history.Event) (confirmed, connected time.Duration) {
 	fired := history.NewView(h).Fired
 	for _, e := range h {

@@ -16,52 +16,52 @@ import (
 
 // ruleAdvisor proposes values for event.order and event.id by searching the messages in the broker's log.
 type ruleAdvisor struct {
-	rules   targets.EventRules
-	stored  []Message
-	order   string
-	ledgers ledgers
+	rules          targets.EventRules
+	storedMessages []Message
+	order          string
+	ledgers        ledgers
 }
 
-// fixRules says how to correct the rules that found nothing.
-func (a ruleAdvisor) fixRules() string {
+// suggestRuleFixes says how to correct the rules that found nothing.
+func (a ruleAdvisor) suggestRuleFixes() string {
 	const general = "correct the rules under event; the line above says what they looked for and what they found"
 	reader, err := manifest.CompileEvent(a.rules)
 	if err != nil {
 		return general
 	}
 	var fixes []string
-	for _, m := range a.stored {
+	for _, m := range a.storedMessages {
 		for _, e := range reader.Events(manifest.Message{Topic: m.Subject, Key: m.Subject, Header: m.Header, Body: m.Body}) {
 			if e.Err != nil && e.Order == "" {
-				fixes = appendUnique(fixes, a.fixOrderRule())
+				fixes = appendUnique(fixes, a.suggestOrderRule())
 			}
 			if e.Err != nil && e.ID == "" {
-				fixes = appendUnique(fixes, a.fixIDRule(m))
+				fixes = appendUnique(fixes, a.suggestIDRule(m))
 			}
 		}
 	}
 	return cmp.Or(strings.Join(fixes, "; "), general)
 }
 
-func (a ruleAdvisor) fixOrderRule() string {
-	for _, m := range a.stored {
-		if rules := a.orderRules(m); len(rules) > 0 {
+func (a ruleAdvisor) suggestOrderRule() string {
+	for _, m := range a.storedMessages {
+		if rules := a.rulesThatFindOrder(m); len(rules) > 0 {
 			return fmt.Sprintf("the order is at %s: write event: {order: '%s'}", strings.Join(rules, " and at "), rules[0])
 		}
 	}
 	return "event.order must find the order's token, its UUID or its row's own id (the second column of committed), but the message has none of them"
 }
 
-func (a ruleAdvisor) fixIDRule(m Message) string {
-	if rules := a.idRules(m); len(rules) > 0 {
+func (a ruleAdvisor) suggestIDRule(m Message) string {
+	if rules := a.rulesThatMayFindID(m); len(rules) > 0 {
 		return fmt.Sprintf("an id may be at %s: write event: {id: '%s'} if that value is the same in every duplicate", strings.Join(rules, " or at "), rules[0])
 	}
 	return "event.id must find a value that is the same in every duplicate of an event, and differs between events"
 }
 
-// orderRules lists the rules that find the order in a message. Rules that find its token come
+// rulesThatFindOrder lists the rules that find the order in a message. Rules that find its token come
 // first, because another number may equal its row's id by chance.
-func (a ruleAdvisor) orderRules(m Message) []string {
+func (a ruleAdvisor) rulesThatFindOrder(m Message) []string {
 	finder := manifest.NewOrderFinder([]string{a.order})
 	var byToken, byID []string
 	for _, f := range fieldsOf(m, a.rules.Each) {
@@ -78,8 +78,8 @@ func (a ruleAdvisor) orderRules(m Message) []string {
 
 var uuidPattern = regexp.MustCompile(`(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$`)
 
-// idRules lists the rules that may find the event's id. Fields that are named like an id come before fields that hold a UUID.
-func (a ruleAdvisor) idRules(m Message) []string {
+// rulesThatMayFindID lists the rules that may find the event's id. Fields that are named like an id come before fields that hold a UUID.
+func (a ruleAdvisor) rulesThatMayFindID(m Message) []string {
 	var byName, byValue []string
 	for _, f := range fieldsOf(m, a.rules.Each) {
 		switch name := strings.Trim(strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(f.name)), " "); {
@@ -94,32 +94,32 @@ func (a ruleAdvisor) idRules(m Message) []string {
 	return all[:min(len(all), maxExamples)]
 }
 
-// field is a value in a message, with the manifest rule that finds it.
-type field struct{ rule, name, value string }
+// messageField is a value in a message, with the manifest rule that finds it.
+type messageField struct{ rule, name, value string }
 
-// maxDepth limits how deeply nested JSON is searched.
-const maxDepth = 8
+// maxJSONDepth limits how deeply nested JSON is searched.
+const maxJSONDepth = 8
 
 // fieldsOf lists the headers, the values in the body, and the subject of a message.
 // It skips the body if the manifest's event.each splits a message into several events.
-func fieldsOf(m Message, each string) (list []field) {
+func fieldsOf(m Message, each string) (list []messageField) {
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
 		for _, value := range m.Header[name] {
-			list = append(list, field{"header:" + name, name, value})
+			list = append(list, messageField{"header:" + name, name, value})
 		}
 	}
 	if each == "" {
 		body := jsonFields("body:$", "", m.Body, 0)
 		if len(body) == 0 && len(m.Body) > 0 {
-			body = []field{{"body", "body", string(m.Body)}}
+			body = []messageField{{"body", "body", string(m.Body)}}
 		}
 		list = append(list, body...)
 	}
-	return append(list, field{"subject", "subject", m.Subject})
+	return append(list, messageField{"subject", "subject", m.Subject})
 }
 
 // jsonFields lists the strings and numbers in a JSON text. It returns nil for any other text.
-func jsonFields(rule, name string, text []byte, depth int) []field {
+func jsonFields(rule, name string, text []byte, depth int) []messageField {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	var document any
@@ -129,8 +129,8 @@ func jsonFields(rule, name string, text []byte, depth int) []field {
 	return valueFields(rule, name, document, depth)
 }
 
-func valueFields(rule, name string, value any, depth int) (list []field) {
-	if depth > maxDepth {
+func valueFields(rule, name string, value any, depth int) (list []messageField) {
+	if depth > maxJSONDepth {
 		return nil
 	}
 	switch v := value.(type) {
@@ -143,24 +143,24 @@ func valueFields(rule, name string, value any, depth int) (list []field) {
 			list = append(list, valueFields(fmt.Sprintf("%s[%d]", rule, i), name, element, depth+1)...)
 		}
 	case json.Number:
-		return []field{{rule, name, v.String()}}
+		return []messageField{{rule, name, v.String()}}
 	case string:
 		// The manifest's rules also look into a string that holds JSON.
 		if text := strings.TrimSpace(v); strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
 			list = jsonFields(rule, name, []byte(text), depth+1)
 		}
 		if len(list) == 0 {
-			return []field{{rule, name, v}}
+			return []messageField{{rule, name, v}}
 		}
 	}
 	return list
 }
 
-var simpleKey = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
+var simpleJSONKeyPattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 
 // pathSegment returns the part of a JSON path that selects a key.
 func pathSegment(key string) string {
-	if simpleKey.MatchString(key) {
+	if simpleJSONKeyPattern.MatchString(key) {
 		return "." + key
 	}
 	return fmt.Sprintf("[%q]", key)

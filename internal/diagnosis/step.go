@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The names of the steps, in their order.
+// These constants are the names of the steps, in the order in which the steps are checked.
 const (
 	Manifest   = "manifest"   // the manifest is readable and valid
 	Servers    = "servers"    // the servers are available
@@ -38,7 +38,7 @@ func StepNames(m targets.Manifest) []string {
 // State is the outcome of a step.
 type State string
 
-// The states of a step.
+// These constants are the possible states of a step.
 const (
 	OK       State = "ok"
 	Wrong    State = "wrong"
@@ -58,31 +58,31 @@ type Step struct {
 	Seen bool `json:"-"`
 	// Outbox means that the bug may be in the outbox itself, and not in its manifest.
 	Outbox bool `json:"-"`
-	// Certain means that the step stays wrong however long the trial goes on. See [Certain].
+	// Certain means that the step would still fail if the trial ran longer. See [CertainlyWrongStep].
 	Certain bool `json:"-"`
 }
 
 func okStep(what string) Step { return Step{State: OK, What: what} }
 
-// certainIf marks a wrong step as certain if the condition holds.
-func (s Step) certainIf(condition bool) Step {
+// markCertainIf marks a wrong step as certain if the condition holds.
+func (s Step) markCertainIf(condition bool) Step {
 	s.Certain = s.State == Wrong && condition
 	return s
 }
 
-// mayBeOutbox marks a wrong step as a possible bug of the outbox.
-func (s Step) mayBeOutbox() Step {
+// markPossibleOutboxBug marks a wrong step as a possible bug of the outbox.
+func (s Step) markPossibleOutboxBug() Step {
 	s.Outbox = s.State == Wrong
 	return s
 }
 
-// Steps checks each step from the app's start on. The earlier steps need no history, so the caller checks them.
-// After the first step that is wrong or not yet decided, all others are [NotTried].
+// Steps checks the step [App] and all later steps. The caller checks the earlier steps, which need no history.
+// After the first step that fails or is not yet decided, all remaining steps are [NotTried].
 func Steps(h []history.Event, f Facts) (steps []Step) {
 	o := observe(h, f)
 	checks := map[string]func() Step{
 		App: o.checkApp, Order: o.checkOrder, Committed: o.checkCommitted, Pending: o.checkPending, Relay: o.checkRelay,
-		Event: o.checkEvent, Understood: o.checkUnderstood, Applied: o.checkApplied, Links: o.checkLinks,
+		Event: o.checkEvent, Understood: o.checkEventIsReadable, Applied: o.checkApplied, Links: o.checkLinks,
 	}
 	stopped := false
 	for _, name := range StepNames(f.Manifest) {
@@ -99,7 +99,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 		steps = append(steps, step)
 	}
 	if _, found := FirstWrongStep(steps); !found && f.Ended {
-		f.explainUntried(steps)
+		f.explainUntriedSteps(steps)
 	}
 	return steps
 }
@@ -108,7 +108,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 // For example, the outbox has drained, and no event at the broker has the field that the manifest names.
 // While an event may still arrive, or may be lost, nothing is certain.
 func CertainlyWrongStep(h []history.Event, f Facts) (Step, bool) {
-	f.Ended, f.stillRunning = true, true
+	f.Ended, f.isTrialRunning = true, true
 	step, found := FirstWrongStep(Steps(h, f))
 	return step, found && step.Certain
 }

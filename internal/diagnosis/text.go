@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	maxExamples  = 3   // rows, errors or proposed rules in one message
-	maxTextBytes = 200 // of a text from a target or a server
+	maxExamples  = 3   // the limit for rows, errors or proposed rules in one message
+	maxTextBytes = 200 // the limit for a text that is quoted from a target or a server
 )
 
-const fixUnreadable = "turn TLS off for the trial (sslmode=disable, and no tls:// for the broker): the proxies listen on loopback and must be able to read the traffic"
+const disableTLSAdvice = "turn TLS off for the trial (sslmode=disable, and no tls:// for the broker): the proxies listen on loopback and must be able to read the traffic"
 
-// fixAddress tells the user to connect a role to a server through its proxy.
-func fixAddress(role faults.Role, server faults.Server) string {
-	return fmt.Sprintf("connect the %s to the address that it is given: %s", role, addressOf(server))
+// proxyAddressAdvice tells the user to connect a role to a server through its proxy.
+func proxyAddressAdvice(role faults.Role, server faults.Server) string {
+	return fmt.Sprintf("connect the %s to the address that it is given: %s", role, whereToFindAddress(server))
 }
 
-// addressOf says where a process finds the address of a server.
-func addressOf(server faults.Server) string {
+// whereToFindAddress says where a process finds the address of a server.
+func whereToFindAddress(server faults.Server) string {
 	if server == faults.Postgres {
 		return "{{.Postgres.URL}} in the role's env or start, or the variable " + targets.EnvPostgresURL
 	}
@@ -38,8 +38,8 @@ func serverName(server faults.Server) string {
 	return "the broker"
 }
 
-// showFirst formats the first few items of a list, or returns the line ifEmpty.
-func showFirst[T any](list []T, ifEmpty string, format func(T) string) []string {
+// formatFirstItems formats the first few items of a list, or returns the line ifEmpty.
+func formatFirstItems[T any](list []T, ifEmpty string, format func(T) string) []string {
 	if len(list) == 0 {
 		return []string{ifEmpty}
 	}

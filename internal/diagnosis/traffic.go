@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// traffic holds the wire events of each link, by the link's name.
+// traffic is a map from a link's name to the link's wire events.
 type traffic map[string][]*history.Wire
 
 func newTraffic(h []history.Event) traffic {
@@ -26,9 +26,9 @@ func newTraffic(h []history.Event) traffic {
 
 func (t traffic) links() []string { return slices.Sorted(maps.Keys(t)) }
 
-// on sums up what the links carried.
-func (t traffic) on(links ...string) *linkSummary {
-	s := &linkSummary{counts: map[label.Label]int{}}
+// summarizeLinks sums up what the links carried.
+func (t traffic) summarizeLinks(links ...string) *linkSummary {
+	s := &linkSummary{countByLabel: map[label.Label]int{}}
 	for _, link := range links {
 		for _, w := range t[link] {
 			s.add(w)
@@ -37,20 +37,20 @@ func (t traffic) on(links ...string) *linkSummary {
 	return s
 }
 
-// between sums up what the links from all instances of a role to a server carried.
-func (t traffic) between(role faults.Role, server faults.Server) *linkSummary {
-	return t.on(slices.DeleteFunc(t.links(), func(link string) bool { return !history.Joins(link, role, server) })...)
+// summarizeBetween sums up what the links from all instances of a role to a server carried.
+func (t traffic) summarizeBetween(role faults.Role, server faults.Server) *linkSummary {
+	return t.summarizeLinks(slices.DeleteFunc(t.links(), func(link string) bool { return !history.Joins(link, role, server) })...)
 }
 
 // evidence lists the exchanges and the errors between a role and a server.
 func (t traffic) evidence(role faults.Role, server faults.Server) []string {
 	const maxLabels = 12
-	s := t.between(role, server)
+	s := t.summarizeBetween(role, server)
 	if len(s.labels) == 0 {
 		return nil
 	}
 	texts := mapSlice(s.labels, func(text string) string {
-		if n := s.counts[label.Of(text)]; n > 1 {
+		if n := s.countByLabel[label.Of(text)]; n > 1 {
 			return fmt.Sprintf("%s (%d times)", text, n)
 		}
 		return text
@@ -67,23 +67,24 @@ func (t traffic) evidence(role faults.Role, server faults.Server) []string {
 
 // linkSummary sums up the traffic on one or more links.
 type linkSummary struct {
-	// connected means that a connection was opened, and unreadable that a proxy could not decode one.
-	connected, unreadable bool
-	// used means that a request, a one-way message or a push passed.
-	used bool
-	// wrote and committed mean that a statement wrote, and that a transaction committed.
-	wrote, committed bool
+	// wasConnected means that a connection was opened. isUnreadable means that a proxy could not decode a
+	// connection.
+	wasConnected, isUnreadable bool
+	// hasTraffic means that a request, a one-way message or a push passed.
+	hasTraffic bool
+	// hasWrite means that a statement wrote data. hasCommit means that a transaction committed.
+	hasWrite, hasCommit bool
 	// labels, writtenTables and errors hold distinct values, in the order in which they first occurred.
 	labels, writtenTables, errors []string
-	counts                        map[label.Label]int
+	countByLabel                  map[label.Label]int
 }
 
 func (s *linkSummary) add(w *history.Wire) {
 	l := label.Of(w.Label)
-	s.connected, s.unreadable = s.connected || w.What == history.WireOpen, s.unreadable || w.What == history.WireOpaque
+	s.wasConnected, s.isUnreadable = s.wasConnected || w.What == history.WireOpen, s.isUnreadable || w.What == history.WireOpaque
 	switch w.What {
 	case history.WireReply, history.WireAnswered:
-		s.wrote, s.committed = s.wrote || w.Write, s.committed || w.Ended == history.EndedCommit
+		s.hasWrite, s.hasCommit = s.hasWrite || w.Write, s.hasCommit || w.Ended == history.EndedCommit
 		if w.Write && l.Object() != "" && slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge, "copy"}, l.Verb()) {
 			s.writtenTables = appendUnique(s.writtenTables, l.Object())
 		}
@@ -91,21 +92,21 @@ func (s *linkSummary) add(w *history.Wire) {
 			s.errors = appendUnique(s.errors, w.Label+": "+w.Error)
 		}
 	case history.WireOneWay, history.WirePush:
-		s.used = true
+		s.hasTraffic = true
 	default:
-		s.used = s.used || w.What == history.WireRequest // its label is counted with the reply
+		s.hasTraffic = s.hasTraffic || w.What == history.WireRequest // a request's label is counted when its reply arrives
 		return
 	}
 	if l != "" {
 		s.labels = appendUnique(s.labels, w.Label)
-		s.counts[l]++
+		s.countByLabel[l]++
 	}
 }
 
 // isSilent reports whether nothing at all passed the proxies, readable or not.
-func (s *linkSummary) isSilent() bool { return !s.used && !s.unreadable }
+func (s *linkSummary) isSilent() bool { return !s.hasTraffic && !s.isUnreadable }
 
-func (s *linkSummary) tablesText() string {
+func (s *linkSummary) describeWrittenTables() string {
 	if len(s.writtenTables) == 0 {
 		return "tables that its statements do not name"
 	}

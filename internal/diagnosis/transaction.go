@@ -9,8 +9,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Transaction says whether an order and its outbox row were committed together. It is not a step, because
-// a sweep can judge the target either way, and only a fault proves that two transactions lose an event.
+// Transaction says whether an order and its outbox row were committed together. This check is not a [Step],
+// because a sweep can test the target in both cases. Only a fault can prove that two separate transactions lose an
+// event.
 type Transaction struct {
 	State Atomicity `json:"state"`
 	What  string    `json:"what"`
@@ -21,7 +22,7 @@ type Transaction struct {
 // Atomicity is the number of transactions that wrote an order and its outbox row.
 type Atomicity string
 
-// The values of Atomicity.
+// These constants are the values of [Atomicity].
 const (
 	OneTransaction   Atomicity = "one"
 	TwoTransactions  Atomicity = "two"
@@ -29,7 +30,8 @@ const (
 	AtomicityUnknown Atomicity = "unknown"
 )
 
-// CheckAtomicity derives the answer from the server's log, in the complete history of a trial with one order.
+// CheckAtomicity uses the Postgres log to find out whether an order and its outbox row were committed together.
+// The history must be complete, and must come from a trial with one order.
 func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	o := observe(h, Facts{Manifest: m})
 	commits, tables := o.commitsUntilPublish(), o.view.Tables(m.Committed, m.Pending)

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// checkUnderstood checks that an event names the committed order and has an id.
-func (o *observation) checkUnderstood() Step {
-	rules, log := o.manifest.Event, o.ledgers.log
+// checkEventIsReadable checks that an event names the committed order and has an id.
+func (o *observation) checkEventIsReadable() Step {
+	rules, log := o.manifest.Event, o.ledgers.brokerLog
 	wrongStep := func(what, fix string) Step {
-		return o.facts.wrongStep(what, fix, messageEvidence(o.facts.Stored)...).certainIf(o.allEventsPublished())
+		return o.facts.failedStepIfEnded(what, fix, messageEvidence(o.facts.Stored)...).markCertainIf(o.allEventsPublished())
 	}
 	if len(log) == 0 {
-		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.nonEvents, "message")),
+		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.ignoredMessageCount, "message")),
 			"correct event.when: a message counts as an event only if the condition holds")
 	}
 	whyUnreadable := ""
@@ -30,15 +30,15 @@ func (o *observation) checkUnderstood() Step {
 		}
 	}
 	if whyUnreadable != "" {
-		return wrongStep("an event cannot be read: "+whyUnreadable, o.ruleAdvisor().fixRules())
+		return wrongStep("an event cannot be read: "+whyUnreadable, o.ruleAdvisor().suggestRuleFixes())
 	}
 	committed := o.order // later orders are left out, because their number depends on the speed of the machine
-	for _, row := range slices.Backward(o.ledgers.rows) {
+	for _, row := range slices.Backward(o.ledgers.committedRows) {
 		if row.Order == o.order && row.ID != "" {
 			committed = fmt.Sprintf("%s (its row's own id is %s)", o.order, truncate(row.ID))
 		}
 	}
-	return wrongStep(fmt.Sprintf("an event names the order %q by %s, but committed has %s", truncate(log[0].Order), rules.Order, committed), o.ruleAdvisor().fixOrderRule())
+	return wrongStep(fmt.Sprintf("an event names the order %q by %s, but committed has %s", truncate(log[0].Order), rules.Order, committed), o.ruleAdvisor().suggestOrderRule())
 }
 
 func (o *observation) ruleAdvisor() ruleAdvisor {

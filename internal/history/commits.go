@@ -8,16 +8,18 @@ import (
 
 // Commit is a transaction that has committed according to the log of Postgres, whichever statement committed it.
 type Commit struct {
-	// Position is the WAL position of the commit. At is its time, counted like [Event.At].
+	// Position is the WAL position of the commit. At is the time of the commit, measured from the start of the
+	// trial.
 	Position uint64        `json:"position"`
 	At       time.Duration `json:"at_ns"`
 	// Rows are the changed rows that name orders of the trial.
 	Rows []Changed `json:"rows,omitempty"`
-	// Others are the changes to rows that name no order, once for each table and kind.
+	// Others lists the changes to rows that name no order. The list has one entry for each combination of table
+	// and kind of change.
 	Others []Changed `json:"others,omitempty"`
 }
 
-// The values of [Changed.Kind].
+// These constants are the values of [Changed.Kind].
 const (
 	ChangeInsert   = "insert"
 	ChangeUpdate   = "update"
@@ -31,8 +33,8 @@ type Changed struct {
 	Table  string   `json:"table"`
 	Kind   string   `json:"kind"` // insert, update, delete, truncate or message
 	Orders []string `json:"orders,omitempty"`
-	// Consumer is set if there are several consumers and the name of one of them is a value of the row. It only
-	// helps the reader: no verdict depends on it.
+	// Consumer is the consumer whose name appears as a value in the row. The field is set only if the target has
+	// several consumers. No verdict depends on this field.
 	Consumer string `json:"consumer,omitempty"`
 }
 

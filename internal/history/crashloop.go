@@ -5,13 +5,14 @@ import "time"
 // CrashLoop is a series of runs of one instance in which the process exited by itself each time.
 type CrashLoop struct {
 	Exits int
-	// Time runs from the first exit to the last. Status is how the last run ended.
+	// Time is the duration from the first exit to the last exit. LastExitStatus says how the last run ended.
 	Time   time.Duration
 	Status string
 }
 
-// CrashLoopOf returns the instance's current series of exits. A series starts over at every event that may end the
-// loop or that shows progress: a fault, a heal, an answered order, an effect, or a stall of the harness.
+// CrashLoopOf returns the instance's current series of exits. The count restarts at every event that may end the
+// loop or that shows progress. These events are a fault, the end of a fault, an answered order, an effect, and a
+// stall of the harness.
 func CrashLoopOf(h []Event, instance string) (loop CrashLoop) {
 	var first time.Duration
 	for _, e := range h {

@@ -1,4 +1,4 @@
-// Package history defines the record of one trial: its events, and the file that holds them. [View] sorts a
-// history by subject for all its readers. The package also measures how long a process has had to do its work. It
-// judges nothing. The package properties exports the types that other programs need.
+// Package history defines the events that record one trial, and the file format for these events. [View] groups
+// the events of a history by topic. The package also measures how much time a process has had to do its work. The
+// package decides no verdict. Other programs use these types through the package properties.
 package history

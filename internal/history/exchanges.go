@@ -8,8 +8,8 @@ import (
 
 // ExchangeKey identifies an exchange within its history.
 type ExchangeKey struct {
-	conn     int
-	exchange uint64
+	conn           int
+	exchangeNumber uint64
 }
 
 // KeyOf returns the key of the exchange that a wire event belongs to.
@@ -19,27 +19,28 @@ func KeyOf(w *Wire) ExchangeKey { return ExchangeKey{w.Conn, w.Exchange} }
 type Exchange struct {
 	Link string
 	Conn int
-	// Label and N are the final name of the exchange. A request that turns out to be idle is first seen without
-	// that suffix.
+	// Label and N are the final label and number of the exchange. The final label may end in " idle", although the
+	// label of the request did not.
 	Label string
 	N     int
 	// Events are all wire events of the exchange, in order. First is the first of them.
 	Events []*Event
 	First  *Event
-	// At most one of these three is set: the delivery of the message. All are nil if the message never arrived.
+	// Request, OneWay and Push are the three ways in which the message can arrive, so at most one of them is set.
+	// All three are nil if the message never arrived.
 	Request, OneWay, Push *Event
 	// Answer is the server's answer, whether it was delivered or withheld. Reply is the delivery of that answer to
 	// the client. Each is nil if it did not happen.
 	Answer, Reply *Event
 }
 
-// Role returns relay for an exchange on relay.0/postgres.
+// Role returns the client's role, such as relay for an exchange on relay.0/postgres.
 func (x Exchange) Role() faults.Role { return RoleOf(x.Link) }
 
-// Instance returns relay.0 for an exchange on relay.0/postgres.
+// Instance returns the client's instance, such as relay.0 for an exchange on relay.0/postgres.
 func (x Exchange) Instance() string { return InstanceOf(x.Link) }
 
-// Server returns postgres for an exchange on relay.0/postgres.
+// Server returns the link's server, such as postgres for an exchange on relay.0/postgres.
 func (x Exchange) Server() faults.Server { return ServerOf(x.Link) }
 
 // Arrival returns the delivery of the message, or nil if the message never arrived.

@@ -15,9 +15,9 @@ const MaxLine = 8 << 20
 
 // Read reads a history with one JSON object on each line. It does not close r.
 //
-// Read is strict. It refuses an unknown key, another version, a gap in the numbering, a line without the payload
-// of its kind, and a line longer than [MaxLine]. The error names the line and the fix. A history that stops early
-// is read as far as it goes.
+// Read is strict. It rejects an unknown key, another format version, a gap in the sequence numbers, an event
+// without its payload, and a line longer than [MaxLine]. The error gives the line number and says how to fix the
+// problem. Read accepts a history that has no end event.
 func Read(r io.Reader) ([]Event, error) {
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, MaxLine+len("\n"))
@@ -46,8 +46,8 @@ func parseLine(line []byte, n int) (Event, error) {
 		return Event{}, errors.New("the line is empty; remove it, because a history has one JSON object on each line")
 	}
 	if n == 1 {
-		// A later version may have keys that this one does not know. Check the version first, because that error
-		// is more helpful.
+		// Check the version before the keys. A newer version may have unknown keys, and an error about the version
+		// helps the user more.
 		var first struct {
 			Trial *struct {
 				Version int `json:"version"`
@@ -113,8 +113,8 @@ func CheckPayload(e Event) error {
 	return nil
 }
 
-// Write writes a history in the format that [Read] reads. It returns an error for an event that Read would refuse,
-// and if w fails. The lines written until then stay in w.
+// Write writes a history in the format that [Read] reads. It returns an error if Read would reject an event, or if
+// writing to w fails. After an error, w may contain the first part of the history.
 func Write(w io.Writer, h []Event) error {
 	out := bufio.NewWriter(w)
 	var line bytes.Buffer

@@ -8,7 +8,7 @@ const Version = 1
 // Kind says which part of an [Event] is filled in.
 type Kind string
 
-// The kinds of events of a history.
+// These constants are the kinds of events in a history.
 const (
 	KindTrial    Kind = "trial"    // the first event: what was planned
 	KindCall     Kind = "call"     // the app was asked for an order
@@ -25,8 +25,9 @@ const (
 	KindEnd      Kind = "end"      // the last event: the trial ran to its end
 )
 
-// Event is one line of a history. Seq counts from 1 without gaps, and gives the order of the events. At is the
-// time since the trial began. It measures waits and is not used for ordering.
+// Event is one line of a history. Seq is the event's sequence number, which starts at 1, has no gaps, and defines
+// the order of the events. At is the time since the trial began. The rules use At to measure waits, and never to
+// order events.
 type Event struct {
 	Seq  int           `json:"seq"`
 	At   time.Duration `json:"at_ns"`
@@ -42,7 +43,7 @@ type Event struct {
 	Stall   *Stall   `json:"stall,omitempty"`
 	Drain   *Drain   `json:"drain,omitempty"`
 	Problem string   `json:"problem,omitempty"`
-	// Segment numbers the segments after the first, from 1.
+	// Segment is the number of the segment that begins. The trial's second segment has the number 1.
 	Segment int `json:"segment,omitempty"`
 }
 
@@ -54,7 +55,7 @@ type Trial struct {
 	// app is asked to roll back.
 	Orders []string `json:"orders"`
 	Aborts []string `json:"aborts,omitempty"`
-	// Consumers are the names whose effects are judged.
+	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
 	// Claims are the optional properties that the target says it has.
 	Claims []string `json:"claims,omitempty"`
@@ -81,7 +82,7 @@ type Promise struct {
 	Time  time.Duration `json:"time_ns"`
 }
 
-// The values of [Call.Op] and [Answer.Op].
+// These constants are the values of [Call.Op] and [Answer.Op].
 const (
 	OpPlace = "place"
 	OpAbort = "abort" // the app begins the order and rolls it back
@@ -98,15 +99,15 @@ type Call struct {
 // Outcome is how a call ended for the caller. Unknown means that the order may or may not exist.
 type Outcome string
 
-// The outcomes.
+// These constants are the possible outcomes of a call to the app.
 const (
 	OK      Outcome = "ok"
 	Failed  Outcome = "failed"
 	Unknown Outcome = "unknown"
 )
 
-// Answer is the app's answer to a call. The rules never take it as proof of a ghost or of a loss: only the ledgers
-// and the wire prove those.
+// Answer is the app's answer to a call. An answer never proves a ghost event or a lost event. Only the ledgers and
+// the recorded traffic can prove a violation of that kind.
 type Answer struct {
 	Op      string  `json:"op"`
 	Order   string  `json:"order"`
@@ -117,12 +118,12 @@ type Answer struct {
 	Accepted bool `json:"accepted,omitempty"`
 }
 
-// The values of [Process.What].
+// These constants are the values of [Process.What].
 const (
 	ProcessStarted       = "started"
 	ProcessReady         = "ready"
 	ProcessKilled        = "killed"
-	ProcessExited        = "exited" // by itself
+	ProcessExited        = "exited" // the process exited by itself
 	ProcessFailedToStart = "failed to start"
 	ProcessStopped       = "stopped"
 )
@@ -139,7 +140,7 @@ func (p *Process) Ended() bool {
 	return p.What == ProcessKilled || p.What == ProcessExited || p.What == ProcessStopped || p.What == ProcessFailedToStart
 }
 
-// The values of [Fault.What].
+// These constants are the values of [Fault.What].
 const (
 	FaultFired    = "fired"
 	FaultReleased = "released" // a hold has ended
@@ -157,15 +158,15 @@ type Fault struct {
 	// fires and when it is healed.
 	On string `json:"on,omitempty"`
 	Do string `json:"do,omitempty"`
-	// Unaware counts the connections that a silence has broken without telling the client. Healing the fault does
-	// not tell the client either.
+	// Unaware is the number of connections that a silence fault has broken without the client noticing. The client
+	// does not notice when the fault is healed either.
 	Unaware int `json:"unaware,omitempty"`
 }
 
 // Basis is the evidence on which the wait for the outbox ended.
 type Basis string
 
-// The bases, from the strongest to none.
+// These constants are the values of [Basis], from the strongest evidence to no evidence.
 const (
 	// BasisComplete means that every committed order has its event, every consumer has applied it, and the relay
 	// had nothing left to do.
@@ -179,25 +180,27 @@ const (
 	BasisNone Basis = "none"
 )
 
-// Drain is how the wait for the outbox, and then for the consumers, ended.
+// Drain records how the harness's wait ended. The harness waits first for the outbox, and then for the consumers.
 type Drain struct {
 	Basis Basis `json:"basis"`
-	// Polls and Time count from the last heal or stall to the end of the wait.
+	// Polls is the number of polls during the wait, and Time is the duration of the wait. Both restart when a
+	// fault is healed or a stall ends.
 	Polls int           `json:"polls"`
 	Time  time.Duration `json:"time_ns"`
 	// Healthy means that all faults were healed, and that every relay ran and was connected to both servers during
 	// the whole wait.
 	Healthy bool   `json:"healthy"`
 	Why     string `json:"why,omitempty"`
-	// Consumers means that the broker held nothing for the consumers, and that their timeout has passed. A missing
-	// effect will then never come. Grace describes that wait.
+	// Consumers means that the broker held no message for the consumers, and that the consumers' timeout has
+	// passed. An effect that is still missing will then never be applied. Grace is a description of the wait for
+	// the consumers.
 	Consumers bool   `json:"consumers"`
 	Grace     string `json:"grace,omitempty"`
 	// Hastened is the acknowledgement timeout that a consumer had asked for, if the harness forced a redelivery
 	// before that timeout. Otherwise it is 0.
 	Hastened time.Duration `json:"hastened_ns,omitempty"`
-	// Stuck is how long the consumers applied nothing of their backlog. It is 0 unless that time exceeds every
-	// known redelivery timer.
+	// Stuck is the time for which the consumers had a backlog but applied nothing. The value is 0 unless it
+	// exceeds every known redelivery timer.
 	Stuck time.Duration `json:"stuck_ns,omitempty"`
 	// Restless is the id of an event that was already in the log, and that the relays were still publishing again
 	// and again when the wait ended.

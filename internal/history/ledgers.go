@@ -1,6 +1,6 @@
 package history
 
-// The ledgers, for [Ledger.Name].
+// These constants are the values of [Ledger.Name].
 const (
 	LedgerCommitted = "committed" // the rows of the manifest's committed query
 	LedgerLog       = "log"       // the broker's whole log, up to a marker
@@ -24,7 +24,7 @@ type Ledger struct {
 	Broker    []Backlog `json:"broker,omitempty"`
 	// Bypassed are the connections to a server that bypass the proxies.
 	Bypassed []string `json:"bypassed,omitempty"`
-	// Missing counts the positions that the log once had and no longer holds.
+	// Missing is the number of messages that have disappeared from the broker's log.
 	Missing int `json:"missing,omitempty"`
 	// Open means that a client had an open transaction at the broker. Such a transaction may hide messages of the
 	// log until it ends.
@@ -32,19 +32,19 @@ type Ledger struct {
 	// Unroutable are the events that the broker accepted but had no queue for. No reader of the log will ever see
 	// them.
 	Unroutable []Message `json:"unroutable,omitempty"`
-	// Other counts the messages of the log that are not events according to the manifest's event.when.
+	// Other is the number of messages in the broker's log that the manifest's event.when excludes.
 	Other int `json:"other,omitempty"`
 	// Slots are the replication slots. Written is the WAL position up to which the harness has written to its own
 	// database on the same server. Unread says why the slots, or the commits, could not be read.
 	Slots   []Slot `json:"slots,omitempty"`
 	Written uint64 `json:"written,omitempty"`
 	Unread  string `json:"unread,omitempty"`
-	// Holders are the transactions that have been open since the first reading of the slots. Checkpointed means
-	// that every slot has confirmed checkpoints since then. Its restart position has therefore advanced as far as
-	// the open transactions allow.
+	// Holders lists the transactions that have been open since the first reading of the slots. Checkpointed means
+	// that every slot has confirmed checkpoints after that reading. Each slot's restart_lsn has therefore advanced
+	// as far as the open transactions allow.
 	Holders      []Holder `json:"holders,omitempty"`
 	Checkpointed bool     `json:"checkpointed,omitempty"`
-	// Commits are in the order in which they became visible.
+	// Commits lists the committed transactions in the order in which they became visible.
 	Commits []Commit `json:"commits,omitempty"`
 }
 
@@ -79,11 +79,11 @@ type Row struct {
 	ID    string `json:"id,omitempty"`
 }
 
-// Message is one event of the broker's log. Order is empty if the manifest's rule found no order in the message.
-// Unread then says why.
+// Message is one event in the broker's log. If the manifest's rule found no order in the message, Order is empty
+// and Unread gives the reason.
 type Message struct {
 	Position uint64 `json:"position"`
-	// Part numbers the events of a message that holds several, from 0.
+	// Part is the index of the event, starting at 0, within a message that holds several events.
 	Part    int    `json:"part,omitempty"`
 	Order   string `json:"order,omitempty"`
 	EventID string `json:"event_id,omitempty"`
@@ -94,7 +94,8 @@ type Message struct {
 	// Stored is the broker's own name for the message, if the broker has no single sequence of positions. For
 	// Kafka it is the partition and the offset, as in orders-0@41. For SQS it is the message id.
 	Stored string `json:"stored,omitempty"`
-	// Sequence is the number that the event itself carries to give its place among the events of its order or key.
+	// Sequence is a sequence number inside the event. The number gives the event's place among the events of the
+	// same order or key.
 	Sequence string `json:"sequence,omitempty"`
 	// Content is a digest of the message without its ids and times. It is empty if the message holds several
 	// events.
@@ -102,7 +103,7 @@ type Message struct {
 	Unread  string `json:"unread,omitempty"`
 }
 
-// Effect counts how often a consumer applied an event.
+// Effect records how often a consumer applied an event.
 type Effect struct {
 	EventID  string `json:"event_id"`
 	Consumer string `json:"consumer"`
@@ -125,8 +126,8 @@ type Backlog struct {
 	Consumer string `json:"consumer"`
 	Pending  int64  `json:"pending"`
 	Unacked  int64  `json:"unacked"`
-	// PassedOver counts the messages that the consumer has skipped. Its process died before it committed an
-	// offset, and without an offset it is configured to start at the newest message.
+	// PassedOver is the number of messages that the consumer has skipped. A consumer skips messages if its process
+	// dies before committing an offset, and the new process is configured to start at the newest message.
 	PassedOver int64 `json:"passed_over,omitempty"`
 	// Abandoned means that nobody will ever consume this backlog. It belonged to a process that died, and the new
 	// process has created a new consumer.

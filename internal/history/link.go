@@ -6,19 +6,21 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// InstanceOf returns relay.0 for relay.0/postgres and for relay.0.
+// InstanceOf returns the instance part of a link's name. For example, both relay.0/postgres and relay.0 give
+// relay.0.
 func InstanceOf(link string) string {
 	instance, _, _ := strings.Cut(link, "/")
 	return instance
 }
 
-// RoleOf returns relay for relay.0/postgres and for relay.0.
+// RoleOf returns the role part of a link's name. For example, both relay.0/postgres and relay.0 give relay.
 func RoleOf(link string) faults.Role {
 	role, _, _ := strings.Cut(InstanceOf(link), ".")
 	return faults.Role(role)
 }
 
-// ServerOf returns postgres for relay.0/postgres, and "" for relay.0.
+// ServerOf returns the server part of a link's name. For example, relay.0/postgres gives postgres, and relay.0
+// gives "".
 func ServerOf(link string) faults.Server {
 	_, server, _ := strings.Cut(link, "/")
 	return faults.Server(server)

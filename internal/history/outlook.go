@@ -6,29 +6,30 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Outlook is the state of a wait for the outbox at one moment. A trial uses it to decide whether
-// to go on waiting, and the rules use it again when they judge. So a wait never ends on evidence
-// that the rules would reject.
+// Outlook is the state of a wait for the outbox at one point in time. A trial uses this state to decide whether to
+// keep waiting. The rules later use the same calculation, so a trial never stops waiting earlier than the rules
+// require.
 type Outlook struct {
-	// Events are the history until At.
+	// Events holds the history up to the time At.
 	Events []Event
 	Stalls []Stall
 	At     time.Duration
-	// Publisher is the role that publishes the events, and Promise is its delivery deadline.
+	// Publisher is the role that publishes the events, and DeliveryDeadline is its delivery deadline.
 	Publisher faults.Role
 	Promise   Promise
-	// Waited is how long everything has been healthy. Polls counts the idle polls in that time.
+	// Waited is the time for which everything has been healthy. IdlePollCount is the number of polls that found nothing
+	// while everything was healthy.
 	Waited time.Duration
 	Polls  int
-	// Margin allows for the rules, which count back from the end of the wait and may therefore
-	// take its start to be later by this much.
+	// Margin is a safety margin for the start time of the wait. The rules calculate that start backwards from the
+	// end of the wait, so their result may be later by up to StartTimeMargin.
 	Margin time.Duration
 }
 
 // Shortfall is a reason why a missing event cannot be called lost yet.
 type Shortfall int
 
-// Each shortfall names a period that is still shorter than ten times the delivery deadline.
+// Each reason names a period that is still shorter than ten times the delivery deadline.
 const (
 	NoShortfall         Shortfall = iota
 	ShortSinceHealthy             // since everything became healthy
@@ -39,7 +40,7 @@ const (
 // Shortfall tells which period is still shorter than ten times the delivery deadline.
 func (o Outlook) Shortfall() Shortfall {
 	switch p := o.Promise; {
-	case o.Waited/10 < p.Time, o.Polls/10 < p.Polls && !o.stoppedPolling() && !o.polledEnough():
+	case o.Waited/10 < p.Time, o.Polls/10 < p.Polls && !o.hasStoppedPolling() && !o.hasPolledEnough():
 		return ShortSinceHealthy
 	case o.TimeAtWork()/10 < p.Time:
 		return ShortSinceStart
@@ -54,13 +55,13 @@ func (o Outlook) TimeAtWork() time.Duration {
 	return TimeAtWork(o.Events, o.Stalls, o.Publisher, o.At)
 }
 
-func (o Outlook) stoppedPolling() bool {
-	return o.Waited >= MinSilence && stoppedPolling(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
+func (o Outlook) hasStoppedPolling() bool {
+	return o.Waited >= MinSilence && hasStoppedPolling(o.Events, o.Stalls, o.Publisher, o.Promise, o.At)
 }
 
-func (o Outlook) polledEnough() bool {
+func (o Outlook) hasPolledEnough() bool {
 	since := func(from time.Duration) bool {
-		return polledEnough(o.Events, o.Publisher, o.Promise, from, o.At)
+		return hasPolledEnough(o.Events, o.Publisher, o.Promise, from, o.At)
 	}
 	return since(o.At-o.Waited) && (o.Margin == 0 || since(o.At-o.Waited+o.Margin))
 }

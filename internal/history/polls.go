@@ -7,12 +7,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// CountPolls counts the polls of the busiest publisher between two moments. It shows that a relay is alive even if no
-// poll comes back empty, as when the relay reads a stuck row again and again, or when its query always returns a
-// row.
+// CountPolls returns the number of polls that the busiest publisher made between two times. The count shows that a
+// relay is alive even if none of its polls is empty. For example, the relay may read a stuck row repeatedly, or
+// its query may always return a row.
 //
-// The result is the largest number of replies that one label had from Postgres on one link. So a poll of several
-// statements counts once.
+// The result is the largest number of replies from Postgres for one label on one link. So a poll that consists of
+// several statements counts once.
 func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int {
 	type request struct {
 		link  string
@@ -34,24 +34,24 @@ func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int
 	return most
 }
 
-// polledEnough reports whether a publisher has used up ten times the polls of its deadline, although no poll came
-// back empty. That is also true of a publisher that never polled in [MaxAbsence] plus ten times the deadline, such
-// as a client that opens and closes connections for ever.
-func polledEnough(h []Event, publisher faults.Role, p Promise, from, until time.Duration) bool {
+// hasPolledEnough reports whether a publisher has made ten times the number of polls in its delivery deadline,
+// counting polls that were not empty too. The result is also true if the publisher never polled during
+// [MaxTimeToConnect] plus ten times the deadline. An example is a client that only opens and closes connections.
+func hasPolledEnough(h []Event, publisher faults.Role, p Promise, from, until time.Duration) bool {
 	polls := CountPolls(h, publisher, from, until)
 	return polls/10 >= p.Polls || polls == 0 && until-from >= MaxAbsence+10*p.Time
 }
 
-// MinSilence is the shortest silence on a relay's links that shows that the relay does not poll.
+// MinSilence is the minimum time without traffic after which the harness may conclude that a relay does not poll.
 const MinSilence = 5 * time.Second
 
-// stoppedPolling reports whether the publisher's links were silent for so long that a polling relay would have made
-// ten times the polls of its deadline. A relay that waits for notifications never polls, and a relay that gave up
-// has stopped polling.
+// hasStoppedPolling reports whether the publisher has sent nothing for so long that it cannot be polling. The silence
+// must be long enough for ten times the number of polls in the delivery deadline. Such a relay either waits for
+// notifications or has given up.
 //
-// The poll interval is taken to be the longest pause between two of the relay's polls. If a stall of the harness
-// made that pause long, the silence has to be longer, too.
-func stoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promise, at time.Duration) bool {
+// The function uses the longest pause between two of the relay's polls as the poll interval. If a stall of the
+// harness made that pause long, the required silence is longer too.
+func hasStoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promise, at time.Duration) bool {
 	var lastMessage, lastPoll, pause time.Duration
 	for _, e := range h {
 		if e.Process != nil && e.Process.What == ProcessStarted && RoleOf(e.Process.Instance) == publisher {

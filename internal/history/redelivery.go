@@ -8,17 +8,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// MinUselessTries is the number of tries after which further tries count as useless, provided that everything was
-// healthy for ten times the delivery deadline. It applies to redeliveries that a consumer does not apply, to
-// publishes of an event that is in the log already, and to restarts in a crash loop.
+// MinUselessTries is the number of failed attempts after which the harness assumes that more attempts will not
+// help. The system must also have been healthy for ten times the delivery deadline. An attempt is a redelivery
+// that a consumer does not apply, a publish of an event that the broker already has, or a restart in a crash loop.
 const MinUselessTries = 5
 
 // MaxRedeliveryWait is the longest time that a trial waits for a redelivery. JetStream and SQS redeliver after 30
 // seconds by default.
 const MaxRedeliveryWait = time.Minute
 
-// RedeliveredAfterFault returns the time of the first delivery to a consumer. It also reports whether an event that was
-// delivered before the fault with this index was delivered again after it.
+// RedeliveredAfterFault returns the time of the first delivery to a consumer. It also reports whether any event
+// was delivered both before and after the fault with the given index.
 func RedeliveredAfterFault(h []Event, fault int) (first time.Duration, again bool) {
 	deliveredBefore, afterFault := map[[2]string]bool{}, false
 	for _, e := range h {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// MinStall is the longest pause of the harness that is normal on a busy machine. During a longer pause the
-// target may have been unable to work, too: either the whole machine stood still, or the proxies did.
+// MinStall is the longest pause of the harness that is normal on a busy machine. A longer pause may have blocked
+// the target too, because either the whole machine or the proxies were not running.
 const MinStall = 2 * time.Second
 
 // Stall is a period in which the harness did not run while it waited for the outbox.
@@ -16,7 +16,8 @@ type Stall struct {
 	For  time.Duration `json:"for_ns"`
 }
 
-// End returns when the harness ran again. The sum never overflows.
+// End returns the time at which the harness ran again. If that time would overflow, End returns the maximum
+// duration.
 func (s Stall) End() time.Duration {
 	if s.For > 0 && s.From > math.MaxInt64-s.For {
 		return math.MaxInt64
@@ -26,20 +27,20 @@ func (s Stall) End() time.Duration {
 
 // StallDetector finds stalls from the ticks of a loop. The zero value is ready to use.
 type StallDetector struct {
-	last    time.Duration
-	started bool
+	lastTickAt time.Duration
+	hasTicked  bool
 }
 
 // Tick records a tick at a time since the trial began. It reports whether the harness stalled before this tick.
 func (t *StallDetector) Tick(now time.Duration) (Stall, bool) {
-	s := Stall{From: t.last, For: now - t.last}
-	stalled := t.started && s.For > MinStall
-	t.last, t.started = now, true
+	s := Stall{From: t.lastTickAt, For: now - t.lastTickAt}
+	stalled := t.hasTicked && s.For > MinStall
+	t.lastTickAt, t.hasTicked = now, true
 	return s, stalled
 }
 
-// CountedTime returns how much of the time between two moments counts against the target. The count starts over at the
-// end of each stall.
+// CountedTime returns how much time the target had to work between from and until. The count restarts at the end
+// of each stall of the harness.
 func CountedTime(stalls []Stall, from, until time.Duration) time.Duration {
 	for _, s := range stalls {
 		if s.From < until {

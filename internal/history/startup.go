@@ -11,12 +11,12 @@ import (
 // never will. On a loaded machine, a start takes many times longer than usual.
 const MaxAbsence = 30 * time.Second
 
-// TimeAtWork returns how long all running processes of a role had been at work at a moment of the history. A process
-// is at work from its first connection to a server.
+// TimeAtWork returns the shortest time for which any running process of the role had been working at the time at.
+// A process starts working with its first connection to a server.
 //
-// A start can take longer than the delivery deadline, for example when it loads large libraries. An event that is
-// missing during the start is not lost. A process that does not connect counts as at work, and idle, after
-// [MaxAbsence] or after ten times the slowest earlier start, whichever is longer.
+// A process can take longer to start than the delivery deadline, for example when it loads large libraries. An
+// event that is missing during the start is not lost. A process that never connects is treated as working after a
+// timeout. The timeout is the longer of [MaxTimeToConnect] and ten times the slowest earlier start.
 func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) time.Duration {
 	type life struct {
 		started, connected time.Duration
@@ -51,12 +51,12 @@ func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) t
 	return shortest
 }
 
-// timeSinceReconnect returns how long all running processes of a role had been getting replies again, on the links that
+// timeSinceReconnect returns the time since the role's running processes got replies again on all links that
 // faults had broken.
 //
 // A client may wait twenty or thirty seconds for the rest of a broken handshake. An event that is missing during
-// that wait is not lost. A process that has no reply [MaxAbsence] after the end of the fault is assumed to have
-// given up then.
+// that wait is not lost. If a process still has no reply [MaxTimeToConnect] after the fault ended, the function assumes
+// that the process gave up at that point.
 func timeSinceReconnect(h []Event, stalls []Stall, role faults.Role, at time.Duration) time.Duration {
 	broken := map[string]time.Duration{} // by link: the time of its last fault event
 	lastReconnect := time.Duration(0)

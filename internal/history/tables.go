@@ -8,10 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Tables tells the orders table and the outbox from other tables that an app writes, such as an audit trail.
+// Tables distinguishes the orders table and the outbox table from other tables that an app writes, such as an
+// audit trail.
 type Tables struct {
-	// OrdersText is a text that names the tables of the orders. Asked is a text that names the tables that the
-	// publisher uses.
+	// OrdersText contains the names of the tables that hold orders. PublisherText contains the names of the tables
+	// that the publisher uses.
 	OrdersText, PublisherText string
 }
 
@@ -29,17 +30,17 @@ func (v *View) Tables(committed, pending string) Tables {
 }
 
 // InOrdersTable reports whether the row is in a table of the orders.
-func (t Tables) InOrdersTable(r Changed) bool { return mentions(t.OrdersText, r.Table) }
+func (t Tables) InOrdersTable(r Changed) bool { return containsWord(t.OrdersText, r.Table) }
 
 // UsedByPublisher reports whether the publisher uses the row's table.
-func (t Tables) UsedByPublisher(r Changed) bool { return mentions(t.PublisherText, r.Table) }
+func (t Tables) UsedByPublisher(r Changed) bool { return containsWord(t.PublisherText, r.Table) }
 
 // OutboxRow finds the new row that holds an order's event, and the index of its commit. The index is -1 if there
 // is no such row.
 //
-// The strongest sign is a table that the publisher uses. The next is a row that names an order, and the weakest is
-// a row in the order's own transaction. A row that only names an order is not a sure find, because an audit trail
-// does that too.
+// OutboxRow prefers a row in a table that the publisher uses. Its second choice is a row that names an order, and
+// its third choice is a row in the order's own transaction. The result sure is false for a row that only names an
+// order, because a row of an audit trail also names the order.
 func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
 	const withOrderRow, namesOrder, usedByPublisher = 1, 2, 4
 	at, best := -1, -1
@@ -60,7 +61,7 @@ func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
 	return at, row, best > 0 && best != namesOrder
 }
 
-// mentions reports whether the name is one of the words of the text.
-func mentions(text, name string) bool {
+// containsWord reports whether the name is one of the words of the text.
+func containsWord(text, name string) bool {
 	return slices.Contains(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(" \t\r\n\".,;()", r) }), strings.ToLower(name))
 }

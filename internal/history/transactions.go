@@ -11,7 +11,7 @@ import (
 // Transaction is a commit in the log of Postgres, and the exchange during which it happened.
 type Transaction struct {
 	Commit
-	// By is zero if no exchange was in flight, because the commit bypassed the proxies.
+	// By is the exchange that caused the commit. It is the zero value if the commit bypassed the proxies.
 	By Exchange
 }
 
@@ -19,10 +19,10 @@ type Transaction struct {
 //
 // Several exchanges may have been in flight. These preferences choose among them, in order:
 //   - The first commit that names an order comes from the app.
-//   - An answer that reports a commit wins, but only once.
-//   - So does one on a connection that has sent statements for the commit's changes.
-//   - A label that usually overlaps a commit wins over a poll, which overlaps one only by chance.
-//   - In a pipeline, the last request wins.
+//   - An exchange whose answer reports a commit is preferred, but only for one commit.
+//   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
+//   - A request that is usually in flight during a commit is preferred to a poll, which is in flight only by chance.
+//   - Among pipelined requests, the last request is preferred.
 func (v *View) Attribute(commits []Commit) (list []Transaction) {
 	if len(commits) == 0 {
 		return nil
@@ -58,10 +58,10 @@ func (v *View) Attribute(commits []Commit) (list []Transaction) {
 		}
 		// A request without an answer stays in flight for ever, but it can commit only once.
 		candidates := slices.DeleteFunc(inFlight[i], func(x Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
-		candidates = prefer(candidates, func(x Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
-		candidates = prefer(candidates, func(x Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
-		candidates = prefer(candidates, func(x Exchange) bool { return x.Answer != nil })
-		candidates = prefer(candidates, func(x Exchange) bool {
+		candidates = preferMatching(candidates, func(x Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
+		candidates = preferMatching(candidates, func(x Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
+		candidates = preferMatching(candidates, func(x Exchange) bool { return x.Answer != nil })
+		candidates = preferMatching(candidates, func(x Exchange) bool {
 			return x.reportsCommit() && slices.ContainsFunc(c.changes(), func(r Changed) bool {
 				// An insert with ON CONFLICT may update a row.
 				return sentLabels[x.Conn][r.Kind+" "+r.Table] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.Table]
@@ -81,8 +81,8 @@ func (v *View) Attribute(commits []Commit) (list []Transaction) {
 // Changes returns all rows that the transaction changed, whether they name an order or not.
 func (t Transaction) Changes() []Changed { return t.changes() }
 
-// prefer keeps only the exchanges that match, unless none does.
-func prefer(list []Exchange, matches func(Exchange) bool) []Exchange {
+// preferMatching returns only the exchanges that match. If no exchange matches, it returns the whole list.
+func preferMatching(list []Exchange, matches func(Exchange) bool) []Exchange {
 	if !slices.ContainsFunc(list, matches) {
 		return list
 	}

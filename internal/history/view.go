@@ -8,35 +8,34 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// View is a history sorted by subject. The planner, the rules, the story, the doctor and a
-// running trial all read a history through it, so that they agree on what happened.
+// View is a history whose events are grouped by topic. The planner, the rules, the story, the doctor and a running
+// trial all read a history through a View, so that they agree on what happened.
 //
-// A View is built once and then only read, also by several goroutines. Clone a list before you
-// sort it or delete from it. Every list is in the order of the history, and every *Event points
-// into Events.
+// A View never changes after it is built, so several goroutines may read it. Clone a list before you sort it or
+// delete from it. Every list is in the order of the history, and every *Event points into Events.
 type View struct {
 	Events []Event
 	// Trial is never nil: a history without a trial event has an empty one.
 	Trial *Trial
 	// Calls are the requests to the app.
 	Calls []*Event
-	// Processes are the events that tell of a start, of readiness, or of the end of a process.
+	// Processes lists the events in which a process started, became ready or ended.
 	Processes []*Event
 	// Lives has one entry for each start of a process.
 	Lives []Life
 	// Faults has one entry for each planned fault that the history mentions.
 	Faults []FaultRecord
-	// Fired are the events in which a fault fired.
+	// Fired lists the events in which a fault fired.
 	Fired  []*Event
 	Stalls []Stall
 	// Drain tells how the last wait for the outbox ended. It is nil if no wait has ended.
 	Drain *Event
 
-	calls, answers map[string]*Event   // by order
-	readings       map[string][]*Event // by ledger
-	// These two cost more than one pass over the events, so they are computed on first use.
-	exchanges func() []Exchange
-	commits   func() []Transaction
+	callByOrder, answerByOrder map[string]*Event
+	readingsByLedger           map[string][]*Event
+	// The exchanges and the commits are expensive to compute, so the View computes them on first use.
+	cachedExchanges func() []Exchange
+	cachedCommits   func() []Transaction
 }
 
 // Life is one run of an instance's process. An event that did not happen is nil.
@@ -55,20 +54,20 @@ type FaultRecord struct {
 	Kind  faults.Kind
 	// Text is the fault in one line, and On is the link or the instance on which it fired.
 	Text, On string
-	// Why says why the fault did not fire, or why a hold was released before its release point.
+	// Why is the reason why the fault did not fire, or why a hold fault ended earlier than planned.
 	Why                               string
 	Fired, Released, Healed, NotFired *Event
 }
 
 // NewView reads the events in one pass. The history may be empty, unfinished or invalid.
 func NewView(events []Event) *View {
-	v := &View{Events: events, calls: map[string]*Event{}, answers: map[string]*Event{}, readings: map[string][]*Event{}}
+	v := &View{Events: events, callByOrder: map[string]*Event{}, answerByOrder: map[string]*Event{}, readingsByLedger: map[string][]*Event{}}
 	for i := range events {
 		v.add(&events[i])
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
-	v.exchanges = sync.OnceValue(func() []Exchange { return groupExchanges(events) })
-	v.commits = sync.OnceValue(func() []Transaction { return v.Attribute(v.Latest(LedgerCommits).Commits) })
+	v.cachedExchanges = sync.OnceValue(func() []Exchange { return groupExchanges(events) })
+	v.cachedCommits = sync.OnceValue(func() []Transaction { return v.Attribute(v.Latest(LedgerCommits).Commits) })
 	return v
 }
 
@@ -77,11 +76,11 @@ func (v *View) add(e *Event) {
 	case e.Trial != nil:
 		v.Trial = cmp.Or(v.Trial, e.Trial)
 	case e.Call != nil:
-		v.Calls, v.calls[e.Call.Order] = append(v.Calls, e), e
+		v.Calls, v.callByOrder[e.Call.Order] = append(v.Calls, e), e
 	case e.Answer != nil:
-		v.answers[e.Answer.Order] = e
+		v.answerByOrder[e.Answer.Order] = e
 	case e.Wire != nil && e.Wire.What == WireOpen:
-		if life := v.lastLife(InstanceOf(e.Wire.Link)); life != nil {
+		if life := v.lastProcessRun(InstanceOf(e.Wire.Link)); life != nil {
 			life.Connected = cmp.Or(life.Connected, e)
 		}
 	case e.Process != nil:
@@ -89,7 +88,7 @@ func (v *View) add(e *Event) {
 	case e.Fault != nil:
 		v.addFault(e)
 	case e.Ledger != nil:
-		v.readings[e.Ledger.Name] = append(v.readings[e.Ledger.Name], e)
+		v.readingsByLedger[e.Ledger.Name] = append(v.readingsByLedger[e.Ledger.Name], e)
 	case e.Stall != nil:
 		v.Stalls = append(v.Stalls, *e.Stall)
 	case e.Drain != nil:
@@ -99,7 +98,7 @@ func (v *View) add(e *Event) {
 
 func (v *View) addProcess(e *Event) {
 	v.Processes = append(v.Processes, e)
-	switch life := v.lastLife(e.Process.Instance); {
+	switch life := v.lastProcessRun(e.Process.Instance); {
 	case e.Process.What == ProcessStarted:
 		v.Lives = append(v.Lives, Life{Instance: e.Process.Instance, Started: e})
 	case life == nil:
@@ -110,7 +109,7 @@ func (v *View) addProcess(e *Event) {
 	}
 }
 
-func (v *View) lastLife(instance string) *Life {
+func (v *View) lastProcessRun(instance string) *Life {
 	for i, life := range slices.Backward(v.Lives) {
 		if life.Instance == instance {
 			return &v.Lives[i]
@@ -151,33 +150,33 @@ func (v *View) Publisher() faults.Role {
 }
 
 // Call returns the event in which the app was asked for the order, or nil.
-func (v *View) Call(order string) *Event { return v.calls[order] }
+func (v *View) Call(order string) *Event { return v.callByOrder[order] }
 
 // Answer returns the event in which the app answered the call for the order, or nil.
-func (v *View) Answer(order string) *Event { return v.answers[order] }
+func (v *View) Answer(order string) *Event { return v.answerByOrder[order] }
 
 // Exchanges returns all exchanges, in the order in which they came to the proxies.
-func (v *View) Exchanges() []Exchange { return v.exchanges() }
+func (v *View) Exchanges() []Exchange { return v.cachedExchanges() }
 
 // ExchangesAsSent returns a new list of all exchanges, in the order of [Exchange.Sent]. This
 // order differs from that of [View.Exchanges] only if a message was held.
 func (v *View) ExchangesAsSent() []Exchange {
-	list := slices.Clone(v.exchanges())
+	list := slices.Clone(v.cachedExchanges())
 	slices.SortStableFunc(list, func(a, b Exchange) int { return a.Sent().Seq - b.Sent().Seq })
 	return list
 }
 
 // Commits returns the transactions in the last reading of the server's log, each with the
 // exchange that committed it.
-func (v *View) Commits() []Transaction { return v.commits() }
+func (v *View) Commits() []Transaction { return v.cachedCommits() }
 
 // Readings returns all readings of a ledger, such as [LedgerLog].
-func (v *View) Readings(ledger string) []*Event { return v.readings[ledger] }
+func (v *View) Readings(ledger string) []*Event { return v.readingsByLedger[ledger] }
 
 // Latest returns the last reading of a ledger. If the ledger was never read, the result is empty
 // and has no name.
 func (v *View) Latest(ledger string) *Ledger {
-	if list := v.readings[ledger]; len(list) > 0 {
+	if list := v.readingsByLedger[ledger]; len(list) > 0 {
 		return list[len(list)-1].Ledger
 	}
 	return &Ledger{}
@@ -185,7 +184,7 @@ func (v *View) Latest(ledger string) *Ledger {
 
 // Final returns the reading of a ledger that is marked [Ledger.Final], or nil.
 func (v *View) Final(ledger string) *Ledger {
-	for _, e := range slices.Backward(v.readings[ledger]) {
+	for _, e := range slices.Backward(v.readingsByLedger[ledger]) {
 		if e.Ledger.Final {
 			return e.Ledger
 		}

@@ -1,6 +1,6 @@
 package history
 
-// What happened on the wire, for [Wire.What].
+// These constants are the values of [Wire.What].
 const (
 	WireOpen     = "open"     // a connection was accepted
 	WireClose    = "close"    // a connection ended
@@ -15,7 +15,7 @@ const (
 	WireOpaque   = "opaque"   // the codec cannot read this connection any more: Error says why
 )
 
-// The values of [Wire.Ended].
+// These constants are the values of [Wire.Ended].
 const (
 	EndedCommit   = "commit"
 	EndedRollback = "rollback"
@@ -24,12 +24,12 @@ const (
 // Wire is one thing that a proxy forwarded, held or dropped on a link.
 type Wire struct {
 	Link string `json:"link"` // relay.0/postgres
-	Conn int    `json:"conn"` // numbers the connections of the trial
+	Conn int    `json:"conn"` // the connection's number within the trial
 	What string `json:"what"`
-	// Exchange numbers the exchanges of the connection; 0 for open and close.
+	// Exchange is the number of the exchange within its connection. It is 0 for the events open and close.
 	Exchange uint64 `json:"exchange,omitempty"`
-	// Label names the exchange. It has the suffix " idle" if the exchange touched nothing. N counts the exchanges
-	// with this label on the link.
+	// Label is the short name of the exchange. The label ends in " idle" if the exchange neither found nor changed
+	// anything. N is the number of this exchange among the link's exchanges with the same label.
 	Label string `json:"label,omitempty"`
 	N     int    `json:"n,omitempty"`
 	// The next four fields are set on a reply, whether it was delivered or withheld.
@@ -37,16 +37,16 @@ type Wire struct {
 	Write bool   `json:"write,omitempty"`
 	Rows  int64  `json:"rows,omitempty"`
 	Error string `json:"error,omitempty"`
-	// Order and EventID are what the manifest's rules read from a message of the broker. More are the other events
-	// of a message that holds several; see [Wire.Carried]. Position is the message's position, if the broker
-	// reports one.
+	// Order and EventID are the values that the manifest's rules read from a broker message. If the message holds
+	// several events, More lists the events after the first; see [Wire.Carried]. Position is the message's
+	// position in the broker's log, if the broker reports one.
 	Order    string    `json:"order,omitempty"`
 	EventID  string    `json:"event_id,omitempty"`
 	More     []Carried `json:"more,omitempty"`
 	Position uint64    `json:"position,omitempty"`
 	Consumer string    `json:"consumer,omitempty"`
-	// Tag numbers a delivery on its connection, if the broker reports no position. The consumer's acknowledgement
-	// has the same tag.
+	// Tag is the number of a delivery on its connection, for brokers that report no log position. The consumer's
+	// acknowledgement has the same tag.
 	Tag uint64 `json:"tag,omitempty"`
 	// Stored is the [Message.Stored] with which the broker acknowledged a publish.
 	Stored string `json:"stored,omitempty"`
@@ -64,13 +64,13 @@ type Wire struct {
 	Unread string   `json:"unread,omitempty"`
 }
 
-// Batch names some messages of a JetStream batch. A reply to one of the messages confirms only the messages that
-// the reply's own Batch names.
+// Batch identifies a range of messages in a JetStream batch. A reply confirms only the range in the reply's own
+// Batch field.
 type Batch struct {
 	// ID is what the client calls the batch.
 	ID string `json:"id"`
-	// First and Last are numbers within the batch. On a publish, both are the number of that message. On a report
-	// of the server, they span the messages that it has stored, or that it has refused with an error.
+	// First and Last are message numbers within the batch. On a publish, both are the number of the published
+	// message. On a report from the server, they give the range of messages that the server stored or refused.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
 	// Key is the id by which the broker detects duplicates. It is set on a publish.

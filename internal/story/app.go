@@ -9,57 +9,60 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// appChecks recognize bugs in how the app writes an order and its event.
-type appChecks struct{ t *trace }
+// appChecks holds the checks for bugs in how the app writes an order and its event.
+type appChecks struct{ trace *orderTrace }
 
-// committedOrderAlone reports whether the order's own row is all that was ever committed for the order.
-func (a appChecks) committedOrderAlone() bool {
-	return len(a.t.orderCommits) == 1 && history.DescribeChanges(a.t.orderCommit.Commit) == history.ChangeInsert+" "+a.t.view.Trial.OrderTable
+// committedOnlyOrderRow reports whether the order's own row is all that was ever committed for the order.
+func (a appChecks) committedOnlyOrderRow() bool {
+	return len(a.trace.orderCommits) == 1 && history.DescribeChanges(a.trace.orderCommit.Commit) == history.ChangeInsert+" "+a.trace.view.Trial.OrderTable
 }
 
-// hasNoOutbox reports whether a fault hit an app that stores the event nowhere. The event might be stored
-// after all if somebody reads the orders' table, a transaction was prepared, or an insert added no row.
+// hasNoOutbox reports whether a fault hit an app that does not store the event in any table. The result is false
+// if the event may be stored in another way. That is possible if a client reads the orders table, a transaction
+// was prepared, or an insert added no row.
 func (a appChecks) hasNoOutbox() bool {
-	t, table := a.t, label.Of(" "+a.t.view.Trial.OrderTable)
-	return t.firstFault(faults.App) != nil && a.committedOrderAlone() && !t.exchanges.usesReplication() &&
+	t, table := a.trace, label.Of(" "+a.trace.view.Trial.OrderTable)
+	return t.firstFault(faults.App) != nil && a.committedOnlyOrderRow() && !t.exchanges.usesReplication() &&
 		!t.exchanges.any(func(x exchange) bool {
 			return x.sentLabel == label.Select+table || x.sentLabel == label.Update+table || x.sentLabel == label.PrepareTransaction ||
-				x.ArrivedFrom(faults.App) && x.at > t.calledAt && x.at < t.orderCommit.At && x.insertsNothing()
+				x.ArrivedFrom(faults.App) && x.sentAt > t.orderRequestedAt && x.sentAt < t.orderCommit.At && x.insertsNothing()
 		})
 }
 
-// omittedOutboxRow reports whether this order lacks the row that another order added to a table which the relay reads.
+// omittedOutboxRow reports whether this order has no outbox row although another order has one. An outbox row is a
+// new row in a table that the relay reads.
 func (a appChecks) omittedOutboxRow() bool {
-	orderTable := a.t.view.Trial.OrderTable
+	orderTable := a.trace.view.Trial.OrderTable
 	isOutboxRow := func(r history.Changed) bool {
 		return r.Adds() && r.Table != orderTable &&
-			a.t.exchanges.any(func(x exchange) bool {
-				return x.ArrivedFrom(faults.Relay) && strings.HasSuffix(x.sent.Label, " "+r.Table)
+			a.trace.exchanges.any(func(x exchange) bool {
+				return x.ArrivedFrom(faults.Relay) && strings.HasSuffix(x.sentMessage.Label, " "+r.Table)
 			})
 	}
-	return a.committedOrderAlone() && a.t.anyCommit(func(c history.Transaction) bool {
-		return c.By.ArrivedFrom(faults.App) && addsTo(c, orderTable) && slices.ContainsFunc(c.Rows, isOutboxRow)
+	return a.committedOnlyOrderRow() && a.trace.anyCommit(func(c history.Transaction) bool {
+		return c.By.ArrivedFrom(faults.App) && addsRowTo(c, orderTable) && slices.ContainsFunc(c.Rows, isOutboxRow)
 	})
 }
 
 // committedRowBeforePublish reports whether the app committed some row for the order before its event was published.
 func (a appChecks) committedRowBeforePublish() bool {
-	commits, publishes := a.t.orderCommits, a.t.publishes
-	return len(commits) > 0 && commits[0].By.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].at
+	commits, publishes := a.trace.orderCommits, a.trace.publishes
+	return len(commits) > 0 && commits[0].By.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].sentAt
 }
 
 // publishedBeforeCommit reports whether the app published the event before it committed anything for the call.
 func (a appChecks) publishedBeforeCommit() bool {
-	t := a.t
+	t := a.trace
 	return len(t.publishes) > 0 && t.publishes[0].ArrivedFrom(faults.App) && !t.anyCommit(func(c history.Transaction) bool {
-		return c.By.ArrivedFrom(faults.App) && c.At > t.calledAt && c.At < t.publishes[0].at
+		return c.By.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].sentAt
 	})
 }
 
-// wroteRowTwice reports whether the app lost the reply to the order's commit, and then added to one of the same tables again.
+// wroteRowTwice reports whether the app lost the reply to the order's commit, and then inserted another row into
+// one of the same tables.
 func (a appChecks) wroteRowTwice() bool {
-	first := a.t.orderCommit
-	return !first.By.ReplyDelivered() && a.t.firstFault(faults.App) != nil && slices.ContainsFunc(a.t.orderCommits, func(c history.Transaction) bool {
-		return c.At > first.At && c.By.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsTo(first, r.Table) })
+	first := a.trace.orderCommit
+	return !first.By.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
+		return c.At > first.At && c.By.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsRowTo(first, r.Table) })
 	})
 }

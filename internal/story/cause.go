@@ -14,23 +14,23 @@ type Cause struct {
 	Mend string `json:"mend"`
 }
 
-// checks holds the checks of all roles for one violation.
-type checks struct {
+// causeChecks holds the checks of all roles for one violation.
+type causeChecks struct {
 	app       appChecks
 	publisher publisherChecks
 	consumer  consumerChecks
 }
 
-// causeRule names the cause of a violation of the property if its check matches.
+// causeRule says that a violation of the property has this cause if the function matches returns true.
 type causeRule struct {
 	property string
 	matches  func() bool
 	Cause
 }
 
-// causeRules lists the rules in the order in which they are tried. Each check demands complete
-// evidence, because a wrong cause wastes more of a reader's time than a missing one.
-func causeRules(c checks) []causeRule {
+// causeRules returns the rules in the order in which they are tried. Each check requires complete evidence,
+// because reporting a wrong cause wastes more of the user's time than reporting no cause.
+func causeRules(c causeChecks) []causeRule {
 	app, publisher, consumer := c.app, c.publisher, c.consumer
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
@@ -48,8 +48,8 @@ func causeRules(c checks) []causeRule {
 		{lost, publisher.markedWithoutAck, Cause{"marked-without-ack", "The row is marked as sent although the broker never acknowledged the event.", "Mark only the rows that the broker has acknowledged, and retry the others."}},
 		{lost, publisher.claimNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Expire claims within drain.seconds, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
 		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
-		{lost, publisher.confirmedPosition, position},
-		{lost, publisher.readsLateSlot, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
+		{lost, publisher.confirmedPositionPastOrder, position},
+		{lost, publisher.readsSlotCreatedTooLate, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
 		{lost, publisher.waitsOnSilentLink, timeout},
 		{lost, publisher.stoppedPolling, Cause{"stopped-for-good", "After a broken connection the relay keeps running, but never queries Postgres again.", "Do not let an error end or block the polling loop. Release what the loop holds and poll again, or exit the process."}},
 		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
@@ -70,7 +70,7 @@ func causeRules(c checks) []causeRule {
 
 // Causes lists every cause that a story can name.
 func Causes() (list []Cause) {
-	for _, rule := range causeRules(checks{}) {
+	for _, rule := range causeRules(causeChecks{}) {
 		if !slices.Contains(list, rule.Cause) {
 			list = append(list, rule.Cause)
 		}
@@ -79,13 +79,14 @@ func Causes() (list []Cause) {
 }
 
 // findCause returns the cause of the first rule that matches, or nil.
-func findCause(t *trace, c checks) *Cause {
+func findCause(t *orderTrace, c causeChecks) *Cause {
 	// Every check needs the commits from the server's log.
 	if !slices.ContainsFunc(t.view.Readings(history.LedgerCommits), func(e *history.Event) bool { return e.Ledger.Unread == "" }) {
 		return nil
 	}
-	// The checks for a loss cannot tell an order's events apart, and do not know what a broker did with an event that it acknowledged.
-	acknowledged := t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sent.Transaction == "" })
+	// The checks for a lost event have two limits. They cannot distinguish the events of one order. They also do
+	// not know what the broker did with an event after acknowledging it.
+	acknowledged := t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction == "" })
 	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() || t.ledgers.hasEvent(t.order)) {
 		return nil
 	}

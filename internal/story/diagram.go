@@ -14,7 +14,8 @@ import (
 // Step is one line of a sequence diagram that has a lane for each role and each server.
 type Step struct {
 	At time.Duration `json:"at_ns"`
-	// Who is an instance. From and To are lanes, and are equal if the step happens to the instance itself.
+	// Who is the instance that the step is about. From and To are the lanes at the two ends of the step's arrow.
+	// They are equal if the step involves only the instance itself.
 	Who  string `json:"who"`
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -23,7 +24,7 @@ type Step struct {
 	Mark string `json:"mark,omitempty"`
 }
 
-// The marks of a step.
+// These constants are the values of [Step.Mark].
 const (
 	Fault = "fault"
 	Lost  = "lost" // a message that never arrived
@@ -35,29 +36,29 @@ func Lanes() []string {
 }
 
 const (
-	maxSteps = 14 // so that a diagram fits on one screen with its story
-	maxExits = 3  // of one instance in a crash loop
+	maxSteps      = 14 // so that a diagram fits on one screen with its story
+	maxExitsShown = 3  // the limit for one instance in a crash loop
 )
 
-// The narrator recognizes steps by these texts.
+// The code that writes the story's sentences recognizes steps by these texts.
 const (
-	replyLost   = ", reply lost"
-	restartText = "was restarted"
-	backlogText = "was stopped by the harness, to build a backlog of orders"
+	replyLostSuffix       = ", reply lost"
+	restartText           = "was restarted"
+	stoppedForBacklogText = "was stopped by the harness, to build a backlog of orders"
 )
 
 // action is a candidate for a step of the diagram.
 type action struct {
 	Step
-	// effect says what the action changed on a server, such as "published o1". It is empty if nothing changed.
-	effect string
-	// relevant is set for faults, for changes of processes, and for actions on the violation's order.
-	relevant bool
+	// serverChange says what the action changed on a server, such as "published o1". It is empty if nothing changed.
+	serverChange string
+	// isRelevant is set for faults, for changes of processes, and for actions on the violation's order.
+	isRelevant bool
 }
 
 // diagram turns the events of a history into steps.
 type diagram struct {
-	t        *trace
+	trace    *orderTrace
 	consumer consumerChecks
 }
 
@@ -65,20 +66,20 @@ type diagram struct {
 // that are closest in time to the order's call, to a fault or to the last delivery.
 func (d diagram) selectSteps(actions []action) (steps []Step) {
 	actions = slices.CompactFunc(slices.Clone(actions), func(a, b action) bool { return a.Who == b.Who && a.Text == b.Text })
-	anchors := []time.Duration{d.t.calledAt}
-	for _, e := range d.t.faults {
+	anchors := []time.Duration{d.trace.orderRequestedAt}
+	for _, e := range d.trace.faults {
 		anchors = append(anchors, e.At)
 	}
 	if len(d.consumer.deliveries) > 0 {
-		anchors = append(anchors, d.consumer.lastDelivery().at)
+		anchors = append(anchors, d.consumer.lastDelivery().sentAt)
 	}
 	distance := func(a action) time.Duration {
-		nearest := d.t.endedAt
+		nearest := d.trace.drainEndedAt
 		for _, at := range anchors {
 			nearest = min(nearest, (a.At - at).Abs())
 		}
-		if !a.relevant {
-			nearest += d.t.endedAt
+		if !a.isRelevant {
+			nearest += d.trace.drainEndedAt
 		}
 		return nearest
 	}
@@ -92,7 +93,7 @@ func (d diagram) selectSteps(actions []action) (steps []Step) {
 
 // actions lists, by time, everything that changed something on a server, went wrong, or happened to a process.
 func (d diagram) actions() []action {
-	t, list, isCommit := d.t, d.processActions(), map[*history.Event]bool{}
+	t, list, isCommit := d.trace, d.processActions(), map[*history.Event]bool{}
 	for _, c := range t.view.Commits() {
 		if isCommit[c.By.First] = true; c.By.Request != nil {
 			list = append(list, d.commitAction(c))
@@ -104,15 +105,15 @@ func (d diagram) actions() []action {
 		}
 	}
 	// The diagram starts at the order's call, or at an earlier call during which the first fault fired.
-	start := t.calledAt
+	start := t.orderRequestedAt
 	for _, call := range t.view.Calls {
 		if len(t.view.Fired) > 0 && call.At < t.view.Fired[0].At {
-			start = min(t.calledAt, call.At)
+			start = min(t.orderRequestedAt, call.At)
 		}
 	}
-	hideConsumers := t.property != properties.AppliedOnce && d.consumer.fault == nil
+	hideConsumers := t.property != properties.AppliedOnce && d.consumer.firstFault == nil
 	list = slices.DeleteFunc(list, func(a action) bool {
-		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > t.endedAt || a.At < start && !a.relevant)
+		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > t.drainEndedAt || a.At < start && !a.isRelevant)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
 	return list
@@ -121,14 +122,14 @@ func (d diagram) actions() []action {
 // processActions lists the calls to the app, the faults, and the exits and restarts of processes.
 func (d diagram) processActions() (list []action) {
 	started, endedByFault, exits := map[string]bool{}, map[string]bool{}, map[string]int{}
-	for i, e := range d.t.view.Events {
+	for i, e := range d.trace.view.Events {
 		add := func(who, text, mark string, relevant bool) {
 			lane := string(history.RoleOf(who))
-			list = append(list, action{Step: Step{e.At, history.InstanceOf(who), lane, lane, text, mark}, relevant: relevant})
+			list = append(list, action{Step: Step{e.At, history.InstanceOf(who), lane, lane, text, mark}, isRelevant: relevant})
 		}
 		switch p := e.Process; {
-		case e.Call != nil && (e.Call.Op == history.OpPlace || d.t.property == properties.NoGhostEvent):
-			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == d.t.order)
+		case e.Call != nil && (e.Call.Op == history.OpPlace || d.trace.property == properties.NoGhostEvent):
+			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == d.trace.order)
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
 			if endsProcess(e.Fault) {
 				endedByFault[history.InstanceOf(e.Fault.On)] = true
@@ -141,9 +142,9 @@ func (d diagram) processActions() (list []action) {
 			}
 			add(e.Fault.On, describeFault(e.Fault), Fault, true)
 		case p == nil:
-		case p.What == history.ProcessKilled && !endedByFault[p.Instance] && segmentBeginsNext(d.t.view.Events[i:]):
-			add(p.Instance, backlogText, "", true)
-		case exits[p.Instance] == maxExits:
+		case p.What == history.ProcessKilled && !endedByFault[p.Instance] && segmentBeginsNext(d.trace.view.Events[i:]):
+			add(p.Instance, stoppedForBacklogText, "", true)
+		case exits[p.Instance] == maxExitsShown:
 		case p.What == history.ProcessExited:
 			exits[p.Instance]++
 			add(p.Instance, "exited", "", true)

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// transactionAborted is PostgreSQL's error code for a statement in a transaction that has already failed.
-const transactionAborted = "25P02"
+// transactionAbortedCode is PostgreSQL's error code for a statement in a transaction that has already failed.
+const transactionAbortedCode = "25P02"
 
 // commitAction describes a transaction from the server's log.
 func (d diagram) commitAction(c history.Transaction) action {
@@ -22,7 +22,7 @@ func (d diagram) commitAction(c history.Transaction) action {
 		orders = append(orders, r.Orders...)
 	}
 	slices.Sort(orders)
-	effect, relevant := "committed "+history.DescribeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.t.order)
+	effect, relevant := "committed "+history.DescribeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.trace.order)
 	if name := consumerOf(c); name != "" {
 		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
 	}
@@ -31,7 +31,7 @@ func (d diagram) commitAction(c history.Transaction) action {
 	}
 	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.Role()), To: string(faults.Postgres), Text: effect}, effect, relevant}
 	if !c.By.ReplyDelivered() {
-		a.Text += replyLost
+		a.Text += replyLostSuffix
 	}
 	return a
 }
@@ -43,33 +43,34 @@ func inParentheses(orders []string) string {
 	return " (" + firstLine(strings.Join(orders, ", ")) + ")"
 }
 
-// exchangeAction describes an exchange. It is worth showing if it had an effect or went wrong.
+// exchangeAction describes an exchange for the diagram. The result show is true if the exchange changed something
+// or failed.
 func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 	name, sent := d.consumer.name, string(x.sentLabel)
-	forOtherConsumer := name != "" && x.sent.Consumer != name && slices.Contains(d.t.view.Trial.Consumers, x.sent.Consumer)
-	a.effect, a.relevant = d.effectOf(x), x.names(d.t.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
-	a.Step = Step{At: x.at, Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.effect, "sent "+strconv.Quote(sent))}
-	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sent.What == history.WirePush {
+	forOtherConsumer := name != "" && x.sentMessage.Consumer != name && slices.Contains(d.trace.view.Trial.Consumers, x.sentMessage.Consumer)
+	a.serverChange, a.isRelevant = d.describeServerChange(x), x.mentionsOrder(d.trace.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
+	a.Step = Step{At: x.sentAt, Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.serverChange, "sent "+strconv.Quote(sent))}
+	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sentMessage.What == history.WirePush {
 		a.From, a.To = a.To, a.From
 	}
 	switch {
 	case d.isNoise(x):
 		return a, false
 	case x.Arrival() == nil:
-		a.Text, a.Mark, a.effect = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
+		a.Text, a.Mark, a.serverChange = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
 	case x.Refused():
-		a.Text, a.effect = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
+		a.Text, a.serverChange = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
 	case x.Answer != nil && !x.ReplyDelivered():
-		a.Text += replyLost
+		a.Text += replyLostSuffix
 	default:
-		return a, a.effect != ""
+		return a, a.serverChange != ""
 	}
 	return a, true
 }
 
 // isNoise reports whether an exchange explains nothing, even if it failed.
 func (d diagram) isNoise(x exchange) bool {
-	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAborted)
+	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAbortedCode)
 	joinsGroup := x.ReplyDelivered() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
 	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
 }
@@ -77,25 +78,25 @@ func (d diagram) isNoise(x exchange) bool {
 // abortsOtherOrder reports whether the exchange belongs to an app that was last asked to roll back another order.
 // An app may do that by causing an error.
 func (d diagram) abortsOtherOrder(x exchange) (aborts bool) {
-	for _, e := range d.t.view.Calls {
-		if e.At <= x.at && e.Call.Instance == x.Instance() {
-			aborts = e.Call.Op == history.OpAbort && e.Call.Order != d.t.order
+	for _, e := range d.trace.view.Calls {
+		if e.At <= x.sentAt && e.Call.Instance == x.Instance() {
+			aborts = e.Call.Op == history.OpAbort && e.Call.Order != d.trace.order
 		}
 	}
 	return aborts && x.Server() == faults.Postgres
 }
 
-// effectOf says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
-func (d diagram) effectOf(x exchange) string {
-	t, consumers := d.t, d.t.view.Trial.Consumers
+// describeServerChange says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
+func (d diagram) describeServerChange(x exchange) string {
+	t, consumers := d.trace, d.trace.view.Trial.Consumers
 	orders := firstLine(strings.Join(x.orders(), ", "))
 	switch l := x.finalLabel; {
-	case orders != "" && l == label.Publish && x.sent.Batch != nil:
+	case orders != "" && l == label.Publish && x.sentMessage.Batch != nil:
 		return "added " + orders + " to a batch"
-	case orders != "" && l == label.Publish && x.sent.Transaction != "":
+	case orders != "" && l == label.Publish && x.sentMessage.Transaction != "":
 		return "added " + orders + " to a broker transaction"
 	case l == label.TxCommit && !t.exchanges.any(func(y exchange) bool {
-		return y.Conn == x.Conn && (y.sentLabel == label.Publish || y.sentLabel == label.Ack) && y.at <= x.at
+		return y.Conn == x.Conn && (y.sentLabel == label.Publish || y.sentLabel == label.Ack) && y.sentAt <= x.sentAt
 	}):
 		return "committed an empty broker transaction"
 	case l == label.TxCommit:
@@ -110,8 +111,8 @@ func (d diagram) effectOf(x exchange) string {
 		return "published a message that names no order"
 	case orders != "" && l == label.XLogData:
 		return "read " + orders + " from its slot"
-	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sent.Consumer):
-		return "received " + orders + " as " + x.sent.Consumer
+	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sentMessage.Consumer):
+		return "received " + orders + " as " + x.sentMessage.Consumer
 	case orders != "" && l == label.Deliver:
 		return "received " + orders
 	case len(consumers) > 1 && d.consumer.isAck(x, d.consumer.deliveries):
@@ -122,7 +123,7 @@ func (d diagram) effectOf(x exchange) string {
 		return "dropped a replication slot"
 	case l == label.Nack && x.ArrivedFrom(faults.Consumer):
 		return "rejected a message"
-	case l == startReplication && len(t.faults) > 0 && x.at > t.faults[0].At:
+	case l == startReplicationLabel && len(t.faults) > 0 && x.sentAt > t.faults[0].At:
 		return "started to read its slot again"
 	case l == label.RollbackTo:
 		return "rolled back to a savepoint"
@@ -130,10 +131,10 @@ func (d diagram) effectOf(x exchange) string {
 		return "confirmed a position on its slot"
 	case l.CreatesSlot():
 		return "created a replication slot"
-	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && t.exchanges.undoesWork(x) || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
+	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && t.exchanges.rollbackUndoesWork(x) || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
 		return "rolled back"
 	case x.insertsNothing():
-		return "added no row with " + x.sent.Label
+		return "added no row with " + x.sentMessage.Label
 	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.Idle():
 		return "committed"
 	}

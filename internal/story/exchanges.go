@@ -12,10 +12,11 @@ import (
 // exchange adds to a [history.Exchange] the message that was sent, its label and its time.
 type exchange struct {
 	history.Exchange
-	sent *history.Wire
-	// sentLabel has no idle suffix, because only the answer shows that a request was idle. finalLabel has the suffix.
+	sentMessage *history.Wire
+	// sentLabel is the label of the request, which never ends in " idle". finalLabel ends in " idle" if the reply
+	// showed that the request found or changed nothing.
 	sentLabel, finalLabel label.Label
-	at                    time.Duration
+	sentAt                time.Duration
 }
 
 func newExchange(x history.Exchange) exchange {
@@ -28,15 +29,15 @@ func newExchange(x history.Exchange) exchange {
 
 // orders lists the orders that the message names.
 func (x exchange) orders() (list []string) {
-	for _, c := range x.sent.Carried() {
+	for _, c := range x.sentMessage.Carried() {
 		if c.Order != "" {
 			list = append(list, c.Order)
 		}
 	}
-	return slices.Compact(append(list, x.sent.Orders...))
+	return slices.Compact(append(list, x.sentMessage.Orders...))
 }
 
-func (x exchange) names(order string) bool { return slices.Contains(x.orders(), order) }
+func (x exchange) mentionsOrder(order string) bool { return slices.Contains(x.orders(), order) }
 
 // isStatement reports whether the request is an SQL statement with this verb and a table or function.
 func (x exchange) isStatement(verb label.Label) bool {
@@ -61,17 +62,18 @@ func (l exchangeList) usesReplication() bool {
 	})
 }
 
-// noReplySince reports whether no request after a time got a reply, on the links whose names have the prefix.
+// noReplySince reports whether all requests after the time from got no reply. Only links whose names start with
+// linkPrefix count.
 func (l exchangeList) noReplySince(linkPrefix string, from time.Duration) bool {
 	return !l.any(func(x exchange) bool {
-		return strings.HasPrefix(x.Link, linkPrefix) && x.at > from && x.ReplyDelivered()
+		return strings.HasPrefix(x.Link, linkPrefix) && x.sentAt > from && x.ReplyDelivered()
 	})
 }
 
-// undoesWork reports whether a rollback ends a transaction that wrote or failed. Some relays end every poll with a rollback.
-func (l exchangeList) undoesWork(rollback exchange) (wrote bool) {
+// rollbackUndoesWork reports whether a rollback ends a transaction that wrote or failed. Some relays end every poll with a rollback.
+func (l exchangeList) rollbackUndoesWork(rollback exchange) (wrote bool) {
 	for _, x := range l {
-		if x.Conn == rollback.Conn && x.at < rollback.at && x.Answer != nil {
+		if x.Conn == rollback.Conn && x.sentAt < rollback.sentAt && x.Answer != nil {
 			wrote = x.Answer.Wire.Ended == "" && (wrote || x.Answer.Wire.Write || x.Refused())
 		}
 	}

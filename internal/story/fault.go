@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// describeFault says what a fault did to its instance, as the predicate of a sentence.
-// A kind of fault that has no wording here is described by its name.
+// describeFault returns a phrase that says what a fault did to its instance, such as "was killed". For a kind of
+// fault without its own phrase, the result contains the name of the kind.
 func describeFault(f *history.Fault) string {
 	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker", "": "its servers"}[history.ServerOf(f.On)]
 	plan := parseFault(f)

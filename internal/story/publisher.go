@@ -10,123 +10,128 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// startReplication is the label of the request with which a relay starts to read its slot.
-const startReplication label.Label = "start_replication"
+// startReplicationLabel is the label of the request with which a relay starts to read its slot.
+const startReplicationLabel label.Label = "start_replication"
 
-// publisherChecks recognize bugs in the role that publishes, which is the relay or the app.
+// publisherChecks holds the checks for bugs in the role that publishes, which is the relay or the app.
 type publisherChecks struct {
-	t    *trace
-	role faults.Role
-	// fault is the first fault on the role, or nil.
-	fault *history.Event
-	// rowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
-	rowUpdates []history.Transaction
-	lastUpdate history.Transaction
+	trace *orderTrace
+	role  faults.Role
+	// firstFault is the first fault on the role, or nil.
+	firstFault *history.Event
+	// outboxRowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
+	outboxRowUpdates []history.Transaction
+	lastUpdate       history.Transaction
 }
 
-func newPublisherChecks(t *trace) publisherChecks {
-	p := publisherChecks{t: t, role: t.view.Publisher(), fault: t.firstFault(t.view.Publisher())}
-	// The server's log names no order in a deleted row. Such a row is this order's if there is no other order, or no row is left.
-	ownsDeletedRows := len(t.ledgers.committed) == 1 || t.ledgers.nothingPending()
+func newPublisherChecks(t *orderTrace) publisherChecks {
+	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
+	// The Postgres log does not say which order a deleted row belonged to. Assume that the row was this order's if
+	// there is no other order, or if no row is pending.
+	ownsDeletedRows := len(t.ledgers.isCommitted) == 1 || t.ledgers.nothingPending()
 	updatesRow := func(r history.Changed) bool {
 		own := slices.Contains(r.Orders, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && ownsDeletedRows
-		return own && !r.Adds() && addsTo(t.orderCommit, r.Table)
+		return own && !r.Adds() && addsRowTo(t.orderCommit, r.Table)
 	}
 	for _, c := range t.view.Commits() {
 		if c.At > t.orderCommit.At && c.By.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
-			p.rowUpdates, p.lastUpdate = append(p.rowUpdates, c), c
+			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
 		}
 	}
 	return p
 }
 
-func (p publisherChecks) inCrashLoop() bool { return p.t.inCrashLoop(p.role) }
+func (p publisherChecks) inCrashLoop() bool { return p.trace.inCrashLoop(p.role) }
 
-func (p publisherChecks) waitsOnSilentLink() bool { return p.t.waitsOnSilentLink(p.role) }
+func (p publisherChecks) waitsOnSilentLink() bool { return p.trace.waitsOnSilentLink(p.role) }
 
-// markedRow reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
-func (p publisherChecks) markedRow() bool {
-	return len(p.rowUpdates) > 0 && p.fault != nil &&
-		(p.t.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
+// markedRowAsSent reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
+func (p publisherChecks) markedRowAsSent() bool {
+	return len(p.outboxRowUpdates) > 0 && p.firstFault != nil &&
+		(p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
 }
 
 func (p publisherChecks) markedBeforeFault() bool {
-	return p.markedRow() && p.lastUpdate.At <= p.t.faults[0].At
+	return p.markedRowAsSent() && p.lastUpdate.At <= p.trace.faults[0].At
 }
 
 func (p publisherChecks) markedBeforePublish() bool {
-	return p.markedBeforeFault() && (len(p.t.publishes) == 0 || p.lastUpdate.At < p.t.publishes[0].First.At)
+	return p.markedBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
 }
 
 // markedBeforeBrokerCommit reports whether the row was marked while its event was in an open transaction of the broker.
 func (p publisherChecks) markedBeforeBrokerCommit() bool {
-	return p.markedBeforeFault() && p.t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sent.Transaction != "" })
+	return p.markedBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
 }
 
-// markedWithoutAck reports whether the row was marked after a publish that failed, or that the fault may have kept in the client.
+// markedWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
+// broker. Either the publish failed, or the fault may have prevented the client from sending it.
 func (p publisherChecks) markedWithoutAck() bool {
-	if !p.markedRow() {
+	if !p.markedRowAsSent() {
 		return false
 	}
-	// If a later process removes the row of a killed relay without publishing, that is a cleanup and not a mark.
-	if kill := p.t.firstFault(p.role, faults.Kill); kill != nil {
+	// If the relay was killed and a later process removes the row without publishing, the removal is a cleanup. It
+	// does not mark the row as sent.
+	if kill := p.trace.firstFault(p.role, faults.Kill); kill != nil {
 		killedAt := kill.At + parseFault(kill.Fault).Later
-		if p.lastUpdate.By.Request.At > killedAt && !p.t.publishes.any(func(x exchange) bool { return x.at > killedAt }) {
+		if p.lastUpdate.By.Request.At > killedAt && !p.trace.publishes.any(func(x exchange) bool { return x.sentAt > killedAt }) {
 			return false
 		}
 	}
 	// If the link to Postgres failed before any publish, an interrupted transaction may have removed the row.
-	return len(p.t.publishes) > 0 || history.ServerOf(p.fault.Fault.On) != faults.Postgres
+	return len(p.trace.publishes) > 0 || history.ServerOf(p.firstFault.Fault.On) != faults.Postgres
 }
 
-// claimNeverExpires reports whether the row was updated once before the connections broke, and is still pending while polls find nothing.
+// claimNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
+// once before the connections broke, and is still pending although the polls find nothing.
 func (p publisherChecks) claimNeverExpires() bool {
-	t := p.t
+	t := p.trace
 	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections })...)
-	if len(p.rowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
+	if len(p.outboxRowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
 		return false
 	}
 	// A relay that has not reached the broker since the fault may still be working on the row.
 	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && t.exchanges.noReplySince(e.Fault.On, e.At)
-	return t.ledgers.pending != nil && *t.ledgers.pending > 0 && t.drain.Polls > 0 && !stillRetrying
+	return t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0 && t.drain.Polls > 0 && !stillRetrying
 }
 
-// skippedLateCommit reports whether, without a fault, the publisher went on polling and never touched a row that another order overtook.
+// skippedLateCommit reports whether the publisher skipped a row that committed after a newer order's row. The
+// publisher must have kept polling without touching the row, and no fault may have harmed the order.
 func (p publisherChecks) skippedLateCommit() bool {
-	t := p.t
+	t := p.trace
 	polled := t.drain.Polls > 0 || t.exchanges.any(func(x exchange) bool {
-		return x.ArrivedFrom(p.role) && x.at > t.orderCommit.At && x.ReplyDelivered() && x.isStatement(label.Select)
+		return x.ArrivedFrom(p.role) && x.sentAt > t.orderCommit.At && x.ReplyDelivered() && x.isStatement(label.Select)
 	})
-	return len(t.faults) == 0 && t.overtakingOrder() != "" && len(t.orderCommit.Changes()) > 1 &&
-		len(p.rowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && polled
+	return len(t.faults) == 0 && t.orderCommittedMeanwhile() != "" && len(t.orderCommit.Changes()) > 1 &&
+		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && polled
 }
 
-// confirmedPosition reports whether the relay read the order from its slot, and confirmed a position after the start of the order's commit.
-func (p publisherChecks) confirmedPosition() bool {
-	t := p.t
+// confirmedPositionPastOrder reports whether the relay read the order from its slot, and confirmed a position after the start of the order's commit.
+func (p publisherChecks) confirmedPositionPastOrder() bool {
+	t := p.trace
 	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
-		return x.sentLabel == label.XLogData && x.Arrival() != nil && slices.Contains(x.sent.Orders, t.order)
+		return x.sentLabel == label.XLogData && x.Arrival() != nil && slices.Contains(x.sentMessage.Orders, t.order)
 	})
-	if i < 0 || p.fault == nil || len(p.rowUpdates) > 0 || p.createdSlotLate() {
+	if i < 0 || p.firstFault == nil || len(p.outboxRowUpdates) > 0 || p.createdSlotLate() {
 		return false
 	}
-	commitStart := cmp.Or(t.exchanges[i].sent.Position, t.orderCommit.Position-1) // some plugins give no position
+	commitStart := cmp.Or(t.exchanges[i].sentMessage.Position, t.orderCommit.Position-1) // some plugins give no position
 	return t.exchanges.any(func(x exchange) bool {
-		return x.sentLabel == label.Status && x.Arrival() != nil && x.sent.Position > commitStart
+		return x.sentLabel == label.Status && x.Arrival() != nil && x.sentMessage.Position > commitStart
 	})
 }
 
 func (p publisherChecks) createdSlotLate() bool {
-	return p.t.exchanges.any(func(x exchange) bool {
-		return x.sentLabel.CreatesSlot() && x.Succeeded() && x.at > p.t.orderCommit.At && !x.finalLabel.Idle()
+	return p.trace.exchanges.any(func(x exchange) bool {
+		return x.sentLabel.CreatesSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.Idle()
 	})
 }
 
-// readsLateSlot reports whether the relay reads a slot that it created after the order's commit.
+// readsSlotCreatedTooLate reports whether the relay reads a slot that it created after the order's commit.
 // Until it starts to read, the relay may still be copying the older rows.
-func (p publisherChecks) readsLateSlot() bool {
-	return p.createdSlotLate() && p.t.exchanges.any(func(x exchange) bool {
-		return x.sentLabel == startReplication && x.at > p.t.orderCommit.At && x.Succeeded()
+func (p publisherChecks) readsSlotCreatedTooLate() bool {
+	return p.createdSlotLate() && p.trace.exchanges.any(func(x exchange) bool {
+		return x.sentLabel == startReplicationLabel && x.sentAt > p.trace.orderCommit.At && x.Succeeded()
 	})
 }
 
@@ -135,37 +140,37 @@ func (p publisherChecks) readsLateSlot() bool {
 // The rule no-lost-event has a similar check that decides whether the broker is to blame. That check also counts
 // messages that are not events or belong to the same order, and trusts no position after a crash of the broker.
 func (p publisherChecks) droppedAsDuplicate() bool {
-	return p.t.publishes.any(func(x exchange) bool {
-		return x.Succeeded() && slices.ContainsFunc(p.t.ledgers.log, func(m history.Message) bool {
+	return p.trace.publishes.any(func(x exchange) bool {
+		return x.Succeeded() && slices.ContainsFunc(p.trace.ledgers.brokerLog, func(m history.Message) bool {
 			ack := x.Answer.Wire
-			return m.Order != p.t.order && (ack.Stored != "" && m.Stored == ack.Stored || ack.Position != 0 && m.Position == ack.Position)
+			return m.Order != p.trace.order && (ack.Stored != "" && m.Stored == ack.Stored || ack.Position != 0 && m.Position == ack.Position)
 		})
 	})
 }
 
 // stoppedPolling reports whether the relay was cut off, and got no reply during the second half of the wait.
 func (p publisherChecks) stoppedPolling() bool {
-	t := p.t
+	t := p.trace
 	return t.firstFault(faults.Relay, faults.Cut) != nil && !t.exchanges.usesReplication() &&
-		t.exchanges.noReplySince(string(faults.Relay)+".", t.endedAt-t.drain.Time/2)
+		t.exchanges.noReplySince(string(faults.Relay)+".", t.drainEndedAt-t.drain.Time/2)
 }
 
 // publishedOutOfOrder reports whether an earlier order of the same customer was first published after this one.
 func (p publisherChecks) publishedOutOfOrder() bool {
-	t, customers := p.t, map[string]string{}
+	t, customers := p.trace, map[string]string{}
 	for _, e := range t.view.Calls {
 		customers[e.Call.Order] = e.Call.Customer
 	}
 	return len(t.publishes) > 0 && slices.ContainsFunc(t.view.Trial.Orders, func(other string) bool {
-		first := slices.IndexFunc(t.exchanges, func(x exchange) bool { return x.sentLabel == label.Publish && x.names(other) })
-		return customers[other] == customers[t.order] && first >= 0 && t.exchanges[first].at > t.publishes[0].at &&
+		first := slices.IndexFunc(t.exchanges, func(x exchange) bool { return x.sentLabel == label.Publish && x.mentionsOrder(other) })
+		return customers[other] == customers[t.order] && first >= 0 && t.exchanges[first].sentAt > t.publishes[0].sentAt &&
 			t.anyCommit(func(c history.Transaction) bool { return c.Names(other) && c.At < t.orderCommit.At })
 	})
 }
 
 // republishedWithNewID reports whether the order has more event ids in the broker's log than in the fault-free run.
 func (p publisherChecks) republishedWithNewID() bool {
-	ids, _ := p.t.ledgers.eventIDs(p.t.order)
-	baseline := p.t.view.Trial.Baseline
-	return baseline != nil && len(ids) > max(1, baseline.Events[p.t.order]) && p.fault != nil
+	ids, _ := p.trace.ledgers.eventIDs(p.trace.order)
+	baseline := p.trace.view.Trial.Baseline
+	return baseline != nil && len(ids) > max(1, baseline.Events[p.trace.order]) && p.firstFault != nil
 }

@@ -14,16 +14,16 @@ import (
 
 // narrator writes the three sentences of a story.
 type narrator struct {
-	t      *trace
-	checks checks
-	// summary is the checker's own sentence about the violation.
-	summary string
+	trace  *orderTrace
+	checks causeChecks
+	// violationSummary is the checker's own sentence about the violation.
+	violationSummary string
 }
 
 // orderSentence says whether and when the order was committed.
 func (n narrator) orderSentence() string {
-	t := n.t
-	committed, answer := t.ledgers.committed[t.order], t.view.Answer(t.order)
+	t := n.trace
+	committed, answer := t.ledgers.isCommitted[t.order], t.view.Answer(t.order)
 	switch {
 	case t.order == "":
 		return ""
@@ -40,30 +40,31 @@ func (n narrator) orderSentence() string {
 	return t.order + " was committed."
 }
 
-// faultSentence describes the first fault that may have harmed the order, and what its instance did last before it.
+// faultSentence describes the first fault that may have harmed the order, and the affected instance's last action
+// before that fault.
 func (n narrator) faultSentence(actions, processActions []action) string {
-	t := n.t
+	t := n.trace
 	if len(t.faults) == 0 {
 		return n.noFaultSentence(processActions)
 	}
 	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.Fired[0]
 	who, lastEffect := history.InstanceOf(first.Fault.On), ""
 	for _, a := range actions {
-		if a.Who == who && a.effect != "" && a.At <= first.At {
-			if lastEffect = ", after it had " + a.effect; strings.HasSuffix(a.Text, replyLost) && faults.Kind(first.Fault.Do) != faults.Kill {
+		if a.Who == who && a.serverChange != "" && a.At <= first.At {
+			if lastEffect = ", after it had " + a.serverChange; strings.HasSuffix(a.Text, replyLostSuffix) && faults.Kind(first.Fault.Do) != faults.Kill {
 				lastEffect += " but before it got the reply"
 			}
 		}
 	}
 	opening := "At"
-	if t.ledgers.committed[t.order] && first.At < t.orderCommit.At {
+	if t.ledgers.isCommitted[t.order] && first.At < t.orderCommit.At {
 		opening = "Before that, at"
 	}
 	text := fmt.Sprintf("%s %s %s %s%s", opening, timestamp(first.At), who, describeFault(first.Fault), lastEffect)
 	if last != first {
 		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), history.InstanceOf(last.Fault.On), describeFault(last.Fault))
 	}
-	if earliest.At < min(first.At, t.calledAt) {
+	if earliest.At < min(first.At, t.orderRequestedAt) {
 		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), history.InstanceOf(earliest.Fault.On), describeFault(earliest.Fault))
 	}
 	return text + "."
@@ -71,11 +72,11 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 
 // noFaultSentence says what else happened in a trial in which no fault harmed the order.
 func (n narrator) noFaultSentence(processActions []action) string {
-	t, text := n.t, "Nothing crashed and no connection broke"
-	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == backlogText }); i >= 0 {
+	t, text := n.trace, "Nothing crashed and no connection broke"
+	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == stoppedForBacklogText }); i >= 0 {
 		text = "No fault fired, but " + processActions[i].Who + " " + processActions[i].Text
 	}
-	if other := t.overtakingOrder(); other != "" {
+	if other := t.orderCommittedMeanwhile(); other != "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
 	if len(t.view.Trial.Faults) > 0 && len(t.view.Fired) == 0 {
@@ -86,13 +87,13 @@ func (n narrator) noFaultSentence(processActions []action) string {
 
 // outcomeSentence says what is wrong at the end of the trial.
 func (n narrator) outcomeSentence() string {
-	t, publisher, consumer := n.t, n.checks.publisher, n.checks.consumer
+	t, publisher, consumer := n.trace, n.checks.publisher, n.checks.consumer
 	lost := t.property == properties.NoLostEvent
 	switch {
 	case lost && publisher.inCrashLoop():
 		return fmt.Sprintf("From then on %s exited after every start, and %s's event never arrived.", t.drain.Looping, t.order)
 	case consumer.inCrashLoop():
-		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, n.summary)
+		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, n.violationSummary)
 	case lost && publisher.droppedAsDuplicate():
 		return fmt.Sprintf("%s's event was published, but the broker dropped it as a duplicate of another event.", t.order)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
@@ -101,17 +102,17 @@ func (n narrator) outcomeSentence() string {
 		return "But " + t.order + "'s event is in the broker's log."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
 		applied := "did not apply it"
-		if consumer.effects > 0 {
-			applied = "applied it " + howOften(consumer.effects)
+		if consumer.effectCount > 0 {
+			applied = "applied it " + formatTimes(consumer.effectCount)
 		}
-		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, howOften(len(consumer.deliveries)), applied)
+		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, formatTimes(len(consumer.deliveries)), applied)
 	}
-	return "In the end " + n.summary + "."
+	return "In the end " + n.violationSummary + "."
 }
 
 // lossSentence says how long the harness waited for a lost event, and what the outbox held then.
 func (n narrator) lossSentence() string {
-	t, text := n.t, n.t.order+"'s event did not arrive"
+	t, text := n.trace, n.trace.order+"'s event did not arrive"
 	if t.ledgers.hasEvent(t.order) {
 		text = "Not all of " + t.order + "'s events arrived"
 	}
@@ -121,13 +122,13 @@ func (n narrator) lossSentence() string {
 	}
 	if t.ledgers.nothingPending() {
 		text += "; nothing is pending"
-	} else if t.ledgers.pending != nil {
-		text += fmt.Sprintf("; the pending query still returns %d", *t.ledgers.pending)
+	} else if t.ledgers.pendingCount != nil {
+		text += fmt.Sprintf("; the pending query still returns %d", *t.ledgers.pendingCount)
 	}
 	return text + "."
 }
 
-func howOften(n int) string {
+func formatTimes(n int) string {
 	return cmp.Or(map[int]string{1: "once", 2: "twice"}[n], fmt.Sprintf("%d times", n))
 }
 

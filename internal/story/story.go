@@ -1,7 +1,7 @@
 // Package story explains a violation to a person: in three sentences, with the name of its cause, and with
 // a diagram of the few steps that led to it. A story is derived from the history and never decides a verdict.
 //
-// A [trace] collects what the history shows about the violation. The checks in app.go, publisher.go and
+// A [orderTrace] collects what the history shows about the violation. The checks in app.go, publisher.go and
 // consumer.go recognize causes in it, a [narrator] writes the sentences, and a [diagram] lists the steps.
 package story
 
@@ -28,13 +28,13 @@ func Tell(h []properties.Event, property string, v properties.Violation) *Story 
 		return nil
 	}
 	t := newTrace(history.NewView(h), property, v.Order)
-	c := checks{appChecks{t}, newPublisherChecks(t), newConsumerChecks(t, v)}
+	c := causeChecks{appChecks{t}, newPublisherChecks(t), newConsumerChecks(t, v)}
 	d := diagram{t, c.consumer}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
 	sentences := []string{n.orderSentence(), n.faultSentence(actions, d.processActions()), n.outcomeSentence()}
 	return &Story{
 		Sentences: slices.DeleteFunc(sentences, func(s string) bool { return s == "" }),
-		Cause:     findCause(t, c), Steps: d.selectSteps(actions), Ledgers: t.ledgers.accountsAround(v.Order),
+		Cause:     findCause(t, c), Steps: d.selectSteps(actions), Ledgers: t.ledgers.summarizeOrdersAround(v.Order),
 	}
 }

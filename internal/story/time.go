@@ -8,7 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// The activities on which a trial spends its time. These texts are keys in the JSON result, so they must not change.
+// These constants name the activities on which a trial spends its time. The texts are keys in the JSON result, so
+// they must not change.
 const (
 	Starts   = "processes that start"
 	Outages  = "faults that last"
@@ -21,7 +22,7 @@ const (
 func TimeSpent(h []history.Event) map[string]time.Duration {
 	spent, phase := map[string]time.Duration{}, Orders
 	starting, activeFaults := map[string]bool{}, map[int]bool{}
-	reportsReady := map[string]bool{} // any other instance counts as started when it first connects
+	reportsReady := map[string]bool{} // an instance that never reports ready counts as started at its first connection
 	for _, e := range h {
 		if e.Process != nil && e.Process.What == history.ProcessReady {
 			reportsReady[e.Process.Instance] = true

@@ -10,49 +10,50 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// trace is what a history shows about the order of one violation.
-type trace struct {
+// orderTrace is what a history shows about the order of one violation.
+type orderTrace struct {
 	view            *history.View
 	property, order string
 	ledgers         ledgers
 	exchanges       exchangeList
-	// faults are the fired faults that may have harmed the order: those of its segment and later ones.
+	// faults lists the faults that may have harmed the order. They fired in the order's segment or in a later
+	// segment.
 	faults []*history.Event
 	drain  history.Drain
 
-	calledAt time.Duration // when the app was asked for the order
-	endedAt  time.Duration // when the wait for the outbox ended
+	orderRequestedAt time.Duration // when the app was asked for the order
+	drainEndedAt     time.Duration // when the wait for the outbox ended
 
-	publishes exchangeList // of the order's events
+	publishes exchangeList // the publishes of the order's events
 	// orderCommits are all transactions that name the order. orderCommit is the one that added the order's own row.
 	orderCommits []history.Transaction
 	orderCommit  history.Transaction
 }
 
-func newTrace(v *history.View, property, order string) *trace {
-	t := &trace{view: v, property: property, order: order, ledgers: readLedgers(v), faults: faultsFor(v, order), endedAt: v.Events[len(v.Events)-1].At}
+func newTrace(v *history.View, property, order string) *orderTrace {
+	t := &orderTrace{view: v, property: property, order: order, ledgers: readLedgers(v), faults: faultsFor(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
 	if call := v.Call(order); call != nil {
-		t.calledAt = call.At
+		t.orderRequestedAt = call.At
 	}
 	if v.Drain != nil {
-		t.drain, t.endedAt = *v.Drain.Drain, v.Drain.At
+		t.drain, t.drainEndedAt = *v.Drain.Drain, v.Drain.At
 	}
 	for _, sent := range v.ExchangesAsSent() {
 		x := newExchange(sent)
-		if t.exchanges = append(t.exchanges, x); x.sentLabel == label.Publish && x.names(order) {
+		if t.exchanges = append(t.exchanges, x); x.sentLabel == label.Publish && x.mentionsOrder(order) {
 			t.publishes = append(t.publishes, x)
 		}
 	}
 	t.orderCommits = slices.DeleteFunc(slices.Clone(v.Commits()), func(c history.Transaction) bool { return !c.Names(order) })
 	if len(t.orderCommits) > 0 {
-		i := slices.IndexFunc(t.orderCommits, func(c history.Transaction) bool { return addsTo(c, v.Trial.OrderTable) })
+		i := slices.IndexFunc(t.orderCommits, func(c history.Transaction) bool { return addsRowTo(c, v.Trial.OrderTable) })
 		t.orderCommit = t.orderCommits[max(0, i)]
 	}
 	return t
 }
 
-// faultsFor lists the harmful faults from the order's segment on. It includes the last fault before
-// that segment, which may have left its role broken.
+// faultsFor returns the faults that may have harmed the order, starting with the order's segment. The list also
+// has the last fault before that segment, because that fault may have left a process broken.
 func faultsFor(v *history.View, order string) (list []*history.Event) {
 	segmentStart, call := 0, v.Call(order)
 	for _, e := range v.Events {
@@ -73,7 +74,7 @@ func faultsFor(v *history.View, order string) (list []*history.Event) {
 }
 
 // firstFault returns the first of t.faults on a role, or nil. If kinds are given, only those count.
-func (t *trace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
+func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
 	for _, e := range t.faults {
 		if history.RoleOf(e.Fault.On) == role && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
 			return e
@@ -83,26 +84,26 @@ func (t *trace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Even
 }
 
 // waitsOnSilentLink reports whether the role got no reply from a server after its connections to that server went silent.
-func (t *trace) waitsOnSilentLink(role faults.Role) bool {
+func (t *orderTrace) waitsOnSilentLink(role faults.Role) bool {
 	e := t.firstFault(role, faults.Silence)
 	return e != nil && e.Fault.Unaware > 0 && t.exchanges.noReplySince(e.Fault.On, e.At)
 }
 
 // inCrashLoop reports whether a crash loop of the role ended the wait for the outbox.
-func (t *trace) inCrashLoop(role faults.Role) bool {
+func (t *orderTrace) inCrashLoop(role faults.Role) bool {
 	return history.RoleOf(t.drain.Looping) == role
 }
 
-func (t *trace) anyCommit(condition func(history.Transaction) bool) bool {
+func (t *orderTrace) anyCommit(condition func(history.Transaction) bool) bool {
 	return slices.ContainsFunc(t.view.Commits(), condition)
 }
 
-// overtakingOrder returns another order that committed while this order's transaction was open, and
+// orderCommittedMeanwhile returns another order that committed while this order's transaction was open, and
 // whose event is in the broker's log. It returns "" if there is none.
-func (t *trace) overtakingOrder() string {
+func (t *orderTrace) orderCommittedMeanwhile() string {
 	for _, c := range t.view.Commits() {
 		for _, r := range c.Rows {
-			meanwhile := c.At > t.calledAt && c.At < t.orderCommit.At && c.By.ArrivedFrom(faults.App)
+			meanwhile := c.At > t.orderRequestedAt && c.At < t.orderCommit.At && c.By.ArrivedFrom(faults.App)
 			if meanwhile && r.Adds() && len(r.Orders) == 1 && r.Orders[0] != t.order && t.ledgers.hasEvent(r.Orders[0]) {
 				return r.Orders[0]
 			}
@@ -111,11 +112,12 @@ func (t *trace) overtakingOrder() string {
 	return ""
 }
 
-func addsTo(c history.Transaction, table string) bool {
+func addsRowTo(c history.Transaction, table string) bool {
 	return slices.ContainsFunc(c.Changes(), func(r history.Changed) bool { return r.Adds() && r.Table == table })
 }
 
-// consumerOf returns the consumer that the rows of a consumer's commit name. It returns "" if they name none, or several.
+// consumerOf returns the consumer name that appears in the rows of a consumer's commit. It returns "" if the rows
+// contain no such name, or several different names.
 func consumerOf(c history.Transaction) (name string) {
 	for _, r := range c.Changes() {
 		if name != "" && r.Consumer != "" && r.Consumer != name || !c.By.ArrivedFrom(faults.Consumer) {

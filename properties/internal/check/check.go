@@ -1,6 +1,6 @@
-// Package check judges the trial, where the package rules judges the target. It checks that the
-// history is valid, that a pass was earned, and whether the broker itself lost events. Whatever it
-// finds makes the verdict unknown at worst.
+// Package check decides whether a trial's result can be trusted. The package checks that the history is valid,
+// that the trial tested enough to pass, and that the broker itself lost no event. A failed check can make the
+// verdict unknown, but never fail. The package rules judges the target.
 package check
 
 import (

@@ -134,8 +134,8 @@ func validateWire(h []history.Event) (list reasons) {
 	return list
 }
 
-// validateFinalReadings checks that each final reading exists once, and that nothing could still
-// change when it was made.
+// validateFinalReadings checks that each ledger has exactly one final reading. It also checks that the target was
+// no longer active at the time of those readings.
 func validateFinalReadings(h []history.Event) (list reasons) {
 	quiesced := 0
 	for _, e := range h {
@@ -156,7 +156,7 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 			}
 		case quiesced == 0 || e.Seq < quiesced:
 		case e.Kind == history.KindCall,
-			e.Kind == history.KindProcess && facts.IsStart(e.Process),
+			e.Kind == history.KindProcess && facts.IsStartOrReady(e.Process),
 			e.Kind == history.KindWire && (e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay):
 			list.addf("event %d: the target was still active after the servers were idle", e.Seq)
 		}
@@ -169,9 +169,9 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 	return list
 }
 
-// canFollow reports whether a message can come next in a log. The events of one message share its
-// position, and are numbered by their part.
-func canFollow(before []history.Message, m history.Message) bool {
+// isValidNextInLog reports whether m is a valid next entry of the broker's log. If a message holds several events, they
+// all have the same position, and their Part fields count up from 0.
+func isValidNextInLog(before []history.Message, m history.Message) bool {
 	if len(before) == 0 {
 		return m.Part == 0
 	}
@@ -199,7 +199,7 @@ func validateReadings(h []history.Event) (list reasons) {
 		switch l.Name {
 		case history.LedgerLog:
 			for i, m := range l.Log {
-				if !canFollow(l.Log[:i], m) {
+				if !isValidNextInLog(l.Log[:i], m) {
 					report("does not have its positions in order")
 					break
 				}

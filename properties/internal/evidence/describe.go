@@ -13,16 +13,16 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// Time formats a time since the start of the trial.
-func Time(at time.Duration) string {
+// FormatTime formats a time since the start of the trial.
+func FormatTime(at time.Duration) string {
 	return fmt.Sprintf("%+.1fms", float64(at)/float64(time.Millisecond))
 }
 
-// LSN formats a WAL position as Postgres does.
-func LSN(position uint64) string { return fmt.Sprintf("%X/%X", position>>32, uint32(position)) }
+// FormatLSN formats a WAL position as Postgres does.
+func FormatLSN(position uint64) string { return fmt.Sprintf("%X/%X", position>>32, uint32(position)) }
 
-// Describe says in one line everything that the wire showed of an exchange.
-func Describe(x *facts.Exchange) string {
+// DescribeExchange returns one line with everything that the proxy saw of an exchange.
+func DescribeExchange(x *facts.Exchange) string {
 	name := x.Name()
 	if orders := x.Orders(); len(orders) > 0 {
 		name += " of " + strings.Join(orders, ", ")
@@ -40,9 +40,9 @@ func Describe(x *facts.Exchange) string {
 			history.WireAnswered: "processed, but the reply was withheld",
 		}[e.Wire.What]
 		if e != x.First {
-			step += " at " + Time(e.At)
+			step += " at " + FormatTime(e.At)
 		}
-		if list := details(x, e.Wire); len(list) > 0 {
+		if list := wireEventDetails(x, e.Wire); len(list) > 0 {
 			step += " (" + strings.Join(list, ", ") + ")"
 		}
 		steps = append(steps, step)
@@ -53,12 +53,12 @@ func Describe(x *facts.Exchange) string {
 	return name + ": " + strings.Join(steps, ", ")
 }
 
-// details lists what came with one wire event of the exchange.
-func details(x *facts.Exchange, w *history.Wire) (list []string) {
+// wireEventDetails lists the details of one wire event, such as its error or the number of rows written.
+func wireEventDetails(x *facts.Exchange, w *history.Wire) (list []string) {
 	switch {
 	case w.Position == 0:
 	case x.Server() == faults.Postgres:
-		list = append(list, "position "+LSN(w.Position))
+		list = append(list, "position "+FormatLSN(w.Position))
 	default:
 		list = append(list, fmt.Sprintf("position %d", w.Position))
 	}
@@ -97,7 +97,7 @@ func describeFault(f *history.Fault) string {
 	if f.Unaware > 0 {
 		text += "; new connections work, but the open ones are dead, and only a timeout or TCP keepalives can tell the client so; if its timeout is longer than the wait below, raise drain.seconds"
 	}
-	return facts.Because(text, f.Why)
+	return facts.WithReason(text, f.Why)
 }
 
 func describeDrain(d *history.Drain) string {
@@ -110,13 +110,13 @@ func describeDrain(d *history.Drain) string {
 	if !d.Healthy {
 		health = "not everything was healthy"
 	}
-	return facts.Because(fmt.Sprintf("the wait for the outbox ended after %d polls and %v, %s; %s", d.Polls, d.Time, basis, health), d.Why)
+	return facts.WithReason(fmt.Sprintf("the wait for the outbox ended after %d polls and %v, %s; %s", d.Polls, d.Time, basis, health), d.Why)
 }
 
 // CommittedNote says when the order's row was first seen.
 func CommittedNote(f *facts.Facts, order string) string {
 	row := f.Orders.Committed[order]
-	return fmt.Sprintf("%s is committed: %s was first read at %s", order, strings.TrimSpace("its row "+row.ID), Time(row.FirstRead.At))
+	return fmt.Sprintf("%s is committed: %s was first read at %s", order, strings.TrimSpace("its row "+row.ID), FormatTime(row.FirstReading.At))
 }
 
 // FinalLogNote says what the broker's log holds at the end.
@@ -143,7 +143,7 @@ func FinalLogNote(f *facts.Facts) string {
 	return fmt.Sprintf("the final log holds %d events: %s", len(final.Log), strings.Join(events, ", ")) + ignored
 }
 
-// PositionNote says where the log holds an event, and when the harness first saw it there.
-func PositionNote(event string, entry facts.LogEntry) string {
-	return fmt.Sprintf("the log holds %s at position %d, first read at %s", event, entry.Position, Time(entry.FirstRead.At))
+// LogPositionNote says where the log holds an event, and when the harness first saw it there.
+func LogPositionNote(event string, entry facts.LogEntry) string {
+	return fmt.Sprintf("the log holds %s at position %d, first read at %s", event, entry.Position, FormatTime(entry.FirstReading.At))
 }

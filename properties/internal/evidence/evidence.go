@@ -12,20 +12,20 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// maxLines limits the timeline of one violation.
+// maxLines is the maximum number of lines in the timeline of one violation.
 const maxLines = 120
 
-// Lines returns the evidence for a violation that concerns the order and the event id. Either
-// may be empty.
+// Lines returns the evidence for a violation that concerns the order and the event id. The order and the id may
+// each be empty.
 //
-// The timeline has the order's call, commit and answer, its publishes and deliveries, the extra
-// exchanges, the faults with the exchanges around them, the starts and ends of processes, and the
-// end of the wait for the outbox. The notes follow it.
+// The evidence is a timeline, followed by the notes. The timeline shows the order's call, commit, answer,
+// publishes and deliveries, and the exchanges in extra. It also shows each fault with the exchanges around it,
+// each start and end of a process, and the end of the wait for the outbox.
 func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*facts.Exchange) []string {
 	lines := timeline{}
 	lines.addCall(f.History.Call(order))
 	if e := f.History.Answer(order); e != nil {
-		lines.add(e, facts.Because(fmt.Sprintf("the app's answer for %s: %s", order, e.Answer.Outcome), e.Answer.Error))
+		lines.add(e, facts.WithReason(fmt.Sprintf("the app's answer for %s: %s", order, e.Answer.Outcome), e.Answer.Error))
 	}
 	lines.addExchanges(slices.Concat(exchangesOf(f, order, eventID), extra))
 	important := slices.Collect(maps.Keys(lines))
@@ -36,11 +36,11 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 				lines.add(e, describeFault(e.Fault))
 			}
 		}
-		lines.addExchanges(aroundFault(f, fault))
+		lines.addExchanges(exchangesAroundFault(f, fault))
 	}
 	for _, x := range f.Traffic.Exchanges {
 		if lines[x.First.Seq] != "" && x.Role() == faults.App {
-			lines.addCall(callBehind(f, x))
+			lines.addCall(appCallDuring(f, x))
 		}
 	}
 	for i := range f.History.Events {
@@ -61,10 +61,10 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 	return text
 }
 
-// timeline maps the seq of an event to its line.
+// timeline is a map from an event's sequence number to the line that describes the event.
 type timeline map[int]string
 
-func (t timeline) add(e *history.Event, text string) { t[e.Seq] = Time(e.At) + "  " + text }
+func (t timeline) add(e *history.Event, text string) { t[e.Seq] = FormatTime(e.At) + "  " + text }
 
 func (t timeline) addCall(e *history.Event) {
 	if e != nil {
@@ -74,18 +74,18 @@ func (t timeline) addCall(e *history.Event) {
 
 func (t timeline) addExchanges(list []*facts.Exchange) {
 	for _, x := range list {
-		t.add(x.First, Describe(x))
+		t.add(x.First, DescribeExchange(x))
 	}
 }
 
-// shorten returns the lines in order. If there are more than limit, it leaves out the lines that
-// are farthest from the important seqs, and says where it did.
+// shorten returns at most limit lines of the timeline, in order. It drops the lines that are farthest from the
+// important sequence numbers, and adds a note at each gap.
 func (t timeline) shorten(important []int, limit int) (text []string) {
 	seqs := slices.Sorted(maps.Keys(t))
 	distance := map[int]int{} // by seq: how many lines away the nearest important line is
 	slices.Sort(important)
 	for i, seq := range seqs {
-		// Without an important line, the lines at both ends come first.
+		// If no line is important, keep the first and the last lines of the timeline.
 		distance[seq] = len(seqs) + min(i, len(seqs)-i)
 		next, _ := slices.BinarySearch(important, seq)
 		for _, other := range important[max(0, next-1):min(next+1, len(important))] {

@@ -12,31 +12,32 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// contextSize is how many exchanges are shown on each side of a fault or a commit.
-const contextSize = 6
+// exchangesPerSide is the number of exchanges that the evidence shows before a fault or a commit, and also the number
+// after it.
+const exchangesPerSide = 6
 
-// exchangesOf returns the exchanges that placed the order, and the exchanges that carried its
-// events, or the event with the id, all the way to their effects.
+// exchangesOf returns the exchanges that placed the order, and the exchanges that published, delivered or applied
+// its events. The exchanges of the event with the given id are included too.
 func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange) {
 	positions := map[uint64]bool{}
-	for _, entry := range f.Log.WithID(eventID) {
+	for _, entry := range f.Log.EntriesWithID(eventID) {
 		positions[entry.Position] = eventID != ""
 	}
 	type delivery struct {
 		conn int
 		tag  uint64
 	}
-	deliveries, window := map[delivery]bool{}, f.Orders.Window(order)
+	deliveries, window := map[delivery]bool{}, f.Orders.CommitWindow(order)
 	for _, x := range f.Traffic.Exchanges {
 		carries := x.HasOrder(order) || x.HasEvent(eventID)
 		if x.Push != nil && x.Tag != 0 && carries {
 			deliveries[delivery{x.Conn, x.Tag}] = true
 		}
 		switch {
-		case x.On(faults.App, faults.Postgres) && window.Spans(x) && (x.CommitsOrder || !x.Label.Idle()),
+		case x.IsBetween(faults.App, faults.Postgres) && window.ContainsStartOf(x) && (x.CommitsOrder || !x.Label.Idle()),
 			x.Server() == faults.Broker && carries,
-			x.On(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
-			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // a recovery comes long after its fault
+			x.IsBetween(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
+			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // the target may roll back a prepared transaction long after the fault
 			list = append(list, x)
 		}
 		if x.Push != nil && x.Role() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
@@ -46,11 +47,11 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 	return list
 }
 
-// callBehind returns the call that the app was working on during the exchange, or nil. The call
-// may be for another order: without it, that order's statements would be hard to understand.
-func callBehind(f *facts.Facts, x *facts.Exchange) *history.Event {
+// appCallDuring returns the call that the app was working on during the exchange, or nil. The call may be for another
+// order. The evidence shows such a call so that the reader understands that order's statements.
+func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
 	for _, call := range slices.Backward(f.History.Calls) {
-		if x.Instance() == call.Call.Instance && f.Orders.Window(call.Call.Order).Spans(x) {
+		if x.Instance() == call.Call.Instance && f.Orders.CommitWindow(call.Call.Order).ContainsStartOf(x) {
 			return call
 		}
 	}
@@ -78,40 +79,41 @@ func statementsAfter(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange
 	})
 }
 
-// aroundFault returns the exchanges of the affected instance just before and just after the fault.
-func aroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Exchange {
+// exchangesAroundFault returns the exchanges of the affected instance just before and just after the fault.
+func exchangesAroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Exchange {
 	if fault.Fired == nil {
 		return nil
 	}
 	list := f.Traffic.Where(func(x *facts.Exchange) bool { return x.Instance() == history.InstanceOf(fault.On) })
-	return around(list, fault.Fired.Seq)
+	return exchangesAround(list, fault.Fired.Seq)
 }
 
-// around returns the last few exchanges of the list up to seq, and the first few after it.
-func around(list []*facts.Exchange, seq int) []*facts.Exchange {
+// exchangesAround returns the last few exchanges before the sequence number seq, and the first few exchanges after it.
+func exchangesAround(list []*facts.Exchange, seq int) []*facts.Exchange {
 	i := sort.Search(len(list), func(i int) bool { return list[i].First.Seq > seq })
-	return list[max(0, i-contextSize):min(i+contextSize, len(list))]
+	return list[max(0, i-exchangesPerSide):min(i+exchangesPerSide, len(list))]
 }
 
-// Following returns an exchange and the next few of its instance. They show why the instance makes no progress.
-func Following(f *facts.Facts, first *facts.Exchange) []*facts.Exchange {
+// ExchangesStartingAt returns an exchange and the next few exchanges of the same instance. These exchanges show why the
+// instance makes no progress.
+func ExchangesStartingAt(f *facts.Facts, first *facts.Exchange) []*facts.Exchange {
 	list := f.Traffic.Where(func(x *facts.Exchange) bool {
 		return x.Instance() == first.Instance() && x.First.Seq >= first.First.Seq
 	})
-	return list[:min(1+contextSize, len(list))]
+	return list[:min(1+exchangesPerSide, len(list))]
 }
 
-// RacingWithCommit returns what the publishers sent to Postgres around the order's commit. It shows
-// the other side of a race, in which a publisher skipped a row that was not visible yet, or took it
-// for published.
+// ExchangesRacingWithCommit returns the requests that the publishers sent to Postgres around the order's commit. These
+// requests can reveal a race. For example, a publisher skipped a row that was not visible yet, or treated that row
+// as published.
 //
-// Each instance gets its last few exchanges before the commit and its first few after it. Writes
-// are counted apart from reads, which may be many. A truncate is included however late it comes.
-// Idle polls and all begins are left out. So is the app that placed the order, because the evidence
-// has its exchanges anyway.
-func RacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
-	window, commitSeq := f.Orders.Window(order), 0
-	for _, x := range f.Orders.WireCommits(order).Seen {
+// For each instance, the result has the last few exchanges before the commit and the first few after it. Writes
+// and reads have separate limits, so that many reads cannot hide a write. A TRUNCATE statement is included even if
+// it comes much later. Idle polls and BEGIN statements are omitted. The app that placed the order is omitted too,
+// because the evidence already has its exchanges.
+func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
+	window, commitSeq := f.Orders.CommitWindow(order), 0
+	for _, x := range f.Orders.WireCommits(order).Confirmed {
 		if x.Instance() == window.Instance { // the commit of another app belongs to another order
 			commitSeq = x.Events[len(x.Events)-1].Seq // the harness may have held the request for a long time
 		}
@@ -126,7 +128,7 @@ func RacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
 	groups := map[group][]*facts.Exchange{}
 	for _, x := range f.Traffic.Exchanges {
 		switch {
-		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.From:
+		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.FromSeq:
 		case x.Instance() == window.Instance || x.Role() == faults.Consumer || x.Role() == faults.App && f.History.HasRole(faults.Relay):
 		case x.Label.Verb() == label.Truncate && x.Label.Object() != "":
 			list = append(list, x)
@@ -136,7 +138,7 @@ func RacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
 		}
 	}
 	for _, exchanges := range groups {
-		list = append(list, around(exchanges, commitSeq)...)
+		list = append(list, exchangesAround(exchanges, commitSeq)...)
 	}
 	return list
 }

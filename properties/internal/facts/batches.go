@@ -11,30 +11,31 @@ import (
 // nothing by itself: the broker reports on many messages of a batch at once.
 type batchEntry struct {
 	history.Batch
-	// report is the first event in which the broker says that it has stored or refused the message.
-	report *history.Event
-	// duplicateOf is an earlier publish with the same key. A fast batch drops such a message, and
-	// still counts it among the confirmed ones.
+	// brokerReport is the first event in which the broker says that it has stored or refused the message.
+	brokerReport *history.Event
+	// duplicateOf is an earlier publish with the same deduplication key. In a JetStream fast batch, the broker
+	// drops the duplicate but still counts it as confirmed.
 	duplicateOf *Exchange
 }
 
 // confirmation returns the event in which the broker confirmed that it has stored the message, or nil.
 func (b *batchEntry) confirmation() *history.Event {
-	if b == nil || b.report == nil || b.report.Wire.Error != "" || b.duplicateOf != nil {
+	if b == nil || b.brokerReport == nil || b.brokerReport.Wire.Error != "" || b.duplicateOf != nil {
 		return nil
 	}
-	return b.report
+	return b.brokerReport
 }
 
-// originalInBatch returns the earlier publish of which a batch took this one for a duplicate.
-// It returns nil if this publish may be a retry. A retry is ruled out if both publishes used one
-// connection, and either belong to one batch or the first was confirmed before the second was sent.
+// originalInBatch returns the earlier publish if the broker dropped x from a batch as a duplicate of that publish.
+// It returns nil if x may be a retry. A publish on another connection may always be a retry. On the same
+// connection, x is not a retry if both publishes are in one batch, or if the broker confirmed the earlier publish
+// before x was sent.
 func (x *Exchange) originalInBatch() *Exchange {
 	if x.batch == nil || x.batch.duplicateOf == nil {
 		return nil
 	}
 	first := x.batch.duplicateOf
-	if first.conn != x.conn || first.batch.ID != x.batch.ID && first.batch.report.Seq > x.First.Seq {
+	if first.conn != x.conn || first.batch.ID != x.batch.ID && first.batch.brokerReport.Seq > x.First.Seq {
 		return nil
 	}
 	return first
@@ -42,32 +43,33 @@ func (x *Exchange) originalInBatch() *Exchange {
 
 // batchTracker follows batches by their ids, because a batch may continue on a new connection.
 type batchTracker struct {
-	unconfirmed map[string][]*Exchange // by batch id: the publishes without a report so far
-	storedByKey map[string]*Exchange   // the first publish that was stored with each key
+	unconfirmedByBatchID map[string][]*Exchange // the publishes that the broker has not reported on yet
+	storedByKey          map[string]*Exchange   // the first publish that was stored with each key
 }
 
-// add takes the next wire event of the history, with its exchange.
+// add updates the batches with the next wire event of the history.
 func (t *batchTracker) add(x *Exchange, e *history.Event) {
 	switch batch := e.Wire.Batch; {
 	case batch == nil:
 	case e == x.Request || e == x.OneWay:
 		if batch.First == 1 {
-			delete(t.unconfirmed, batch.ID) // a client may use an id again
+			delete(t.unconfirmedByBatchID, batch.ID) // a client may use an id again
 		}
 		x.batch = &batchEntry{Batch: *batch}
-		t.unconfirmed[batch.ID] = append(t.unconfirmed[batch.ID], x)
+		t.unconfirmedByBatchID[batch.ID] = append(t.unconfirmedByBatchID[batch.ID], x)
 	case e == x.Answer || !x.IsPublish() && e == x.First:
-		t.unconfirmed[batch.ID] = slices.DeleteFunc(t.unconfirmed[batch.ID], func(publish *Exchange) bool { return t.applyReport(publish, e) })
+		t.unconfirmedByBatchID[batch.ID] = slices.DeleteFunc(t.unconfirmedByBatchID[batch.ID], func(publish *Exchange) bool { return t.applyReport(publish, e) })
 	}
 }
 
-// applyReport records the broker's report on the publish, and returns false if the report does not cover it.
+// applyReport stores the broker's report in the batch entry of the publish. It returns false if the report is
+// about other messages.
 func (t *batchTracker) applyReport(publish *Exchange, report *history.Event) bool {
 	entry, covered := publish.batch, report.Wire.Batch
 	if entry.First < covered.First || entry.First > covered.Last {
 		return false
 	}
-	entry.report = report
+	entry.brokerReport = report
 	if entry.Key != "" && report.Wire.Error == "" {
 		if entry.duplicateOf = t.storedByKey[entry.Key]; entry.duplicateOf == nil {
 			t.storedByKey[entry.Key] = publish
@@ -76,7 +78,7 @@ func (t *batchTracker) applyReport(publish *Exchange, report *history.Event) boo
 	return true
 }
 
-// batchNotes say why the broker did not store the order's publishes that were part of a batch.
+// batchNotes returns notes that say why the broker did not store the order's batched publishes.
 func (p Publishes) batchNotes(order string) (notes []string) {
 	for _, x := range p.traffic.Exchanges {
 		entry := x.batch
@@ -86,8 +88,8 @@ func (p Publishes) batchNotes(order string) (notes []string) {
 		why := "never confirmed the batch up to that message: an earlier reply guarantees nothing"
 		if entry.duplicateOf != nil {
 			why = "dropped it as a duplicate of " + entry.duplicateOf.Name() + ", which has the same Nats-Msg-Id"
-		} else if entry.report != nil {
-			why = "refused it: " + entry.report.Wire.Error
+		} else if entry.brokerReport != nil {
+			why = "refused it: " + entry.brokerReport.Wire.Error
 		}
 		notes = append(notes, fmt.Sprintf("%s was message %d of a batch, and the broker %s", x.Name(), entry.First, why))
 	}

@@ -7,11 +7,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// The labels of requests that end a transaction at the broker.
+// These labels name the requests that end a transaction at the broker.
 const (
 	kafkaCommit label.Label = "txn commit"
 	kafkaAbort  label.Label = "txn abort"
-	// kafkaInitProducer aborts whatever is open under the producer's transactional id.
+	// kafkaInitProducer is the request that starts a Kafka producer. The request aborts any open transaction with
+	// the same transactional id.
 	kafkaInitProducer label.Label = "api init producer id"
 	rabbitRollback    label.Label = "tx.rollback"
 )
@@ -20,8 +21,8 @@ const (
 // acknowledged them, but no reader will see them.
 func markAborted(exchanges []*Exchange) {
 	for i, x := range exchanges {
-		if x.IsPublish() && x.Answer != nil && x.brokerTx != "" {
-			x.aborted = !mayHaveCommitted(x, exchanges[i+1:])
+		if x.IsPublish() && x.Answer != nil && x.brokerTransactionID != "" {
+			x.isAborted = !mayHaveCommitted(x, exchanges[i+1:])
 		}
 	}
 }
@@ -32,7 +33,7 @@ func mayHaveCommitted(publish *Exchange, later []*Exchange) bool {
 	var nextProducer *history.Event // the answer to the next producer that starts with the same id
 	for _, x := range later {
 		switch {
-		case x.brokerTx != publish.brokerTx || x.Request == nil:
+		case x.brokerTransactionID != publish.brokerTransactionID || x.Request == nil:
 		case x.Label == kafkaInitProducer && !x.Refused() && nextProducer == nil:
 			nextProducer = x.Answer
 		case x.Link != publish.Link:
@@ -45,17 +46,17 @@ func mayHaveCommitted(publish *Exchange, later []*Exchange) bool {
 	return false
 }
 
-// uncommittedNotes name the order's publishes that RabbitMQ discarded because their transaction did
-// not commit. RabbitMQ confirms nothing inside a transaction, so these publishes have no answer.
+// uncommittedNotes returns a note for each publish of the order that RabbitMQ discarded because the transaction
+// did not commit. RabbitMQ confirms nothing inside a transaction, so these publishes have no answer.
 func (p Publishes) uncommittedNotes(order string) (notes []string) {
 	for _, x := range p.traffic.PublishesOf(order) {
-		if x.OneWay == nil || x.brokerTx == "" {
+		if x.OneWay == nil || x.brokerTransactionID == "" {
 			continue
 		}
 		why := "no tx.commit for it reached the broker"
 		for _, end := range x.conn.exchanges {
 			switch {
-			case end.brokerTx != x.brokerTx || end.Request == nil:
+			case end.brokerTransactionID != x.brokerTransactionID || end.Request == nil:
 			case end.Label == rabbitRollback:
 				why = "the client rolled it back"
 			case end.Label == label.TxCommit:

@@ -7,36 +7,38 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Commits is what the log of Postgres says about the orders. It outranks the wire, which shows only
-// statements: a function, a trigger or the second phase of a commit can commit an order, too.
+// Commits holds what the write-ahead log of Postgres says about the orders. That log is more reliable than the
+// traffic at the proxies, which shows only statements. For example, a function, a trigger or COMMIT PREPARED can
+// also commit an order.
 type Commits struct {
 	view    *history.View
 	traffic *Traffic
 	orders  *Orders
-	// list comes from the last reading that succeeded. It is empty if none did.
-	list []history.Commit
-	read bool
-	// addedByApp are the orders for which the app inserted a row. changedByOthers are the orders
-	// whose row in the orders table was changed by anyone else.
-	addedByApp, changedByOthers map[string]bool
+	// transactions holds the commits from the last successful reading of the Postgres log. The list is empty if no
+	// reading succeeded.
+	transactions []history.Commit
+	wasLogRead   bool
+	// isAddedByApp is true for each order for which the app inserted a row. isChangedByOthers is true for each
+	// order whose row in the orders table was changed by a client other than the app.
+	isAddedByApp, isChangedByOthers map[string]bool
 }
 
-// newCommits also sets [Exchange.CommitsOrder].
+// newCommits reads the commits from the history. As a side effect, it sets [Exchange.CommitsOrder].
 func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
-	c := &Commits{view: view, traffic: traffic, orders: orders, addedByApp: map[string]bool{}, changedByOthers: map[string]bool{}}
+	c := &Commits{view: view, traffic: traffic, orders: orders, isAddedByApp: map[string]bool{}, isChangedByOthers: map[string]bool{}}
 	for _, reading := range view.Readings(history.LedgerCommits) {
 		if reading.Ledger.Unread == "" {
-			c.list, c.read = reading.Ledger.Commits, true
+			c.transactions, c.wasLogRead = reading.Ledger.Commits, true
 		}
 	}
-	for _, tx := range view.Attribute(c.list) {
+	for _, tx := range view.Attribute(c.transactions) {
 		for _, row := range tx.Rows {
 			for _, order := range row.Orders {
 				if tx.By.ArrivedFrom(faults.App) {
-					c.addedByApp[order] = c.addedByApp[order] || row.Adds()
-					traffic.byKey[history.KeyOf(tx.By.Request.Wire)].CommitsOrder = true
+					c.isAddedByApp[order] = c.isAddedByApp[order] || row.Adds()
+					traffic.exchangeByKey[history.KeyOf(tx.By.Request.Wire)].CommitsOrder = true
 				} else if row.Table == view.Trial.OrderTable {
-					c.changedByOthers[order] = true
+					c.isChangedByOthers[order] = true
 				}
 			}
 		}
@@ -44,25 +46,26 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 	return c
 }
 
-// ShowAllOrders reports whether the log shows every committed order as a row of the orders table.
-// A trial with faults takes the answer from its baseline.
-func (c *Commits) ShowAllOrders() bool {
+// ContainAllOrderRows reports whether the Postgres log shows every committed order as a row of the orders table. For a
+// trial with faults, the result comes from the fault-free run.
+func (c *Commits) ContainAllOrderRows() bool {
 	trial := c.view.Trial
-	if !c.read || trial.OrderTable == "" {
+	if !c.wasLogRead || trial.OrderTable == "" {
 		return false
 	}
 	if len(trial.Faults) > 0 {
 		return trial.Baseline != nil && trial.Baseline.Told
 	}
-	return len(c.orders.Committed) > 0 && c.everyCommitted(c.WroteRow)
+	return len(c.orders.Committed) > 0 && c.allCommittedOrdersMatch(c.WroteOrderRow)
 }
 
-// AllAddedByApp reports whether the log shows that every committed order came through the app's links.
+// AllAddedByApp reports whether the Postgres log shows that the app inserted every committed order through its
+// proxy.
 func (c *Commits) AllAddedByApp() bool {
-	return c.everyCommitted(func(order string) bool { return c.addedByApp[order] })
+	return c.allCommittedOrdersMatch(func(order string) bool { return c.isAddedByApp[order] })
 }
 
-func (c *Commits) everyCommitted(matches func(order string) bool) bool {
+func (c *Commits) allCommittedOrdersMatch(matches func(order string) bool) bool {
 	for order := range c.orders.Committed {
 		if !matches(order) {
 			return false
@@ -71,9 +74,9 @@ func (c *Commits) everyCommitted(matches func(order string) bool) bool {
 	return true
 }
 
-// WroteRow reports whether a committed transaction wrote the order's row.
-func (c *Commits) WroteRow(order string) bool {
-	return slices.ContainsFunc(c.list, func(commit history.Commit) bool { return writesRow(commit, c.view.Trial.OrderTable, order) })
+// WroteOrderRow reports whether a committed transaction wrote the order's row.
+func (c *Commits) WroteOrderRow(order string) bool {
+	return slices.ContainsFunc(c.transactions, func(commit history.Commit) bool { return writesRow(commit, c.view.Trial.OrderTable, order) })
 }
 
 // writesRow reports whether the commit inserts or updates a row of the table that names the order.
@@ -83,16 +86,17 @@ func writesRow(commit history.Commit, table, order string) bool {
 	})
 }
 
-// MayHaveRemoved reports whether a later transaction may have taken the order's row out of the
-// committed query. Any delete counts, because the log has at most the key of a deleted row.
-func (c *Commits) MayHaveRemoved(order string) bool {
+// MayHaveRemovedOrderRow reports whether a later transaction may have deleted the order's row, or hidden it from the
+// manifest's committed query. Every delete on the orders table counts, because the Postgres log has at most the
+// key of a deleted row.
+func (c *Commits) MayHaveRemovedOrderRow(order string) bool {
 	table, written := c.view.Trial.OrderTable, false
-	for _, commit := range c.list {
+	for _, commit := range c.transactions {
 		deletes := slices.ContainsFunc(slices.Concat(commit.Rows, commit.Others), func(r history.Changed) bool {
 			return r.Table == table && (r.Kind == history.ChangeDelete || r.Kind == history.ChangeTruncate)
 		})
 		writes := writesRow(commit, table, order)
-		if written && (deletes || writes && (c.orders.RowsDisappear || c.changedByOthers[order])) {
+		if written && (deletes || writes && (c.orders.HasDisappearedRows || c.isChangedByOthers[order])) {
 			return true
 		}
 		written = written || writes
@@ -100,14 +104,15 @@ func (c *Commits) MayHaveRemoved(order string) bool {
 	return false
 }
 
-// CandidatesFor returns the transactions that may have committed a committed order. They wrote
-// its row, or else any row that names it, before a reading or a publish showed the order.
-func (c *Commits) CandidatesFor(order string) []history.Commit {
-	firstSeen := c.orders.Committed[order].FirstRead.At
+// PossibleCommitsOf returns the transactions that may have committed the order. Such a transaction wrote the order's
+// row before the harness first saw the order in a ledger or a publish. If no transaction wrote the order's own
+// row, any row that names the order counts.
+func (c *Commits) PossibleCommitsOf(order string) []history.Commit {
+	firstSeen := c.orders.Committed[order].FirstReading.At
 	if publishes := c.traffic.PublishesOf(order); len(publishes) > 0 {
 		firstSeen = min(firstSeen, publishes[0].First.At)
 	}
-	hasRow := c.WroteRow(order)
+	hasRow := c.WroteOrderRow(order)
 	return filter(c.view.Latest(history.LedgerCommits).Commits, func(commit history.Commit) bool {
 		return commit.At <= firstSeen && commit.Names(order) && (!hasRow || writesRow(commit, c.view.Trial.OrderTable, order))
 	})

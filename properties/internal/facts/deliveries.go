@@ -16,45 +16,45 @@ type Deliveries struct {
 	health  Health
 }
 
-// MayGoTo reports whether the exchange is a delivery that may have gone to the consumer.
-func (d Deliveries) MayGoTo(x *Exchange, consumer string) bool {
-	return x.Push != nil && x.Role() == faults.Consumer && d.mayMean(x.Push.Wire.Consumer, consumer)
+// MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
+func (d Deliveries) MayBeDeliveryTo(x *Exchange, consumer string) bool {
+	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeNameOf(x.Push.Wire.Consumer, consumer)
 }
 
-// mayMean reports whether a name at the broker may mean the consumer. The broker's names need not
-// be those of the manifest.
-func (d Deliveries) mayMean(name, consumer string) bool {
+// mayBeNameOf reports whether name, which the broker uses for a consumer, may refer to this consumer of the manifest.
+// The broker and the manifest may use different names.
+func (d Deliveries) mayBeNameOf(name, consumer string) bool {
 	return name == consumer || !slices.Contains(d.view.Trial.Consumers, name)
 }
 
-// CountWhileHealthy counts the deliveries of the event to the consumer since everything was
-// healthy. It returns 0 unless that has lasted for ten times the delivery deadline.
+// CountWhileHealthy returns how often the event was delivered to the consumer after the system became healthy. The
+// result is 0 unless the system has been healthy for ten times the delivery deadline.
 func (d Deliveries) CountWhileHealthy(eventID, consumer string) int {
-	if d.view.Drain == nil || d.health.Waited()/10 < d.view.Trial.Promise.Time {
+	if d.view.Drain == nil || d.health.EffectiveWaitTime()/10 < d.view.Trial.Promise.Time {
 		return 0
 	}
-	healthySince := d.health.LastDisturbance()
+	healthySince := d.health.LastDisturbanceSeq()
 	return len(d.traffic.Where(func(x *Exchange) bool {
-		return d.MayGoTo(x, consumer) && x.HasEvent(eventID) && x.Push.Seq >= healthySince && x.Push.Seq <= d.view.Drain.Seq
+		return d.MayBeDeliveryTo(x, consumer) && x.HasEvent(eventID) && x.Push.Seq >= healthySince && x.Push.Seq <= d.view.Drain.Seq
 	}))
 }
 
-// Stuck reports whether the consumer will never apply its backlog, because the wait has outlasted
-// every timer that the broker reports.
+// IsConsumerStuck reports whether the consumer will never apply its backlog. That is certain only after all the broker's
+// redelivery timers have expired.
 //
-// A history does not record the delay of a nak. So a message that the consumer gave back may still
-// come, unless it was already redelivered many times.
-func (d Deliveries) Stuck(consumer string) bool {
-	stuckFor := min(d.view.Drain.Drain.Stuck, d.health.Waited())
+// A history does not record the redelivery delay of a negative acknowledgement (nak). So the broker may still
+// redeliver a message that got a nak, unless it has already redelivered that message many times.
+func (d Deliveries) IsConsumerStuck(consumer string) bool {
+	stuckFor := min(d.view.Drain.Drain.Stuck, d.health.EffectiveWaitTime())
 	hasBacklog := slices.ContainsFunc(d.view.Latest(history.LedgerBroker).Broker, func(b history.Backlog) bool {
-		return d.mayMean(b.Consumer, consumer) && b.Holds()
+		return d.mayBeNameOf(b.Consumer, consumer) && b.Holds()
 	})
 	if stuckFor == 0 || stuckFor/10 < d.view.Trial.Promise.Time || !hasBacklog {
 		return false
 	}
-	givenBack, deliveries, healthySince := map[uint64]bool{}, map[uint64]int{}, d.health.LastDisturbance()
+	givenBack, deliveries, healthySince := map[uint64]bool{}, map[uint64]int{}, d.health.LastDisturbanceSeq()
 	for _, x := range d.traffic.Exchanges {
-		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayMean(x.First.Wire.Consumer, consumer) {
+		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayBeNameOf(x.First.Wire.Consumer, consumer) {
 			continue
 		}
 		givenBack[x.Position] = x.Label == label.Nak
@@ -70,14 +70,14 @@ func (d Deliveries) Stuck(consumer string) bool {
 	return true
 }
 
-// MayHaveHiddenEffects reports whether the consumers may have applied events where the applied
-// query does not look. The links rule that out if the consumers got no event, or committed no write
-// after they got one.
+// MayHaveHiddenEffects reports whether the consumers may have written effects that the manifest's applied query
+// does not find. The result is false if the proxies saw that the consumers received no event, or committed no
+// write after receiving one.
 func (d Deliveries) MayHaveHiddenEffects() bool {
-	if !d.traffic.Seen(faults.Consumer, faults.Broker) || d.traffic.WhyUnreadable(faults.Consumer, "") != "" {
+	if !d.traffic.HasMessageBetween(faults.Consumer, faults.Broker) || d.traffic.WhyUnreadable(faults.Consumer, "") != "" {
 		return true // the proxies did not see what the consumers did
 	}
-	delivered, wrote := false, map[int]bool{} // wrote is by connection
+	delivered, wrote := false, map[int]bool{} // the key of wrote is the connection number
 	for _, e := range d.view.Events {
 		switch w := e.Wire; {
 		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
@@ -90,10 +90,11 @@ func (d Deliveries) MayHaveHiddenEffects() bool {
 			wrote[w.Conn] = wrote[w.Conn] && w.Ended == ""
 		}
 	}
-	return delivered && !d.traffic.Seen(faults.Consumer, faults.Postgres) // the consumers write to another store
+	return delivered && !d.traffic.HasMessageBetween(faults.Consumer, faults.Postgres) // the consumers write to another store
 }
 
-// longestWriteAfterAck measures [history.Baseline.Later].
+// longestWriteAfterAck returns the longest time from a consumer's acknowledgement to its later write. See
+// [history.Baseline.Later].
 func (d Deliveries) longestWriteAfterAck() (longest time.Duration) {
 	type delivery struct {
 		consumer      string

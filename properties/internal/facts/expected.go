@@ -8,31 +8,31 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Expected tells how many events an order must have, if orders have more than one.
+// ExpectedEvents computes how many events an order must have, for targets that publish several events per order.
 //
-// Fewer events than in the fault-free run are not always a loss. A later state may replace an
-// earlier one, or the business logic may take another path. The log of Postgres shows which events
-// are due.
-type Expected struct {
+// An order may have fewer events than in the fault-free run without any loss. For example, a newer event may
+// replace an older one, or the business logic may take another path. The log of Postgres shows which events the
+// target must publish.
+type ExpectedEvents struct {
 	view    *history.View
 	traffic *Traffic
 	orders  *Orders
 	log     *Log
 }
 
-// Missing returns how many of the order's events are missing from the log, and how many are
-// expected in all. It returns zeros unless the log has some events of the order, but fewer than
-// in the fault-free run.
-func (e Expected) Missing(order string) (missing, expected int) {
-	found := e.log.CountIDs()[order]
+// CountMissing returns how many of the order's events are missing from the broker's log, and how many are expected in
+// total. Both results are 0 if the log has no event of the order, or has at least as many as in the fault-free
+// run.
+func (e ExpectedEvents) CountMissing(order string) (missing, expected int) {
+	found := e.log.CountEventIDsByOrder()[order]
 	if baseline := e.view.Trial.Baseline; baseline == nil || found == 0 || found >= baseline.Each {
 		return 0, 0
 	}
-	expected = e.count(order)
+	expected = e.countForOrder(order)
 	return max(0, expected-found), expected
 }
 
-func (e Expected) count(order string) int {
+func (e ExpectedEvents) countForOrder(order string) int {
 	trial := e.view.Trial
 	if trial.Baseline.Whole {
 		return trial.Baseline.Each
@@ -46,8 +46,8 @@ func (e Expected) count(order string) int {
 	return 1
 }
 
-// outboxRows counts the order's rows in the outbox, without those that the business logic may have
-// replaced or withdrawn. If the publisher uses several tables, the smallest count wins. Known is
+// outboxRows counts the order's rows in the outbox. Rows that the business logic may have replaced or deleted do
+// not count. If the publisher uses several tables, the result is the smallest of their counts. The result known is
 // false if none of these tables names the order.
 func outboxRows(commits []history.Transaction, tables history.Tables, publisher faults.Role, order string) (rows int, known bool) {
 	byTable := map[string]int{}
@@ -77,41 +77,41 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 }
 
 // appDied reports whether an app died, and so may have left part of its work undone.
-func (e Expected) appDied() bool {
+func (e ExpectedEvents) appDied() bool {
 	return slices.ContainsFunc(e.view.Processes, func(change *history.Event) bool {
 		return history.RoleOf(change.Process.Instance) == faults.App && change.Process.Ended() && !After(change, e.view.Drain)
 	})
 }
 
-// wroteRowForEachEvent reports whether the wire shows that the app wrote a row for each event, in
-// addition to the order's own row.
-func (e Expected) wroteRowForEachEvent(order string) bool {
+// wroteRowForEachEvent reports whether the proxy saw the app write one row for each event, in addition to the
+// order's own row.
+func (e ExpectedEvents) wroteRowForEachEvent(order string) bool {
 	var written int64
-	for _, x := range e.traffic.Where(e.orders.Window(order).HasRequest) {
-		if x.Answer != nil && x.Answer.Wire.Write && x.On(faults.App, faults.Postgres) {
+	for _, x := range e.traffic.Where(e.orders.CommitWindow(order).HasRequest) {
+		if x.Answer != nil && x.Answer.Wire.Write && x.IsBetween(faults.App, faults.Postgres) {
 			written += x.Answer.Wire.Rows
 		}
 	}
-	return written > int64(e.view.Trial.Baseline.Each*(1+e.orders.concurrent(order)))
+	return written > int64(e.view.Trial.Baseline.Each*(1+e.orders.countConcurrent(order)))
 }
 
-// Baseline returns what a passing, fault-free run tells the trials with faults.
+// Baseline summarizes a passing, fault-free run. The rules compare trials with faults against this summary.
 func (f *Facts) Baseline() *history.Baseline {
-	events := f.Log.CountIDs()
+	events := f.Log.CountEventIDsByOrder()
 	orders := slices.Sorted(maps.Keys(events))
 	hasSeveralEvents := slices.ContainsFunc(orders, func(order string) bool { return events[order] > 1 })
 	return &history.Baseline{
 		Events:      events,
 		OrderWrites: f.Orders.WrittenByStatements(),
-		Told:        f.Commits.ShowAllOrders(),
+		Told:        f.Commits.ContainAllOrderRows(),
 		Later:       f.Deliveries.longestWriteAfterAck(),
-		Whole:       hasSeveralEvents && f.Commits.ShowAllOrders() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
+		Whole:       hasSeveralEvents && f.Commits.ContainAllOrderRows() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
 		Apart:       len(events) > 1 && !slices.ContainsFunc(f.Log.Events(), func(e LoggedEvent) bool { return len(e.Orders) > 1 }),
 	}
 }
 
-// oneCommitPerOrder reports whether each order is written by one commit, and all later commits only
-// publish or consume its events.
+// oneCommitPerOrder reports whether each order is written by one commit, and all later commits only publish or
+// consume the order's events.
 func oneCommitPerOrder(commits []history.Transaction, orderTable string, publisher faults.Role, orders []string) bool {
 	placed, writtenWithOrder := map[string]bool{}, map[string]bool{} // by order, and by table
 	for _, tx := range commits {

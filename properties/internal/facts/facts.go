@@ -12,21 +12,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Facts is all that is known about one trial, sorted by subject. It is built once and then only read.
+// Facts holds everything that is known about one trial, grouped by topic. The value does not change after [New]
+// has built it.
 type Facts struct {
-	History    *history.View
-	Trial      *history.Trial
-	Traffic    *Traffic
-	Orders     *Orders
-	Commits    *Commits
-	Log        *Log
-	Health     Health
-	Publishes  Publishes
-	Deliveries Deliveries
-	Expected   Expected
+	History        *history.View
+	Trial          *history.Trial
+	Traffic        *Traffic
+	Orders         *Orders
+	Commits        *Commits
+	Log            *Log
+	Health         Health
+	Publishes      Publishes
+	Deliveries     Deliveries
+	ExpectedEvents ExpectedEvents
 }
 
-// New derives the facts from a history. The facts of an invalid history mean nothing.
+// New derives the facts from a history. The result is meaningful only if the history is valid.
 func New(events []history.Event) *Facts {
 	view := history.NewView(events)
 	traffic, health := newTraffic(view), Health{view}
@@ -35,22 +36,22 @@ func New(events []history.Event) *Facts {
 	log := newLog(view, traffic, orders)
 	return &Facts{
 		History: view, Trial: view.Trial, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
-		Publishes:  Publishes{view, traffic, log, health},
-		Deliveries: Deliveries{view, traffic, health},
-		Expected:   Expected{view, traffic, orders, log},
+		Publishes:      Publishes{view, traffic, log, health},
+		Deliveries:     Deliveries{view, traffic, health},
+		ExpectedEvents: ExpectedEvents{view, traffic, orders, log},
 	}
 }
 
-// Because joins a statement and its reason. The reason may be empty.
-func Because(statement, reason string) string {
+// WithReason joins a statement and its reason. The reason may be empty.
+func WithReason(statement, reason string) string {
 	if reason == "" {
 		return statement
 	}
 	return statement + ": " + reason
 }
 
-// AppendNew appends a value unless the list has it already.
-func AppendNew[T comparable](list []T, value T) []T {
+// AppendUnique appends a value unless the list has it already.
+func AppendUnique[T comparable](list []T, value T) []T {
 	if slices.Contains(list, value) {
 		return list
 	}

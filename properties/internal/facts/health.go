@@ -14,18 +14,19 @@ import (
 // Health tells whether the system had recovered from the faults when the wait for the outbox ended.
 type Health struct{ view *history.View }
 
-// WhyUnsettled says why the final wait does not show that the role's missing work will never be done.
-func (h Health) WhyUnsettled(role faults.Role) string {
+// WhyWorkMayContinue returns a reason why the role may still do its missing work, although the wait for the outbox has
+// ended.
+func (h Health) WhyWorkMayContinue(role faults.Role) string {
 	drain := h.view.Drain
 	switch unhealed := h.whyUnhealed(); {
 	case unhealed != "":
 		return unhealed
 	case drain == nil:
 		return "the trial did not wait for the outbox to drain"
-	case drain.Seq < h.LastDisturbance():
+	case drain.Seq < h.LastDisturbanceSeq():
 		return "a fault fired or was healed, or a process started, after the wait for the outbox"
 	case !drain.Drain.Healthy:
-		return Because("not everything was healthy during the wait for the outbox", drain.Drain.Why)
+		return WithReason("not everything was healthy during the wait for the outbox", drain.Drain.Why)
 	}
 	running := map[string]bool{}
 	for _, e := range h.view.Processes {
@@ -41,11 +42,11 @@ func (h Health) WhyUnsettled(role faults.Role) string {
 	return ""
 }
 
-// whyUnhealed names a fault that is still in force at the end of the history.
+// whyUnhealed names a fault that is still active at the end of the history.
 func (h Health) whyUnhealed() string {
 	for _, f := range h.view.Faults {
 		restarted := func(e *history.Event) bool {
-			return After(e, f.Fired) && e.Process.Instance == history.InstanceOf(f.On) && IsStart(e.Process)
+			return After(e, f.Fired) && e.Process.Instance == history.InstanceOf(f.On) && IsStartOrReady(e.Process)
 		}
 		switch ends := f.Kind.Traits().Ends; {
 		case f.Fired == nil, After(f.Healed, f.Fired):
@@ -62,15 +63,15 @@ func (h Health) whyUnhealed() string {
 // After reports whether both events happened, and e happened after other.
 func After(e, other *history.Event) bool { return e != nil && other != nil && e.Seq > other.Seq }
 
-// IsStart reports whether the process has started or has become ready.
-func IsStart(p *history.Process) bool {
+// IsStartOrReady reports whether the process has started or has become ready.
+func IsStartOrReady(p *history.Process) bool {
 	return p.What == history.ProcessStarted || p.What == history.ProcessReady
 }
 
-// LastDisturbance returns the seq of the last fault, heal or start of a process. A wait for the
-// outbox counts only if it ends after that.
-func (h Health) LastDisturbance() (seq int) {
-	events := filter(h.view.Processes, func(e *history.Event) bool { return IsStart(e.Process) })
+// LastDisturbanceSeq returns the sequence number of the last event in which a fault fired, a fault ended, or a
+// process started. The rules trust a wait for the outbox only if the wait ends after that event.
+func (h Health) LastDisturbanceSeq() (seq int) {
+	events := filter(h.view.Processes, func(e *history.Event) bool { return IsStartOrReady(e.Process) })
 	for _, f := range h.view.Faults {
 		events = append(events, f.Fired, f.Released, f.Healed)
 	}
@@ -82,8 +83,9 @@ func (h Health) LastDisturbance() (seq int) {
 	return seq
 }
 
-// DeathAfter returns the seq at which the instance first ended after seq, or [math.MaxInt] if it did not.
-func (h Health) DeathAfter(instance string, seq int) int {
+// ProcessEndSeqAfter returns the sequence number of the instance's first process end after seq. It returns [math.MaxInt]
+// if the process did not end.
+func (h Health) ProcessEndSeqAfter(instance string, seq int) int {
 	for _, e := range h.view.Processes {
 		if e.Seq > seq && e.Process.Instance == instance && e.Process.Ended() {
 			return e.Seq
@@ -98,8 +100,9 @@ func (h Health) ServerFailed() bool {
 	return slices.ContainsFunc(h.view.Faults, func(f history.FaultRecord) bool { return f.Kind == "crash" || f.Kind == "failover" })
 }
 
-// Waited returns how much of the final wait counts against the target. The history must have a drain.
-func (h Health) Waited() time.Duration {
+// EffectiveWaitTime returns the duration of the final wait for the outbox, counted from the end of the harness's last stall.
+// The history must have a drain event.
+func (h Health) EffectiveWaitTime() time.Duration {
 	drain := h.view.Drain
 	return min(drain.Drain.Time, history.CountedTime(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
 }
@@ -107,12 +110,12 @@ func (h Health) Waited() time.Duration {
 // StalledNearEnd reports whether the harness stalled less than one delivery deadline before the
 // end of the final wait.
 func (h Health) StalledNearEnd() bool {
-	return len(h.view.Stalls) > 0 && h.Waited() < h.view.Trial.Promise.Time
+	return len(h.view.Stalls) > 0 && h.EffectiveWaitTime() < h.view.Trial.Promise.Time
 }
 
-// CrashLoop returns the crash loop that ended the final wait, and reports whether it proves that
-// the role will never do its work. For that, a fault must have fired, all faults must be healed,
-// and the process must have exited again and again for ten times the delivery deadline.
+// CrashLoop returns the crash loop that ended the final wait for the outbox. The result proven means that the role
+// will never do its work. That conclusion requires that a fault fired and that all faults were healed. It also
+// requires that the process kept exiting for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.Fired) == 0 {
@@ -122,7 +125,7 @@ func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool
 	return loop, deadline > 0 && loop.Exits >= history.MinUselessTries && loop.Time/10 >= deadline
 }
 
-// CrashLoopNotes describe the role's crash loop, if one is proven.
+// CrashLoopNotes returns a description of the role's crash loop, or nil if [Health.CrashLoop] proves none.
 func (h Health) CrashLoopNotes(role faults.Role) []string {
 	loop, proven := h.CrashLoop(role)
 	if !proven {

@@ -11,65 +11,70 @@ import (
 // Log is the union of all readings of the broker's log.
 type Log struct {
 	Entries []LogEntry
-	// ByOrder has the entries of the orders that the app was asked for.
-	ByOrder map[string][]LogEntry
-	// UnknownOrders are the names in the log that belong to no order that the app was asked for.
+	// EntriesByOrder holds the log entries of each order that the harness asked the app for.
+	EntriesByOrder map[string][]LogEntry
+	// UnknownOrders lists the order names in the broker's log that match no order that the harness asked the app
+	// for.
 	UnknownOrders []string
-	// Inferred maps an order that never committed to the name that its event uses for it.
-	Inferred map[string]string
-	// Unroutable counts, by order, the events that the broker had no queue for.
-	Unroutable map[string]int
-	// Ignored counts the messages that are not events according to the manifest's event.when.
-	Ignored int
-	// LostMessages means that the log no longer holds everything that it once held. Vanished are
-	// the lost messages that an earlier reading had seen.
-	LostMessages bool
-	Vanished     []history.Message
+	// InferredNameByOrder is a map from an order that never committed to the name by which its event refers to
+	// that order.
+	InferredNameByOrder map[string]string
+	// UnroutableCountByOrder is the number of each order's events for which the broker had no queue.
+	UnroutableCountByOrder map[string]int
+	// IgnoredMessageCount is the number of messages that the manifest's event.when excludes.
+	IgnoredMessageCount int
+	// HasLostMessages means that messages have disappeared from the broker's log. VanishedMessages lists the
+	// disappeared messages that the harness had read earlier.
+	HasLostMessages  bool
+	VanishedMessages []history.Message
 
-	view       *history.View
-	traffic    *Traffic
-	orders     *Orders
-	unreadable []history.Message // the messages in which the manifest's rule found no order
+	view               *history.View
+	traffic            *Traffic
+	orders             *Orders
+	unreadableMessages []history.Message // the messages in which the manifest's rule found no order
 }
 
 // LogEntry is an event of the broker's log.
 type LogEntry struct {
 	history.Message
-	// Token is the trial's token for the order that the message names.
-	Token     string
-	FirstRead *history.Event
+	// OrderToken is the harness's name for the message's order, such as o1.
+	OrderToken   string
+	FirstReading *history.Event
 }
 
 // Event returns the entry's event, with the order named by its token.
-func (e LogEntry) Event() history.Carried { return history.Carried{Order: e.Token, EventID: e.EventID} }
+func (e LogEntry) Event() history.Carried {
+	return history.Carried{Order: e.OrderToken, EventID: e.EventID}
+}
 
-// newLog also changes the names of orders in [Exchange.Carries] to tokens.
+// newLog merges all readings of the broker's log. As a side effect, it replaces the order names in
+// [Exchange.CarriedEvents] by the orders' tokens.
 func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
-	l := &Log{view: view, traffic: traffic, orders: orders, ByOrder: map[string][]LogEntry{}, Inferred: map[string]string{}, Unroutable: map[string]int{}}
+	l := &Log{view: view, traffic: traffic, orders: orders, EntriesByOrder: map[string][]LogEntry{}, InferredNameByOrder: map[string]string{}, UnroutableCountByOrder: map[string]int{}}
 	for _, reading := range view.Readings(history.LedgerLog) {
 		l.addReading(reading)
 	}
 	for _, entry := range l.Entries {
 		switch {
 		case entry.Order == "":
-			l.unreadable = append(l.unreadable, entry.Message)
-		case view.Call(entry.Token) == nil:
-			l.UnknownOrders = AppendNew(l.UnknownOrders, entry.Token)
+			l.unreadableMessages = append(l.unreadableMessages, entry.Message)
+		case view.Call(entry.OrderToken) == nil:
+			l.UnknownOrders = AppendUnique(l.UnknownOrders, entry.OrderToken)
 		default:
-			l.ByOrder[entry.Token] = append(l.ByOrder[entry.Token], entry)
+			l.EntriesByOrder[entry.OrderToken] = append(l.EntriesByOrder[entry.OrderToken], entry)
 		}
 	}
 	slices.Sort(l.UnknownOrders)
-	for _, m := range view.Latest(history.LedgerLog).Unroutable { // every reading has all of them
+	for _, m := range view.Latest(history.LedgerLog).Unroutable { // every reading repeats all unroutable messages
 		if m.Order == "" {
-			l.unreadable = append(l.unreadable, m)
+			l.unreadableMessages = append(l.unreadableMessages, m)
 		} else {
-			l.Unroutable[orders.Token(m.Order)]++
+			l.UnroutableCountByOrder[orders.Token(m.Order)]++
 		}
 	}
 	for _, x := range traffic.Exchanges {
-		for i := range x.Carries {
-			x.Carries[i].Order = orders.Token(x.Carries[i].Order)
+		for i := range x.CarriedEvents {
+			x.CarriedEvents[i].Order = orders.Token(x.CarriedEvents[i].Order)
 		}
 	}
 	l.inferOrders()
@@ -78,8 +83,8 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 
 // addReading adds the new messages of a reading, and notes the messages that the reading no longer has.
 func (l *Log) addReading(reading *history.Event) {
-	l.LostMessages = l.LostMessages || reading.Ledger.Missing > 0
-	l.Ignored = max(l.Ignored, reading.Ledger.Other)
+	l.HasLostMessages = l.HasLostMessages || reading.Ledger.Missing > 0
+	l.IgnoredMessageCount = max(l.IgnoredMessageCount, reading.Ledger.Other)
 	current, known := map[history.Message]bool{}, map[history.Message]bool{}
 	for _, m := range reading.Ledger.Log {
 		current[m] = true
@@ -87,7 +92,7 @@ func (l *Log) addReading(reading *history.Event) {
 	for _, entry := range l.Entries {
 		known[entry.Message] = true
 		if !current[entry.Message] {
-			l.LostMessages, l.Vanished = true, AppendNew(l.Vanished, entry.Message)
+			l.HasLostMessages, l.VanishedMessages = true, AppendUnique(l.VanishedMessages, entry.Message)
 		}
 	}
 	for _, m := range reading.Ledger.Log {
@@ -99,26 +104,26 @@ func (l *Log) addReading(reading *history.Event) {
 
 // Has reports whether any reading of the log had the event.
 func (l *Log) Has(event history.Carried) bool {
-	return slices.ContainsFunc(l.ByOrder[event.Order], func(e LogEntry) bool { return e.EventID == event.EventID })
+	return slices.ContainsFunc(l.EntriesByOrder[event.Order], func(e LogEntry) bool { return e.EventID == event.EventID })
 }
 
 // hasEventsOf reports whether the log has all events of the order that the publish carries.
 func (l *Log) hasEventsOf(publish *Exchange, order string) bool {
-	return !slices.ContainsFunc(publish.Carries, func(c history.Carried) bool { return c.Order == order && !l.Has(c) })
+	return !slices.ContainsFunc(publish.CarriedEvents, func(c history.Carried) bool { return c.Order == order && !l.Has(c) })
 }
 
-// WithID returns the entries that have the event id.
-func (l *Log) WithID(id string) []LogEntry {
+// EntriesWithID returns the entries that have the event id.
+func (l *Log) EntriesWithID(id string) []LogEntry {
 	return filter(l.Entries, func(e LogEntry) bool { return e.EventID == id })
 }
 
-// CountIDs counts the different event ids of each order.
-func (l *Log) CountIDs() map[string]int {
+// CountEventIDsByOrder counts the different event ids of each order.
+func (l *Log) CountEventIDsByOrder() map[string]int {
 	counts, seen := map[string]int{}, map[history.Carried]bool{}
 	for _, e := range l.Entries {
-		if e.Token != "" && e.EventID != "" && !seen[e.Event()] {
+		if e.OrderToken != "" && e.EventID != "" && !seen[e.Event()] {
 			seen[e.Event()] = true
-			counts[e.Token]++
+			counts[e.OrderToken]++
 		}
 	}
 	return counts
@@ -139,24 +144,24 @@ func (l *Log) Events() (events []LoggedEvent) {
 		if i < 0 {
 			i, events = len(events), append(events, LoggedEvent{LogEntry: entry})
 		}
-		events[i].Orders = AppendNew(events[i].Orders, entry.Token)
+		events[i].Orders = AppendUnique(events[i].Orders, entry.OrderToken)
 	}
 	return events
 }
 
 // WhyUnreadable says that the log has messages in which the manifest's rule finds no order.
 func (l *Log) WhyUnreadable() string {
-	if len(l.unreadable) == 0 {
+	if len(l.unreadableMessages) == 0 {
 		return ""
 	}
-	return "the broker's log holds messages whose order could not be read: " + l.unreadable[0].Unread
+	return "the broker's log holds messages whose order could not be read: " + l.unreadableMessages[0].Unread
 }
 
-// WhyIncomplete says that the log has lost messages. A message that no reading saw may have been
-// any event, so no trial with such a log can pass.
+// WhyIncomplete returns a reason if messages have disappeared from the broker's log. Such a trial cannot pass,
+// because a message that the harness never read could have held any event.
 func (l *Log) WhyIncomplete() string {
-	switch request := l.traffic.Deletion(); {
-	case !l.LostMessages:
+	switch request := l.traffic.FirstDeleteRequest(); {
+	case !l.HasLostMessages:
 		return ""
 	case request != "":
 		return "messages have disappeared from the broker's log, and the target's request " + request + " may have deleted them"
@@ -164,15 +169,15 @@ func (l *Log) WhyIncomplete() string {
 	return "messages have disappeared from the broker's log: the broker lost them"
 }
 
-// WhyMayBeHidden says why the order's event may be in the log although the harness did not find it.
-func (l *Log) WhyMayBeHidden(order string) string {
+// WhyEventMayBeHidden says why the order's event may be in the log although the harness did not find it.
+func (l *Log) WhyEventMayBeHidden(order string) string {
 	switch baseline := l.view.Trial.Baseline; {
 	case l.view.Call(order) == nil:
 		return "the trial never placed that order"
-	case len(l.unreadable) > 0:
+	case len(l.unreadableMessages) > 0:
 		return l.WhyUnreadable()
-	case len(l.ByOrder) == 0 && l.Ignored > 0 && (baseline == nil || baseline.Events[order] == 0):
-		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the broker's log", l.Ignored)
+	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
+		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the broker's log", l.IgnoredMessageCount)
 	case l.view.Final(history.LedgerLog).Open:
 		return "a transaction was still open at the broker, and it hides all later messages"
 	case len(l.UnknownOrders) > 0:
@@ -181,14 +186,14 @@ func (l *Log) WhyMayBeHidden(order string) string {
 	return ""
 }
 
-// inferOrders assigns events with an unknown order to the orders that they must belong to.
+// inferOrders finds the order of each event that names an unknown order, where only one order is possible.
 //
-// An event may name its order by the id of the row. If the order never committed, nobody can read
-// that id. Two things still identify the order: the fault-free run had no such event, and one order
-// is left with neither a row nor an event.
+// An event may name its order by the id of the order's row. If the order never committed, the harness cannot read
+// that id. The harness can still identify the order under two conditions. First, the fault-free run had no event
+// with an unknown order. Second, exactly one order has neither a row nor an event.
 func (l *Log) inferOrders() {
 	candidates := filter(l.orders.All, func(order string) bool {
-		return !l.orders.IsCommitted(order) && l.view.Call(order) != nil && len(l.ByOrder[order]) == 0
+		return !l.orders.IsCommitted(order) && l.view.Call(order) != nil && len(l.EntriesByOrder[order]) == 0
 	})
 	faultFree := len(l.view.Trial.Faults) == 0
 	if faultFree && len(l.UnknownOrders) > len(candidates) || !faultFree && l.view.Trial.Baseline == nil {
@@ -202,7 +207,7 @@ func (l *Log) inferOrders() {
 		if order == "" || slices.Contains(l.orders.All, name) {
 			return false
 		}
-		l.assign(name, order)
+		l.replaceOrderName(name, order)
 		return true
 	})
 }
@@ -211,26 +216,28 @@ func (l *Log) inferOrders() {
 // the unknown name. It returns "" unless there is exactly one.
 func (l *Log) orderBeingPlaced(name string, candidates []string) string {
 	publishes := filter(l.traffic.PublishesOf(name), func(x *Exchange) bool { return x.Role() == faults.App })
-	matches := filter(candidates, func(order string) bool { return slices.ContainsFunc(publishes, l.orders.Window(order).HasRequest) })
+	matches := filter(candidates, func(order string) bool {
+		return slices.ContainsFunc(publishes, l.orders.CommitWindow(order).HasRequest)
+	})
 	if len(matches) != 1 {
 		return ""
 	}
 	return matches[0]
 }
 
-// assign replaces an unknown name by the order's token, in the log and in all messages.
-func (l *Log) assign(name, order string) {
-	l.Inferred[order] = name
+// replaceOrderName replaces an unknown name by the order's token, in the log and in all messages.
+func (l *Log) replaceOrderName(name, order string) {
+	l.InferredNameByOrder[order] = name
 	for i := range l.Entries {
-		if entry := &l.Entries[i]; entry.Token == name {
-			entry.Token = order
-			l.ByOrder[order] = append(l.ByOrder[order], *entry)
+		if entry := &l.Entries[i]; entry.OrderToken == name {
+			entry.OrderToken = order
+			l.EntriesByOrder[order] = append(l.EntriesByOrder[order], *entry)
 		}
 	}
 	for _, x := range l.traffic.Exchanges {
-		for i := range x.Carries {
-			if x.Carries[i].Order == name {
-				x.Carries[i].Order = order
+		for i := range x.CarriedEvents {
+			if x.CarriedEvents[i].Order == name {
+				x.CarriedEvents[i].Order = order
 			}
 		}
 	}

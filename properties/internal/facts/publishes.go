@@ -18,42 +18,45 @@ type Publishes struct {
 	health  Health
 }
 
-// SameDeduplicationKey explains why SQS or Kafka takes one message for a duplicate of another.
-const SameDeduplicationKey = "both messages had the same deduplication id (SQS), or the same sequence number of an idempotent producer (Kafka)"
+// SameDeduplicationKeyReason explains why SQS or Kafka takes one message for a duplicate of another.
+const SameDeduplicationKeyReason = "both messages had the same deduplication id (SQS), or the same sequence number of an idempotent producer (Kafka)"
 
-// LostByBroker reports whether the broker confirmed an event of the order that its log does not hold.
+// LostByBroker reports whether the broker confirmed an event of the order, but does not have that event in its
+// log.
 //
-// Two kinds of confirmation do not count. One names the position of another message: the publisher
-// made the event look like a duplicate. The other is for a message that has no queue: the broker
-// confirms it too, and returns it to publishers that ask for that.
+// Two kinds of confirmation are ignored. The first kind has the position of another message, which means that the
+// publisher made the event look like a duplicate. The second kind is for a message that no queue accepts. The
+// broker confirms such a message too, and returns it to the publisher on request.
 func (p Publishes) LostByBroker(order string) bool {
 	confirmed := filter(p.traffic.PublishesOf(order), func(x *Exchange) bool {
 		return (x.Acknowledged() || x.batch.confirmation() != nil) && !p.log.hasEventsOf(x, order) && p.duplicateNote(x, order) == ""
 	})
-	return len(confirmed) > p.log.Unroutable[order]
+	return len(confirmed) > p.log.UnroutableCountByOrder[order]
 }
 
-// NotStoredNotes say why the broker did not store the order's publishes, as far as its answers tell.
+// NotStoredNotes returns notes that say why the broker did not store the order's publishes. The notes are based on
+// the broker's replies.
 func (p Publishes) NotStoredNotes(order string) (notes []string) {
 	for _, x := range p.traffic.PublishesOf(order) {
 		if note := p.duplicateNote(x, order); note != "" {
 			notes = append(notes, note)
 		}
-		if x.aborted {
-			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.brokerTx))
+		if x.isAborted {
+			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.brokerTransactionID))
 		}
 	}
 	return slices.Concat(notes, p.uncommittedNotes(order), p.batchNotes(order))
 }
 
-// duplicateNote says that the broker acknowledged the publish with the position of another message.
-// It returns "" if the broker did not, or if a crash may have made the broker use a position twice.
+// duplicateNote returns a note if the broker acknowledged the publish with the log position of another message.
+// Otherwise the result is "". The result is also "" after a server crash, because the broker may then use a
+// position twice.
 func (p Publishes) duplicateNote(x *Exchange, order string) string {
 	if !x.Acknowledged() || p.health.ServerFailed() {
 		return ""
 	}
 	if other := p.otherMessageStoredAs(x); other != "" {
-		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: the broker dropped it as a duplicate, because %s", x.Name(), x.StoredAs(), other, SameDeduplicationKey)
+		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: the broker dropped it as a duplicate, because %s", x.Name(), x.BrokerMessageID(), other, SameDeduplicationKeyReason)
 	}
 	if other := p.otherOrderAtPosition(x, order); other != "" {
 		return fmt.Sprintf("the broker acknowledged %s with the position of the event of %s: the broker dropped it as a duplicate", x.Name(), other)
@@ -61,31 +64,31 @@ func (p Publishes) duplicateNote(x *Exchange, order string) string {
 	return ""
 }
 
-// otherMessageStoredAs describes another message that the broker keeps under the name that it gave
-// this publish, or returns "". Both sources are needed: only the log has a message whose answer was
-// lost, and only the wire has a message that is not an event.
+// otherMessageStoredAs describes another message that has the same broker message id as this publish, or returns
+// "". The method searches both the broker's log and the traffic. A message whose reply was lost has its id only in
+// the log. A message that is not an event appears only in the traffic.
 func (p Publishes) otherMessageStoredAs(x *Exchange) string {
-	if x.StoredAs() == "" {
+	if x.BrokerMessageID() == "" {
 		return ""
 	}
 	for _, entry := range p.log.Entries {
 		switch {
-		case entry.Stored != x.StoredAs():
-		case slices.Contains(x.Carries, entry.Event()):
+		case entry.Stored != x.BrokerMessageID():
+		case slices.Contains(x.CarriedEvents, entry.Event()):
 			return ""
-		case entry.Token != "":
-			return "an event of " + entry.Token
+		case entry.OrderToken != "":
+			return "an event of " + entry.OrderToken
 		}
 	}
-	first := p.traffic.Where(func(other *Exchange) bool { return other.StoredAs() == x.StoredAs() })[0]
-	if slices.Equal(first.Carries, x.Carries) {
+	first := p.traffic.Where(func(other *Exchange) bool { return other.BrokerMessageID() == x.BrokerMessageID() })[0]
+	if slices.Equal(first.CarriedEvents, x.CarriedEvents) {
 		return ""
 	}
 	return "the message of " + first.Name()
 }
 
-// otherOrderAtPosition returns another order whose event is at the position that the broker gave
-// this publish, or "".
+// otherOrderAtPosition looks at the log position with which the broker acknowledged this publish. If another
+// order's event is at that position, the method returns that order. Otherwise it returns "".
 func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
 	for _, earlier := range p.traffic.Exchanges {
 		if x.Position == 0 || earlier.Position != x.Position || !earlier.IsPublish() || !earlier.Acknowledged() ||
@@ -93,7 +96,7 @@ func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
 			continue
 		}
 		for _, other := range earlier.Orders() {
-			if slices.ContainsFunc(p.log.ByOrder[other], func(e LogEntry) bool { return e.Position == x.Position }) {
+			if slices.ContainsFunc(p.log.EntriesByOrder[other], func(e LogEntry) bool { return e.Position == x.Position }) {
 				return other
 			}
 		}
@@ -101,14 +104,15 @@ func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
 	return ""
 }
 
-// DroppedAsDuplicate finds two events of the order that the publisher sent with one deduplication
-// id, so that the broker kept the first and dropped the second. The log never held the second, not
-// even in a fault-free run, so the number of events cannot reveal this loss.
+// DroppedAsDuplicate finds two events of the order that the publisher sent with the same deduplication id. The
+// broker keeps the first such event and drops the second. Counting events cannot reveal this loss, because the
+// second event is missing in a fault-free run too.
 //
-// A relay that retries an event under a new event id looks the same. But a retry needs a fault, a
-// second relay or a missing answer. So only a fault-free run counts, and only a connection that
-// already had the answer to the first event. For Kafka and SQS the same connection is enough, because
-// their clients close a connection that gets no answer. It is also enough within one batch.
+// A relay that retries an event under a new event id produces the same traffic. But a relay retries only if there
+// is a fault, a second relay or a missing reply. So this method checks only fault-free runs. It also requires that
+// the connection received the reply to the first event before it sent the second. For Kafka and SQS, both events
+// only need to use the same connection, because these clients close a connection that gets no reply. Two events in
+// the same batch also only need to use the same connection.
 func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 	if len(p.view.Trial.Faults) > 0 {
 		return nil, nil
@@ -120,12 +124,12 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 		if earlier := x.originalInBatch(); earlier != nil && earlier.HasOrder(order) && p.log.hasEventsOf(earlier, order) {
 			return x, earlier
 		}
-		if x.Position == 0 && x.StoredAs() == "" || x.Request == nil || !x.IsPublish() || !x.Acknowledged() {
+		if x.Position == 0 && x.BrokerMessageID() == "" || x.Request == nil || !x.IsPublish() || !x.Acknowledged() {
 			continue
 		}
 		for _, earlier := range x.conn.exchanges {
-			if earlier.Position == x.Position && earlier.StoredAs() == x.StoredAs() && earlier.IsPublish() && earlier.Acknowledged() &&
-				(x.StoredAs() != "" || earlier.Answer.Seq < x.Request.Seq) && p.log.hasEventsOf(earlier, order) {
+			if earlier.Position == x.Position && earlier.BrokerMessageID() == x.BrokerMessageID() && earlier.IsPublish() && earlier.Acknowledged() &&
+				(x.BrokerMessageID() != "" || earlier.Answer.Seq < x.Request.Seq) && p.log.hasEventsOf(earlier, order) {
 				return x, earlier
 			}
 		}
@@ -133,30 +137,30 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 	return nil, nil
 }
 
-// StoredSince maps each event that was published, or that is in the log, to the seq of the first
-// sign that the broker has it. The seq is [math.MaxInt] if there is no such sign.
-func (p Publishes) StoredSince() map[history.Carried]int {
+// StoredSeqByEvent returns, for each event that was published or is in the broker's log, the sequence number at which
+// the broker first had the event. The value is [math.MaxInt] if nothing shows that the broker ever had the event.
+func (p Publishes) StoredSeqByEvent() map[history.Carried]int {
 	since := map[history.Carried]int{}
 	note := func(event history.Carried, seq int) { since[event] = min(seq, cmp.Or(since[event], seq)) }
 	for _, x := range p.traffic.Where((*Exchange).IsPublish) {
-		for _, event := range x.Carries {
+		for _, event := range x.CarriedEvents {
 			note(event, p.storedSeq(x, event))
 		}
 	}
-	for _, entries := range p.log.ByOrder {
+	for _, entries := range p.log.EntriesByOrder {
 		for _, entry := range entries {
-			note(entry.Event(), entry.FirstRead.Seq)
+			note(entry.Event(), entry.FirstReading.Seq)
 		}
 	}
 	return since
 }
 
-// storedSeq returns the seq from which the broker has the event because of this publish, or
-// [math.MaxInt]. An acknowledgement counts even if the client never got it. A publish that gets no
-// acknowledgement counts from its arrival. So does a publish whose acknowledgement was not seen, if
-// the event reached the log.
+// storedSeq returns the sequence number at which this publish stored the event at the broker, or [math.MaxInt] if
+// it did not. Normally that is the broker's acknowledgement, even if the client never received it. For a publish
+// that expects no acknowledgement, the result is the arrival of the publish. The arrival is also used if no
+// acknowledgement was seen but the event reached the broker's log.
 func (p Publishes) storedSeq(x *Exchange, event history.Carried) int {
-	mayBeInLog := p.log.LostMessages || p.log.Has(event)
+	mayBeInLog := p.log.HasLostMessages || p.log.Has(event)
 	switch {
 	case x.batch.confirmation() != nil:
 		return x.batch.confirmation().Seq

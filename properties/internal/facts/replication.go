@@ -11,18 +11,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Replication is what the wire showed of replication slots.
+// Replication holds what the proxies saw of the streams from replication slots.
 type Replication struct {
-	// Streams counts the replication streams that began.
-	Streams int
-	// Unreadable says, by instance, why one of its streams cannot be read.
-	Unreadable map[string]string
+	// StreamCount is the number of replication streams that started.
+	StreamCount int
+	// WhyUnreadableByInstance holds the reason why the proxy cannot decode one of an instance's streams.
+	WhyUnreadableByInstance map[string]string
 	// Rows are the changes that the clients received. Confirmations are the status updates that the
 	// server received. Both are in the order of their arrival.
 	Rows, Confirmations []SlotPosition
-	// HiddenAdvance is the first call of an SQL function that moves a slot's position. The wire
-	// does not show the new position.
-	HiddenAdvance *Exchange
+	// FirstSlotAdvanceBySQL is the first call of an SQL function that moves a slot's position. The proxy cannot
+	// see the new position.
+	FirstSlotAdvanceBySQL *Exchange
 }
 
 // SlotPosition is a WAL position on the stream of a slot. For a row, it is where the row's
@@ -33,14 +33,14 @@ type SlotPosition struct {
 	Position uint64
 	Orders   []string // the orders that a row names
 	Seq      int
-	// generation counts how often any slot was created or dropped before. A slot of another
-	// generation may be another slot with the same name.
-	generation int
+	// slotGeneration is the number of times that any slot was created or dropped before this position was seen.
+	// Two slots with the same name may be different slots if their generations differ.
+	slotGeneration int
 }
 
 // Replication reads the replication streams from the traffic.
 func (t *Traffic) Replication() *Replication {
-	r := &Replication{Unreadable: map[string]string{}}
+	r := &Replication{WhyUnreadableByInstance: map[string]string{}}
 	slots := map[int]string{} // by connection
 	var recreatedSeqs []int
 	for _, x := range t.Exchanges {
@@ -48,8 +48,8 @@ func (t *Traffic) Replication() *Replication {
 			continue
 		}
 		for _, e := range x.Events {
-			if e.Wire.Unread != "" && r.Unreadable[x.Instance()] == "" {
-				r.Unreadable[x.Instance()] = e.Wire.Unread
+			if e.Wire.Unread != "" && r.WhyUnreadableByInstance[x.Instance()] == "" {
+				r.WhyUnreadableByInstance[x.Instance()] = e.Wire.Unread
 			}
 		}
 		switch calls := func(name string) bool { return strings.Contains(string(x.Label), name) }; {
@@ -57,11 +57,11 @@ func (t *Traffic) Replication() *Replication {
 		case (x.Label.CreatesSlot() || calls("drop_replication_slot")) && !x.Refused():
 			recreatedSeqs = append(recreatedSeqs, x.Request.Seq)
 		case calls("pg_replication_slot_advance") || calls("pg_logical_slot_get_"):
-			r.HiddenAdvance = cmp.Or(r.HiddenAdvance, x)
+			r.FirstSlotAdvanceBySQL = cmp.Or(r.FirstSlotAdvanceBySQL, x)
 		}
 		if answer := x.Answer; answer != nil && (answer.Wire.Slot != "" || answer.Wire.Unread != "") {
 			slots[x.Conn] = answer.Wire.Slot
-			r.Streams++
+			r.StreamCount++
 		}
 	}
 	positions := func(message func(*Exchange) *history.Event) (list []SlotPosition) {
@@ -80,9 +80,10 @@ func (t *Traffic) Replication() *Replication {
 	return r
 }
 
-// ReceivedRows looks at the rows that the instance had received by seq. Newest has, for each slot,
-// the row whose transaction committed last: an event that the instance publishes at seq comes from
-// that transaction or from an earlier one. FirstOfOrder is the first row that names the order, or nil.
+// ReceivedRows searches the rows that the instance had received up to the sequence number seq. The result newest
+// holds, for each slot, the row whose transaction committed last. An event that the instance publishes at seq
+// comes from that transaction or from an earlier one. The result firstOfOrder is the first row that names the
+// order, or nil.
 func (r *Replication) ReceivedRows(instance string, seq int, order string) (newest []SlotPosition, firstOfOrder *SlotPosition) {
 	for _, row := range filter(r.Rows, func(row SlotPosition) bool { return row.Seq <= seq && row.Exchange.Instance() == instance }) {
 		if firstOfOrder == nil && slices.Contains(row.Orders, order) {
@@ -103,7 +104,7 @@ func (r *Replication) ReceivedRows(instance string, seq int, order string) (newe
 func (r *Replication) ConfirmationOfAll(rows []SlotPosition) (confirmation, lastRow SlotPosition, found bool) {
 	for _, row := range rows {
 		i := slices.IndexFunc(r.Confirmations, func(c SlotPosition) bool {
-			return c.Slot == row.Slot && c.generation == row.generation && c.Position > row.Position
+			return c.Slot == row.Slot && c.slotGeneration == row.slotGeneration && c.Position > row.Position
 		})
 		if i < 0 {
 			return confirmation, lastRow, false
@@ -115,9 +116,9 @@ func (r *Replication) ConfirmationOfAll(rows []SlotPosition) (confirmation, last
 	return confirmation, lastRow, len(rows) > 0
 }
 
-// ConfirmedAfterAny reports whether a client confirmed a position after the broker had its first
-// event. The argument comes from [Publishes.StoredSince].
-func (r *Replication) ConfirmedAfterAny(storedSince map[history.Carried]int) bool {
+// ConfirmedAfterFirstEvent reports whether a client confirmed a WAL position after the broker had stored its first event.
+// The argument comes from [Publishes.StoredSeqByEvent].
+func (r *Replication) ConfirmedAfterFirstEvent(storedSince map[history.Carried]int) bool {
 	first := slices.Min(slices.AppendSeq([]int{math.MaxInt}, maps.Values(storedSince)))
 	return slices.ContainsFunc(r.Confirmations, func(c SlotPosition) bool { return c.Seq > first })
 }

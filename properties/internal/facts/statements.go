@@ -8,10 +8,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// If the app committed a transaction while it placed an order, an event without a row need not be
-// a ghost: the row may have been deleted before the harness read it. That excuse fails if the
-// transaction cannot have written the order, as when the app writes the event in one transaction
-// and the order in another. This file tells such transactions apart by their statements.
+// This file reads a transaction's statements to decide whether the transaction can have written an order. The rule
+// no-ghost-event needs that answer for an event whose order has no row. If the transaction wrote the order, the
+// row may have been deleted before the harness read it. But if the transaction wrote only the event, for example,
+// the event is a ghost.
 
 var (
 	// writeStatement matches a statement that changes only the table in its label.
@@ -58,9 +58,9 @@ func (o *Orders) LeavesOrderTableAlone(end *Exchange) bool {
 	})
 }
 
-// WrittenByStatements reports whether the app writes every order's row with its own statement on
-// the orders table. A trial with faults takes the answer from its baseline. The answer is false
-// if even one row came another way, such as from a trigger or from another process.
+// WrittenByStatements reports whether the app writes every order's row with a statement directly on the orders
+// table. The result is false if any row was written in another way, such as by a trigger or by another process.
+// For a trial with faults, the result comes from the fault-free run.
 func (o *Orders) WrittenByStatements() bool {
 	trial := o.view.Trial
 	if trial.OrderTable == "" {
@@ -71,6 +71,6 @@ func (o *Orders) WrittenByStatements() bool {
 	}
 	placed := filter(o.view.Calls, func(e *history.Event) bool { return e.Call.Op == history.OpPlace && o.IsCommitted(e.Call.Order) })
 	return len(placed) > 0 && !slices.ContainsFunc(placed, func(e *history.Event) bool {
-		return !slices.ContainsFunc(o.WireCommits(e.Call.Order).Seen, o.WritesOrderTable)
+		return !slices.ContainsFunc(o.WireCommits(e.Call.Order).Confirmed, o.WritesOrderTable)
 	})
 }

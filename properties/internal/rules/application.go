@@ -12,34 +12,34 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// application is one event and one consumer that must apply it. The rule [AppliedOnce] judges every such pair.
-type application struct {
-	f        *facts.Facts
+// expectedEffect is one event and one consumer that must apply it. The rule [AppliedOnce] judges every such pair.
+type expectedEffect struct {
+	facts    *facts.Facts
 	event    facts.LoggedEvent
 	consumer string
 }
 
-// effectsOf counts how often a consumer has applied the event in the end.
-func (a application) effectsOf(consumer string) int {
-	return history.CountEffects(a.f.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
+// countEffectsOf returns how often the consumer had applied the event at the end of the trial.
+func (a expectedEffect) countEffectsOf(consumer string) int {
+	return history.CountEffects(a.facts.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
 }
 
 // whyMayStillApply says why a missing effect may still come.
-func (a application) whyMayStillApply() string {
-	f, drain := a.f, a.f.History.Drain
+func (a expectedEffect) whyMayStillApply() string {
+	f, drain := a.facts, a.facts.History.Drain
 	if !slices.ContainsFunc(f.History.Final(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
 		return "the event has disappeared from the broker's log: the broker lost it"
 	}
-	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstRead.At <= drain.At-loop.Time/2 {
+	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstReading.At <= drain.At-loop.Time/2 {
 		return ""
 	}
-	switch why := f.Health.WhyUnsettled(faults.Consumer); {
+	switch why := f.Health.WhyWorkMayContinue(faults.Consumer); {
 	case why != "":
 		return why
-	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.MinUselessTries || f.Deliveries.Stuck(a.consumer):
+	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.MinUselessTries || f.Deliveries.IsConsumerStuck(a.consumer):
 		return ""
 	case !drain.Drain.Consumers:
-		return facts.Because("the consumer has not had enough time", drain.Drain.Grace)
+		return facts.WithReason("the consumer has not had enough time", drain.Drain.Grace)
 	case f.Health.StalledNearEnd():
 		return "the consumer has not had enough time since the harness last stalled"
 	}
@@ -47,16 +47,16 @@ func (a application) whyMayStillApply() string {
 }
 
 // whyMayBeInBacklog says why the broker may still hold the event for the consumer.
-func (a application) whyMayBeInBacklog() string {
-	last, readings := a.f.History.Latest(history.LedgerBroker), a.f.History.Readings(history.LedgerBroker)
+func (a expectedEffect) whyMayBeInBacklog() string {
+	last, readings := a.facts.History.Latest(history.LedgerBroker), a.facts.History.Readings(history.LedgerBroker)
 	isOwn := func(b history.Backlog) bool { return b.Consumer == a.consumer }
 	hasOwn := slices.ContainsFunc(last.Broker, isOwn)
 	switch {
 	case len(last.Broker) == 0:
 		return "the harness could not read the consumer's backlog at the broker"
-	case !last.Final && readings[len(readings)-1].Seq < a.atBrokerSeq():
+	case !last.Final && readings[len(readings)-1].Seq < a.reachedBrokerSeq():
 		return "the event reached the broker after the harness last read the consumer's backlog"
-	case !hasOwn && slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return slices.Contains(a.f.Trial.Consumers, b.Consumer) }):
+	case !hasOwn && slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return slices.Contains(a.facts.Trial.Consumers, b.Consumer) }):
 		return "this consumer has not subscribed yet: the broker knows only the other consumers by name"
 	case slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return (!hasOwn || isOwn(b)) && b.Holds() }):
 		return "the broker still holds messages for the consumer"
@@ -64,12 +64,12 @@ func (a application) whyMayBeInBacklog() string {
 	return ""
 }
 
-// atBrokerSeq returns the seq by which the event is known to be at the broker.
-func (a application) atBrokerSeq() int {
-	seq := a.event.FirstRead.Seq
-	for _, x := range a.f.Traffic.Exchanges {
-		// If the id could not be read from a publish, its order has to do.
-		hasID, hasOrderOnly := x.HasEvent(a.event.EventID), a.event.Token != "" && slices.Contains(x.Carries, history.Carried{Order: a.event.Token})
+// reachedBrokerSeq returns the sequence number of the first history event that shows the outbox event at the broker.
+func (a expectedEffect) reachedBrokerSeq() int {
+	seq := a.event.FirstReading.Seq
+	for _, x := range a.facts.Traffic.Exchanges {
+		// If the event id could not be read from a publish, match the publish by its order.
+		hasID, hasOrderOnly := x.HasEvent(a.event.EventID), a.event.OrderToken != "" && slices.Contains(x.CarriedEvents, history.Carried{Order: a.event.OrderToken})
 		if x.IsPublish() && x.Acknowledged() && (hasID || hasOrderOnly) {
 			seq = min(seq, x.Answer.Seq)
 		}
@@ -80,18 +80,18 @@ func (a application) atBrokerSeq() int {
 	return seq
 }
 
-func (a application) violation(summary, order string, extra ...*facts.Exchange) Violation {
+func (a expectedEffect) violation(summary, order string, extra ...*facts.Exchange) Violation {
 	return Violation{
 		Summary: summary, Order: order, EventID: a.event.EventID, Consumer: a.consumer,
-		Evidence: evidence.Lines(a.f, order, a.event.EventID, a.notes(), extra...),
+		Evidence: evidence.Lines(a.facts, order, a.event.EventID, a.evidenceNotes(), extra...),
 	}
 }
 
-// laterAck returns the consumer's first acknowledgement of a later message, if it never acknowledged
-// the event itself. The consumer or the broker may have taken it to cover all earlier messages.
-func (a application) laterAck() (later []*facts.Exchange) {
-	entries := a.f.Log.WithID(a.event.EventID)
-	for _, x := range a.f.Traffic.Exchanges {
+// ackOfLaterMessage returns the consumer's first acknowledgement of a later message, if the consumer never acknowledged the
+// event itself. The consumer or the broker may have treated that acknowledgement as covering all earlier messages.
+func (a expectedEffect) ackOfLaterMessage() (later []*facts.Exchange) {
+	entries := a.facts.Log.EntriesWithID(a.event.EventID)
+	for _, x := range a.facts.Traffic.Exchanges {
 		switch {
 		case x.OneWay == nil || x.Label != label.Ack || x.OneWay.Wire.Consumer != a.consumer:
 		case slices.ContainsFunc(entries, func(e facts.LogEntry) bool { return e.Position == x.OneWay.Wire.Position }):
@@ -103,16 +103,16 @@ func (a application) laterAck() (later []*facts.Exchange) {
 	return later
 }
 
-func (a application) notes() []string {
-	f, n := a.f, a.effectsOf(a.consumer)
+func (a expectedEffect) evidenceNotes() []string {
+	f, n := a.facts, a.countEffectsOf(a.consumer)
 	notes := []string{fmt.Sprintf("at the end, the applied query returns %d effects of %s for this event", n, a.consumer)}
 	for _, other := range f.Trial.Consumers {
 		if other != a.consumer {
-			notes = append(notes, fmt.Sprintf("it returns %d effects of %s", a.effectsOf(other), other))
+			notes = append(notes, fmt.Sprintf("it returns %d effects of %s", a.countEffectsOf(other), other))
 		}
 	}
-	for _, entry := range f.Log.WithID(a.event.EventID) {
-		notes = append(notes, evidence.PositionNote("the event", entry))
+	for _, entry := range f.Log.EntriesWithID(a.event.EventID) {
+		notes = append(notes, evidence.LogPositionNote("the event", entry))
 	}
 	if n > 0 {
 		return notes
@@ -120,7 +120,7 @@ func (a application) notes() []string {
 	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.MinUselessTries {
 		notes = append(notes, fmt.Sprintf("%s has received the event %d times since everything became healthy", a.consumer, times))
 	}
-	notes = slices.Concat(notes, a.stuckNotes(), f.Health.CrashLoopNotes(faults.Consumer))
+	notes = slices.Concat(notes, a.stuckConsumerNotes(), f.Health.CrashLoopNotes(faults.Consumer))
 	for _, b := range f.History.Latest(history.LedgerBroker).Broker {
 		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged messages for %s", b.Pending, b.Unacked, b.Consumer))
 		if b.PassedOver > 0 {
@@ -130,26 +130,28 @@ func (a application) notes() []string {
 	return notes
 }
 
-// stuckNotes say at which event a stuck consumer stopped, and what it did next.
-func (a application) stuckNotes() []string {
-	f := a.f
-	if !f.Deliveries.Stuck(a.consumer) {
+// stuckConsumerNotes returns notes that say at which event a stuck consumer stopped, and what the consumer did next.
+func (a expectedEffect) stuckConsumerNotes() []string {
+	f := a.facts
+	if !f.Deliveries.IsConsumerStuck(a.consumer) {
 		return nil
 	}
 	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the broker have expired",
 		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second))}
-	deliveries := f.Traffic.Where(func(x *facts.Exchange) bool { return len(x.Carries) > 0 && f.Deliveries.MayGoTo(x, a.consumer) })
+	deliveries := f.Traffic.Where(func(x *facts.Exchange) bool {
+		return len(x.CarriedEvents) > 0 && f.Deliveries.MayBeDeliveryTo(x, a.consumer)
+	})
 	if len(deliveries) == 0 {
 		return notes
 	}
 	last := deliveries[len(deliveries)-1]
-	note := fmt.Sprintf("the last delivery to %s was the event of %s, at %s", last.Instance(), last.Carries[0].Order, evidence.Time(last.Push.At))
-	if times := f.Deliveries.CountWhileHealthy(last.Carries[0].EventID, a.consumer); times > 1 {
+	note := fmt.Sprintf("the last delivery to %s was the event of %s, at %s", last.Instance(), last.CarriedEvents[0].Order, evidence.FormatTime(last.Push.At))
+	if times := f.Deliveries.CountWhileHealthy(last.CarriedEvents[0].EventID, a.consumer); times > 1 {
 		note += fmt.Sprintf("; that event was delivered %d times in all", times)
 	}
 	notes = append(notes, note)
-	for _, next := range evidence.Following(f, last)[1:] {
-		notes = append(notes, "then "+evidence.Describe(next))
+	for _, next := range evidence.ExchangesStartingAt(f, last)[1:] {
+		notes = append(notes, "then "+evidence.DescribeExchange(next))
 	}
 	return notes
 }

@@ -13,9 +13,9 @@ import (
 
 func appliedOnce() Rule {
 	return Rule{
-		Name:   AppliedOnce,
-		Always: true,
-		About: "Every consumer applies every event of the broker's log exactly once, however often the event was delivered. Events are identified by " +
+		Name:             AppliedOnce,
+		IsAlwaysRequired: true,
+		Description: "Every consumer applies every event of the broker's log exactly once, however often the event was delivered. Events are identified by " +
 			"their ids. More than one effect is always a violation. A missing effect is a violation if the broker holds no waiting or unacknowledged " +
 			"message for the consumer, and the consumer has had enough time. It is also a violation if the consumer, running or in a crash loop, has " +
 			"applied nothing for longer than ten times the delivery deadline and every timer of the broker. If an order has more event ids than " +
@@ -28,46 +28,46 @@ func appliedOnce() Rule {
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	if len(f.Trial.Consumers) == 0 {
-		r.unknown("the target names no consumer, so no effect can be judged")
+		r.addUnknownReason("the target names no consumer, so no effect can be judged")
 	}
-	for _, entry := range f.Log.WithID("") {
+	for _, entry := range f.Log.EntriesWithID("") {
 		if entry.Unread != "" {
-			r.unknown("the broker's log holds messages that the manifest's event rules cannot read")
+			r.addUnknownReason("the broker's log holds messages that the manifest's event rules cannot read")
 		} else {
-			r.unknown("the broker's log holds events in which the manifest's id rule finds no id")
+			r.addUnknownReason("the broker's log holds events in which the manifest's id rule finds no id")
 		}
 	}
 	whyLedgerIsDoubtful := r.checkAppliedLedger(f)
 	for _, event := range f.Log.Events() {
 		for _, consumer := range f.Trial.Consumers {
-			if a := (application{f, event, consumer}); len(event.Orders) > 1 {
+			if a := (expectedEffect{f, event, consumer}); len(event.Orders) > 1 {
 				r.judgeSharedID(a)
 			} else {
 				r.judgeEffects(a, whyLedgerIsDoubtful)
 			}
 		}
 	}
-	r.judgeNewIDs(f)
+	r.judgeRepublishedWithNewID(f)
 	return r
 }
 
-// checkAppliedLedger notes the effects that belong to no known consumer or event. It returns the
-// reason why a missing effect may be a mistake of the applied query, or "".
+// checkAppliedLedger makes the verdict unknown if an effect belongs to no known consumer or event. It returns a
+// reason to suspect that the manifest's applied query misses effects, or "".
 func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 	const unknownEffects = "the applied query returns effects of unknown events or consumers"
 	total := 0
 	for _, effect := range f.History.Final(history.LedgerApplied).Applied {
 		total += effect.Count
 		if !slices.Contains(f.Trial.Consumers, effect.Consumer) {
-			r.unknown(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))
+			r.addUnknownReason(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))
 			why = unknownEffects
 		}
-		if (effect.EventID == "" || len(f.Log.WithID(effect.EventID)) == 0) && !f.Log.LostMessages {
+		if (effect.EventID == "" || len(f.Log.EntriesWithID(effect.EventID)) == 0) && !f.Log.HasLostMessages {
 			mismatch := "the applied query returns event ids that are not in the broker's log: the manifest's id rule and its applied query do not agree"
-			if f.Log.Ignored > 0 {
+			if f.Log.IgnoredMessageCount > 0 {
 				mismatch += ", or the query must exclude the effects of the messages that event.when excludes"
 			}
-			r.unknown(mismatch)
+			r.addUnknownReason(mismatch)
 			why = unknownEffects
 		}
 	}
@@ -78,32 +78,32 @@ func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 }
 
 // judgeEffects judges how often a consumer applied an event.
-func (r *Finding) judgeEffects(a application, whyLedgerIsDoubtful string) {
+func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	event := "an event whose order could not be read"
-	if a.event.Token != "" {
-		event = "the event of " + a.event.Token
+	if a.event.OrderToken != "" {
+		event = "the event of " + a.event.OrderToken
 	}
 	var summary string
-	switch n, forced := a.effectsOf(a.consumer), whyRedeliveryWasEarly(a.f); {
+	switch n, forced := a.countEffectsOf(a.consumer), whyRedeliveryWasEarly(a.facts); {
 	case n == 1:
 		return
 	case n > 1 && forced != "":
-		r.unknown(fmt.Sprintf("%s applied %s more than once, but %s", a.consumer, event, forced))
+		r.addUnknownReason(fmt.Sprintf("%s applied %s more than once, but %s", a.consumer, event, forced))
 		return
 	case n > 1:
 		summary = fmt.Sprintf("%s applied %s more than once", a.consumer, event)
 	default:
 		if why := cmp.Or(whyLedgerIsDoubtful, a.whyMayStillApply(), forced); why != "" {
-			r.unknown(fmt.Sprintf("%s has not applied %s, but %s", a.consumer, event, why))
+			r.addUnknownReason(fmt.Sprintf("%s has not applied %s, but %s", a.consumer, event, why))
 			return
 		}
 		summary = fmt.Sprintf("%s never applied %s", a.consumer, event)
 	}
-	r.fail(a.violation(summary, a.event.Token, a.laterAck()...))
+	r.addViolation(a.violation(summary, a.event.OrderToken, a.ackOfLaterMessage()...))
 }
 
-// whyRedeliveryWasEarly says that the harness forced a redelivery before the consumer's
-// acknowledgement timeout. What the consumer then did proves nothing, because it may rely on that
+// whyRedeliveryWasEarly returns a reason if the harness forced a redelivery before the consumer's acknowledgement
+// timeout. The consumer's behavior after such a redelivery proves no bug. A correct consumer may rely on that
 // timeout, for example for a lease of its own.
 func whyRedeliveryWasEarly(f *facts.Facts) string {
 	if drain := f.History.Drain; drain != nil && drain.Drain.Hastened != 0 {
@@ -112,49 +112,49 @@ func whyRedeliveryWasEarly(f *facts.Facts) string {
 	return ""
 }
 
-// judgeSharedID judges events of different orders that have the same id. A consumer with too few
-// effects took one event for a duplicate of another. That is the target's bug if its ids tell other
-// orders apart. If they do not, the manifest's id rule may be wrong.
-func (r *Finding) judgeSharedID(a application) {
-	n, orders := a.effectsOf(a.consumer), strings.Join(a.event.Orders, " and ")
-	if n >= len(a.event.Orders) || !idsTellOrdersApart(a.f) {
-		r.unknown("events of different orders have the same id: the manifest's id rule does not tell events apart")
+// judgeSharedID judges events of different orders that have the same id. If a consumer has too few effects, it
+// treated one event as a duplicate of another. That is a bug in the target if other orders do get different ids.
+// Otherwise the manifest's event.id rule may be wrong.
+func (r *Finding) judgeSharedID(a expectedEffect) {
+	n, orders := a.countEffectsOf(a.consumer), strings.Join(a.event.Orders, " and ")
+	if n >= len(a.event.Orders) || !idsTellOrdersApart(a.facts) {
+		r.addUnknownReason("events of different orders have the same id: the manifest's id rule does not tell events apart")
 	} else if why := a.whyMayStillApply(); why != "" {
-		r.unknown(fmt.Sprintf("%s has applied %d of the events of %s, which have the same id, but %s", a.consumer, n, orders, why))
+		r.addUnknownReason(fmt.Sprintf("%s has applied %d of the events of %s, which have the same id, but %s", a.consumer, n, orders, why))
 	} else {
 		summary := fmt.Sprintf("the events of %s have the same id, and %s skipped one as a duplicate of the other", orders, a.consumer)
-		r.fail(a.violation(summary, a.event.Orders[len(a.event.Orders)-1]))
+		r.addViolation(a.violation(summary, a.event.Orders[len(a.event.Orders)-1]))
 	}
 }
 
-// idsTellOrdersApart reports whether the ids identify events, and not customers or something else
-// that orders share. They do if they differed for all orders without faults, or if they differ here
-// for two orders of one customer.
+// idsTellOrdersApart reports whether the event ids identify single events, and not something that orders share,
+// such as a customer. The result is true if all orders had different ids in the fault-free run. It is also true if
+// two orders of one customer have different ids in this trial.
 func idsTellOrdersApart(f *facts.Facts) bool {
 	firstOfCustomer := map[string]facts.LogEntry{}
 	for _, entry := range f.Log.Entries {
-		call := f.History.Call(entry.Token)
+		call := f.History.Call(entry.OrderToken)
 		if call == nil {
 			continue
 		}
 		if first, seen := firstOfCustomer[call.Call.Customer]; !seen {
 			firstOfCustomer[call.Call.Customer] = entry
-		} else if first.Token != entry.Token && first.EventID != entry.EventID {
+		} else if first.OrderToken != entry.OrderToken && first.EventID != entry.EventID {
 			return true
 		}
 	}
 	return f.Trial.Baseline != nil && f.Trial.Baseline.Apart
 }
 
-// judgeNewIDs finds the orders whose events were published again under a new id.
-func (r *Finding) judgeNewIDs(f *facts.Facts) {
+// judgeRepublishedWithNewID finds the orders whose events were published again under a new id.
+func (r *Finding) judgeRepublishedWithNewID(f *facts.Facts) {
 	if f.Trial.Baseline == nil {
 		return
 	}
-	ids := f.Log.CountIDs()
+	ids := f.Log.CountEventIDsByOrder()
 	for _, order := range f.Orders.All {
-		usual, rows := f.Trial.Baseline.Events[order], f.Orders.FinalRows(order)
-		entries := slices.DeleteFunc(slices.Clone(f.Log.Entries), func(e facts.LogEntry) bool { return e.Token != order })
+		usual, rows := f.Trial.Baseline.Events[order], f.Orders.CountFinalRows(order)
+		entries := slices.DeleteFunc(slices.Clone(f.Log.Entries), func(e facts.LogEntry) bool { return e.OrderToken != order })
 		if usual == 0 || ids[order] <= usual || rows <= 1 && contentsDiffer(entries) {
 			continue
 		}
@@ -167,12 +167,13 @@ func (r *Finding) judgeNewIDs(f *facts.Facts) {
 			summary = fmt.Sprintf("%s was requested once and committed %d times, each time with an event, so no consumer can detect the duplicate", order, rows)
 			notes = append(notes, fmt.Sprintf("the committed query returns %d rows of %s at the end", rows, order))
 		}
-		r.fail(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes)})
+		r.addViolation(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes)})
 	}
 }
 
-// contentsDiffer reports whether every event id has a content of its own. Such events are not
-// duplicates: an outbox that keeps only the newest state of an order publishes every state that it sees.
+// contentsDiffer reports whether all events with different ids also have different contents. Such events are not
+// duplicates. For example, an outbox may keep only the newest state of an order, and publish each state that the
+// relay sees.
 func contentsDiffer(entries []facts.LogEntry) bool {
 	idByContent := map[string]string{}
 	for _, entry := range entries {

@@ -10,9 +10,9 @@ import (
 
 func comesToRest() Rule {
 	return Rule{
-		Name:   ComesToRest,
-		Always: true,
-		About: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
+		Name:             ComesToRest,
+		IsAlwaysRequired: true,
+		Description: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
 			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. Heartbeats, " +
 			"new events, and one event that goes to several topics do not count as duplicates.",
 		Judge: judgeComesToRest,
@@ -23,30 +23,30 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 	if f.History.Drain == nil || f.History.Drain.Drain.Restless == "" {
 		return r
 	}
-	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbance()
-	entries := f.Log.WithID(id)
+	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbanceSeq()
+	entries := f.Log.EntriesWithID(id)
 	duplicates := f.Traffic.Where(func(x *facts.Exchange) bool {
-		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstRead.Seq)
+		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstReading.Seq)
 	})
-	why := f.Health.WhyUnsettled(f.History.Publisher())
+	why := f.Health.WhyWorkMayContinue(f.History.Publisher())
 	if why == "" && len(duplicates) < history.MinUselessTries {
 		why = "it was published only a few times after it reached the broker's log and everything was healthy"
 	}
 	if why != "" {
-		return undecided("an event was still being republished when the wait for the outbox ended, but " + why)
+		return unknownFinding("an event was still being republished when the wait for the outbox ended, but " + why)
 	}
-	order, last := entries[0].Token, duplicates[len(duplicates)-1]
+	order, last := entries[0].OrderToken, duplicates[len(duplicates)-1]
 	notes := []string{
-		evidence.PositionNote("the event of "+order, entries[0]),
-		fmt.Sprintf("the event was published %d more times while everything was healthy, last at %s", len(duplicates), evidence.Time(last.First.At)),
+		evidence.LogPositionNote("the event of "+order, entries[0]),
+		fmt.Sprintf("the event was published %d more times while everything was healthy, last at %s", len(duplicates), evidence.FormatTime(last.First.At)),
 	}
 	if final := f.History.Final(history.LedgerPending); final != nil {
 		notes = append(notes, fmt.Sprintf("the pending query returns %d at the end", *final.Pending))
 	}
-	r.fail(Violation{
+	r.addViolation(Violation{
 		Summary: "the event of " + order + " has reached the broker, and is still published again and again",
 		Order:   order, EventID: id,
-		Evidence: evidence.Lines(f, "", "", notes, append(evidence.Following(f, duplicates[0]), last)...),
+		Evidence: evidence.Lines(f, "", "", notes, append(evidence.ExchangesStartingAt(f, duplicates[0]), last)...),
 	})
 	return r
 }

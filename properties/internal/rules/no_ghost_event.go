@@ -13,9 +13,9 @@ import (
 
 func noGhostEvent() Rule {
 	return Rule{
-		Name:   NoGhostEvent,
-		Always: true,
-		About: "No event exists without a committed order. An event is a ghost if the committed query never finds its order, and the order cannot have " +
+		Name:             NoGhostEvent,
+		IsAlwaysRequired: true,
+		Description: "No event exists without a committed order. An event is a ghost if the committed query never finds its order, and the order cannot have " +
 			"committed unseen. That means that the app committed no transaction while it placed the order, and that no commit of the app was left " +
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +
 			"If the log of Postgres could be read, that log decides which orders were committed. An order that is archived or deleted later does not " +
@@ -27,55 +27,55 @@ func noGhostEvent() Rule {
 func judgeGhostEvents(f *facts.Facts) (r Finding) {
 	for _, name := range f.Log.UnknownOrders {
 		if slices.Contains(f.Orders.All, name) {
-			r.unknown(fmt.Sprintf("the broker's log holds an event of %s, but the app was never asked for that order", name))
+			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s, but the app was never asked for that order", name))
 		} else {
-			r.unknown("the broker's log holds an event that names neither an order of the trial nor the id of a committed row")
+			r.addUnknownReason("the broker's log holds an event that names neither an order of the trial nor the id of a committed row")
 		}
 	}
-	r.unknown(f.Log.WhyUnreadable())
+	r.addUnknownReason(f.Log.WhyUnreadable())
 	for _, order := range f.Orders.All {
-		if f.Orders.IsCommitted(order) || len(f.Log.ByOrder[order]) == 0 {
+		if f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) == 0 {
 			continue
 		}
 		switch why, rowDeleted := whyNotGhost(f, order); {
 		case rowDeleted:
 		case why != "":
-			r.unknown(fmt.Sprintf("the broker's log holds an event of %s and the committed query never found that order, but %s", order, why))
+			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s and the committed query never found that order, but %s", order, why))
 		default:
 			summary := "the broker's log holds an event of " + order + ", which never committed"
 			if f.History.Call(order).Call.Op == history.OpAbort {
 				summary = "the broker's log holds an event of " + order + ", which the business rolled back"
 			}
-			r.fail(Violation{Summary: summary, Order: order, EventID: f.Log.ByOrder[order][0].EventID, Evidence: evidence.Lines(f, order, "", ghostNotes(f, order))})
+			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID, Evidence: evidence.Lines(f, order, "", ghostNotes(f, order))})
 		}
 	}
 	return r
 }
 
-// whyNotGhost says why an order that has an event and no row may have committed all the same.
-// RowDeleted means that nothing is wrong: the commit was seen, and this target deletes rows.
+// whyNotGhost returns a reason why an order may have committed although it has an event and no row. The result
+// rowDeleted means that nothing is wrong: the harness saw the commit, and this target deletes rows.
 func whyNotGhost(f *facts.Facts, order string) (why string, rowDeleted bool) {
 	switch unreadable := f.Traffic.WhyUnreadable(faults.App, faults.Postgres); {
-	case f.Commits.WroteRow(order):
-		return "the log of Postgres shows a row of it in " + f.Trial.OrderTable + ", which the committed query does not return", f.Commits.MayHaveRemoved(order)
+	case f.Commits.WroteOrderRow(order):
+		return "the log of Postgres shows a row of it in " + f.Trial.OrderTable + ", which the committed query does not return", f.Commits.MayHaveRemovedOrderRow(order)
 	case unreadable != "":
 		return unreadable + ", so the harness may have missed its commit", false
-	case len(f.Traffic.Bypassed) > 0:
+	case len(f.Traffic.BypassingConnections) > 0:
 		return "some connections went past the proxies, so the harness may have missed its commit", false
-	case !f.Traffic.Seen(faults.App, faults.Postgres):
+	case !f.Traffic.HasMessageBetween(faults.App, faults.Postgres):
 		return "the app was never seen to talk to Postgres, so the harness may have missed its commit", false
-	case f.Commits.ShowAllOrders():
+	case f.Commits.ContainAllOrderRows():
 		return "", false
 	}
 	commits := f.Orders.WireCommits(order)
 	if f.Orders.WrittenByStatements() {
-		commits.Seen = slices.DeleteFunc(commits.Seen, f.Orders.LeavesOrderTableAlone)
+		commits.Confirmed = slices.DeleteFunc(commits.Confirmed, f.Orders.LeavesOrderTableAlone)
 		commits.Unanswered = slices.DeleteFunc(commits.Unanswered, f.Orders.LeavesOrderTableAlone)
 	}
-	switch seen := len(commits.Seen) > 0; {
-	case seen && commits.Ambiguous:
+	switch seen := len(commits.Confirmed) > 0; {
+	case seen && commits.IsAmbiguous:
 		return "the app committed a transaction at that time, which may or may not have been that order's", false
-	case seen && f.Orders.RowsDisappear && f.History.Call(order).Call.Op == history.OpPlace:
+	case seen && f.Orders.HasDisappearedRows && f.History.Call(order).Call.Op == history.OpPlace:
 		return "", true
 	case seen:
 		return "the app committed a transaction while it placed the order: either the row was removed before the harness read it, or the transaction wrote something else", false
@@ -88,17 +88,17 @@ func whyNotGhost(f *facts.Facts, order string) (why string, rowDeleted bool) {
 func ghostNotes(f *facts.Facts, order string) []string {
 	noCommit := "no transaction was seen to commit on an app link while " + order + " was placed, and no commit was left without a reply"
 	switch {
-	case f.Commits.ShowAllOrders():
+	case f.Commits.ContainAllOrderRows():
 		noCommit = "the log of Postgres has no transaction that committed a row of it in " + f.Trial.OrderTable
 	case f.Orders.WrittenByStatements():
 		noCommit = strings.Replace(noCommit, "transaction", "transaction that changes "+f.Trial.OrderTable, 1)
 	}
 	notes := []string{"the committed query never found " + order, noCommit}
-	if name := f.Log.Inferred[order]; name != "" {
+	if name := f.Log.InferredNameByOrder[order]; name != "" {
 		notes = append(notes, fmt.Sprintf("the event names the order %q, which is not the id of any committed row; it must mean %s, which has neither a row nor another event", name, order))
 	}
-	for _, entry := range f.Log.ByOrder[order] {
-		notes = append(notes, evidence.PositionNote("an event of "+order, entry))
+	for _, entry := range f.Log.EntriesByOrder[order] {
+		notes = append(notes, evidence.LogPositionNote("an event of "+order, entry))
 	}
 	return notes
 }

@@ -12,9 +12,9 @@ import (
 
 func noLostEvent() Rule {
 	return Rule{
-		Name:   NoLostEvent,
-		Always: true,
-		About: "Every committed order has at least one event in the broker's log. If every order has the same number of events without faults, an order " +
+		Name:             NoLostEvent,
+		IsAlwaysRequired: true,
+		Description: "Every committed order has at least one event in the broker's log. If every order has the same number of events without faults, an order " +
 			"needs all events that come from its one commit, or else one event for each of its outbox rows. An order counts as committed if any " +
 			"reading of the trial finds its row, and as published if any reading of the log finds its event. A missing event is a loss only after " +
 			"every fault was healed. In addition, nothing was pending, or ten times the delivery deadline passed while everything was healthy or " +
@@ -30,13 +30,13 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 		if !f.Orders.IsCommitted(order) {
 			continue
 		}
-		missing, expected := f.Expected.Missing(order)
-		if len(f.Log.ByOrder[order]) > 0 && missing == 0 {
+		missing, expected := f.ExpectedEvents.CountMissing(order)
+		if len(f.Log.EntriesByOrder[order]) > 0 && missing == 0 {
 			r.judgeDroppedAsDuplicate(f, order)
 			continue
 		}
 		if why := whyNotLost(f, order); why != "" {
-			r.unknown(fmt.Sprintf("the event of %s is missing, but %s", order, why))
+			r.addUnknownReason(fmt.Sprintf("the event of %s is missing, but %s", order, why))
 			continue
 		}
 		summary := order + " was committed and its event never reached the broker's log"
@@ -47,7 +47,7 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 				expected-missing, order, f.Trial.Baseline.Each))
 		}
 		notes = append(notes, publishNotes(f, order)...)
-		r.fail(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes, evidence.RacingWithCommit(f, order)...)})
+		r.addViolation(Violation{Summary: summary, Order: order, Evidence: evidence.Lines(f, order, "", notes, evidence.ExchangesRacingWithCommit(f, order)...)})
 	}
 	return r
 }
@@ -55,14 +55,14 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 // judgeDroppedAsDuplicate looks for a lost event of an order that has another event in the log.
 func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
 	dropped, kept := f.Publishes.DroppedAsDuplicate(order)
-	if dropped == nil || f.Log.WhyMayBeHidden(order) != "" || f.Log.LostMessages {
+	if dropped == nil || f.Log.WhyEventMayBeHidden(order) != "" || f.Log.HasLostMessages {
 		return
 	}
 	cause := "the relay gives both events the same deduplication id"
-	if dropped.StoredAs() != "" {
-		cause = facts.SameDeduplicationKey
+	if dropped.BrokerMessageID() != "" {
+		cause = facts.SameDeduplicationKeyReason
 	}
-	r.fail(Violation{
+	r.addViolation(Violation{
 		Summary: order + " was committed, and the broker dropped one of its events as a duplicate of another",
 		Order:   order,
 		Evidence: evidence.Lines(f, order, "", []string{
@@ -74,10 +74,10 @@ func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
 
 // whyNotLost says why a missing event does not prove that the target lost it.
 func whyNotLost(f *facts.Facts, order string) string {
-	if why := cmp.Or(f.Log.WhyMayBeHidden(order), f.Log.WhyIncomplete()); why != "" {
+	if why := cmp.Or(f.Log.WhyEventMayBeHidden(order), f.Log.WhyIncomplete()); why != "" {
 		return why
 	}
-	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.Deletion(); {
+	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.FirstDeleteRequest(); {
 	case lostByBroker && deletion != "":
 		return "the broker acknowledged it and does not hold it, and the target's request " + deletion + " may have deleted it"
 	case lostByBroker:
@@ -102,12 +102,12 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 		sinceReconnect = "since the publishing process reconnected to its server after a fault"
 	)
 	h, deadline := f.History, f.Trial.Promise
-	if why := f.Health.WhyUnsettled(h.Publisher()); why != "" {
+	if why := f.Health.WhyWorkMayContinue(h.Publisher()); why != "" {
 		return why
 	}
 	outlook := history.Outlook{
 		Events: h.Events[:h.Drain.Seq-1], Stalls: h.Stalls, At: h.Drain.At,
-		Publisher: h.Publisher(), Promise: deadline, Waited: f.Health.Waited(), Polls: h.Drain.Drain.Polls,
+		Publisher: h.Publisher(), Promise: deadline, Waited: f.Health.EffectiveWaitTime(), Polls: h.Drain.Drain.Polls,
 	}
 	switch h.Drain.Drain.Basis {
 	case history.BasisPendingZero:
@@ -124,39 +124,39 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	case history.BasisPromise:
 		switch shortfall := outlook.Shortfall(); {
 		case deadline.Time <= 0:
-			return noDeadline
+			return noDeadlineReason
 		case shortfall == history.ShortSinceHealthy && len(h.Stalls) > 0:
-			return waitTooShort + " " + sinceStall
+			return waitTooShortReason + " " + sinceStall
 		case shortfall == history.ShortSinceHealthy:
-			return waitTooShort
+			return waitTooShortReason
 		case shortfall == history.ShortSinceStart:
-			return waitTooShort + " " + sinceStart
+			return waitTooShortReason + " " + sinceStart
 		case shortfall == history.ShortSinceReconnect:
-			return waitTooShort + " " + sinceReconnect
+			return waitTooShortReason + " " + sinceReconnect
 		}
 	case history.BasisComplete:
 		return "nothing was missing when the wait for the outbox ended: the order committed later, or the broker lost the event"
 	default:
-		return facts.Because("the wait for the outbox ended without evidence", h.Drain.Drain.Why)
+		return facts.WithReason("the wait for the outbox ended without evidence", h.Drain.Drain.Why)
 	}
 	return ""
 }
 
-// Two reasons why a wait proves nothing, which the rule [WALIsBounded] gives too.
+// These texts explain why a wait proves nothing. The rule [WALIsBounded] uses them too.
 const (
-	noDeadline   = "the target's delivery deadline has no time limit"
-	waitTooShort = "less than ten times the delivery deadline had passed"
+	noDeadlineReason   = "the target's delivery deadline has no time limit"
+	waitTooShortReason = "less than ten times the delivery deadline had passed"
 )
 
 // whyCommittedTooLate says that the order may have committed too late for the final wait to see
 // its event. A Postgres backend can commit seconds after its client has died.
 func whyCommittedTooLate(f *facts.Facts, order string) string {
-	proofs := []*history.Event{f.Orders.Committed[order].FirstRead}
+	proofs := []*history.Event{f.Orders.Committed[order].FirstReading}
 	if f.Orders.AnsweredOK(order) {
 		proofs = append(proofs, f.History.Answer(order))
 	}
-	if commits := f.Orders.WireCommits(order); len(commits.Seen) > 0 && !commits.Ambiguous {
-		proofs = append(proofs, commits.Seen[0].Answer)
+	if commits := f.Orders.WireCommits(order); len(commits.Confirmed) > 0 && !commits.IsAmbiguous {
+		proofs = append(proofs, commits.Confirmed[0].Answer)
 	}
 	drain := f.History.Drain
 	for _, e := range proofs {
@@ -168,15 +168,16 @@ func whyCommittedTooLate(f *facts.Facts, order string) string {
 	return "the order may have committed so late that the wait for the outbox ended before its event was due"
 }
 
-// publishNotes say what became of the order's publishes, or that there were none.
+// publishNotes returns notes that say what happened to the order's publishes, or that the order was never
+// published.
 func publishNotes(f *facts.Facts, order string) []string {
 	notes := append(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher())...)
-	if f.Log.Unroutable[order] > 0 {
+	if f.Log.UnroutableCountByOrder[order] > 0 {
 		notes = append(notes, "the broker accepted an event of "+order+" and had no queue for it: the broker confirms such a message and discards it")
 	}
 	if len(f.Traffic.PublishesOf(order)) == 0 {
 		note := "no publish of " + order + " was seen on any link"
-		if f.Log.Ignored > 0 { // such a message may name the order too
+		if f.Log.IgnoredMessageCount > 0 { // a message that event.when excludes may also name the order
 			note += ", not counting the messages that event.when excludes"
 		}
 		notes = append(notes, note)

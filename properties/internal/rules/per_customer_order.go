@@ -13,20 +13,20 @@ import (
 func perCustomerOrder() Rule {
 	return Rule{
 		Name: PerCustomerOrder,
-		About: "The events of one customer's orders reach the broker in the order in which the orders committed. The log of Postgres gives that order. " +
+		Description: "The events of one customer's orders reach the broker in the order in which the orders committed. The log of Postgres gives that order. " +
 			"It also does so for overlapping transactions, if the app answered both with ok. Without that log, two orders are compared only if the " +
 			"first was seen committed before the app was asked for the second. Only the position of each order's first event counts, so duplicates " +
 			"may come later. Events in different Kafka partitions have no order at all, so that is a violation too: the events of one customer need " +
 			"one key.",
-		Optional: true,
-		Judge:    judgePerCustomerOrder,
+		MayNotApply: true,
+		Judge:       judgePerCustomerOrder,
 	}
 }
 
 // orderedPair is two orders of one customer, in the order of their commits.
 type orderedPair struct {
-	first, second string
-	proof         string // a note that shows which one committed first
+	first, second   string
+	commitOrderNote string // a note that shows which one committed first
 }
 
 func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
@@ -34,18 +34,18 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 		return Finding{NotApplicable: true} // most outboxes do not guarantee any order
 	}
 	pairs := r.orderedPairs(f)
-	if f.Log.LostMessages && len(pairs) > 0 {
-		r.unknown("messages have disappeared from the broker's log, so the first event of each order is not known")
+	if f.Log.HasLostMessages && len(pairs) > 0 {
+		r.addUnknownReason("messages have disappeared from the broker's log, so the first event of each order is not known")
 		return r
 	}
 	byPosition := func(a, b facts.LogEntry) int { return cmp.Compare(a.Position, b.Position) }
 	for _, p := range pairs {
 		reported := slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.Order == p.second })
-		if reported || len(f.Log.ByOrder[p.first]) == 0 || len(f.Log.ByOrder[p.second]) == 0 {
+		if reported || len(f.Log.EntriesByOrder[p.first]) == 0 || len(f.Log.EntriesByOrder[p.second]) == 0 {
 			continue // a missing event belongs to no-lost-event
 		}
 		var summary, note string
-		a, b := slices.MinFunc(f.Log.ByOrder[p.first], byPosition), slices.MinFunc(f.Log.ByOrder[p.second], byPosition)
+		a, b := slices.MinFunc(f.Log.EntriesByOrder[p.first], byPosition), slices.MinFunc(f.Log.EntriesByOrder[p.second], byPosition)
 		switch {
 		case a.Partition != b.Partition:
 			summary = fmt.Sprintf("%s and %s belong to one customer, but their events are in different partitions: nothing keeps them in order", p.first, p.second)
@@ -56,35 +56,36 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 		default:
 			continue
 		}
-		r.fail(Violation{Summary: summary, Order: p.second, EventID: b.EventID, Evidence: evidence.Lines(f, p.second, b.EventID, []string{p.proof, note})})
+		r.addViolation(Violation{Summary: summary, Order: p.second, EventID: b.EventID, Evidence: evidence.Lines(f, p.second, b.EventID, []string{p.commitOrderNote, note})})
 	}
 	return r
 }
 
-// orderedPairs returns the pairs of orders of one customer whose commits have a known order, the
-// nearest pair first. It adds a reason for unknown if the app confirmed an order before the
-// customer's next call, but nothing shows when that order committed.
+// orderedPairs returns each pair of one customer's orders for which the harness knows which order committed first.
+// For each order, the pair with the most recent earlier order comes first. The verdict becomes unknown if the app
+// confirmed an order before the customer's next call, but the time of that order's commit is unknown.
 func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 	calls := slices.DeleteFunc(slices.Clone(f.History.Calls), func(e *history.Event) bool { return !f.Orders.IsCommitted(e.Call.Order) })
 	commits := map[string][]history.Commit{}
 	for i, call := range calls {
 		order := call.Call.Order
-		commits[order] = f.Commits.CandidatesFor(order)
+		commits[order] = f.Commits.PossibleCommitsOf(order)
 		for _, earlierCall := range slices.Backward(calls[:i]) {
 			earlier := earlierCall.Call.Order
 			if earlierCall.Call.Customer != call.Call.Customer {
 				continue
 			}
 			if a, b := commits[earlier], commits[order]; len(a) > 0 && len(b) > 0 {
-				// A caller that gave up on an order did not wait for its commit, and so expects no order.
+				// A caller that gave up on an order did not wait for its commit, so the caller cannot expect the
+				// events in a particular sequence.
 				if a[len(a)-1].At < call.At || f.Orders.AnsweredOK(earlier) && f.Orders.AnsweredOK(order) {
 					pairs = slices.Concat(pairs, pairByWAL(earlier, order, a, b), pairByWAL(order, earlier, b, a))
 				}
 			} else if proof := firstProofOfCommit(f, earlier); proof.Seq < call.Seq {
 				pairs = append(pairs, orderedPair{earlier, order,
-					fmt.Sprintf("%s was committed by %s, and the app was asked for %s at %s", earlier, evidence.Time(proof.At), order, evidence.Time(call.At))})
+					fmt.Sprintf("%s was committed by %s, and the app was asked for %s at %s", earlier, evidence.FormatTime(proof.At), order, evidence.FormatTime(call.At))})
 			} else if f.Orders.AnsweredOK(earlier) && f.History.Answer(earlier).Seq < call.Seq {
-				r.unknown("nothing shows when " + earlier + " was committed, so it cannot be compared with the customer's next order")
+				r.addUnknownReason("nothing shows when " + earlier + " was committed, so it cannot be compared with the customer's next order")
 			}
 		}
 	}
@@ -98,14 +99,15 @@ func pairByWAL(first, second string, ofFirst, ofSecond []history.Commit) []order
 		return nil
 	}
 	return []orderedPair{{first, second, fmt.Sprintf("the log of Postgres has the commit of %s at %s, followed by the commit of %s at %s",
-		first, evidence.Time(last.At), second, evidence.Time(next.At))}}
+		first, evidence.FormatTime(last.At), second, evidence.FormatTime(next.At))}}
 }
 
-// firstProofOfCommit returns the first event that shows the order committed. That is a reading with
-// its row, or the end of the last transaction that wrote the orders table while the order was placed.
+// firstProofOfCommit returns the first history event that shows that the order has committed. One such event is a
+// ledger reading that contains the order's row. The other is the end of the last transaction that wrote to the
+// orders table while the app placed the order.
 func firstProofOfCommit(f *facts.Facts, order string) *history.Event {
-	reading, commits := f.Orders.Committed[order].FirstRead, f.Orders.WireCommits(order)
-	own := slices.DeleteFunc(commits.Seen, func(x *facts.Exchange) bool { return !f.Orders.WritesOrderTable(x) })
+	reading, commits := f.Orders.Committed[order].FirstReading, f.Orders.WireCommits(order)
+	own := slices.DeleteFunc(commits.Confirmed, func(x *facts.Exchange) bool { return !f.Orders.WritesOrderTable(x) })
 	if len(own) == 0 || len(commits.Unanswered) > 0 {
 		return reading
 	}

@@ -17,43 +17,44 @@ import (
 func positionNeverPassesDelivery() Rule {
 	return Rule{
 		Name: PositionNeverPassesDelivery,
-		About: "A relay never confirms a position on a replication slot beyond the commit of an event that has not reached the broker. Postgres never " +
+		Description: "A relay never confirms a position on a replication slot beyond the commit of an event that has not reached the broker. Postgres never " +
 			"sends such a transaction again, so the event is lost if the relay dies. An event comes from the newest transaction that the relay had " +
 			"received from its slot when it published the event, or from an earlier one. It is a violation if Postgres received a position beyond " +
 			"the commit of that newest transaction before the broker had the event. The exception is that the broker already had as many events of " +
 			"the order as in the fault-free run. The harness reads positions from streams of the plugin pgoutput. An event that is never published " +
 			"belongs to no-lost-event.",
-		Optional: true,
-		Judge:    judgeSlotPositions,
+		MayNotApply: true,
+		Judge:       judgeSlotPositions,
 	}
 }
 
 func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	replication, faultFree := f.Traffic.Replication(), len(f.Trial.Faults) == 0
-	if replication.Streams == 0 && replication.HiddenAdvance == nil {
+	if replication.StreamCount == 0 && replication.FirstSlotAdvanceBySQL == nil {
 		if r.NotApplicable = true; faultFree {
-			r.unknown("no stream of a replication slot was seen: a relay shows no positions if it reads its slot with SQL functions, or uses no slot")
+			r.addUnknownReason("no stream of a replication slot was seen: a relay shows no positions if it reads its slot with SQL functions, or uses no slot")
 		}
 		return r
 	}
-	if x := replication.HiddenAdvance; x != nil {
-		r.unknown(x.Name() + " moves a slot's position in a way that the harness cannot read: make the relay stream from its slot")
+	if x := replication.FirstSlotAdvanceBySQL; x != nil {
+		r.addUnknownReason(x.Name() + " moves a slot's position in a way that the harness cannot read: make the relay stream from its slot")
 	}
-	for _, instance := range slices.Sorted(maps.Keys(replication.Unreadable)) {
-		r.unknown(fmt.Sprintf("the positions of %s cannot be read: %s", instance, replication.Unreadable[instance]))
+	for _, instance := range slices.Sorted(maps.Keys(replication.WhyUnreadableByInstance)) {
+		r.addUnknownReason(fmt.Sprintf("the positions of %s cannot be read: %s", instance, replication.WhyUnreadableByInstance[instance]))
 	}
-	// An event may have reached the broker unseen, or a position may have moved backwards.
+	// The rule cannot decide if an event may have reached the broker unobserved, or if a slot's position may have
+	// moved backwards.
 	why := cmp.Or(f.Traffic.WhyUnreadable("", ""), f.Traffic.WhyBypassed())
 	if why == "" && f.Health.ServerFailed() {
 		why = "a server crashed or failed over, and may have gone back to an earlier position"
 	}
 	if why != "" {
-		r.unknown(why)
+		r.addUnknownReason(why)
 		return r
 	}
-	storedSince, seen := f.Publishes.StoredSince(), map[history.Carried]bool{}
+	storedSince, seen := f.Publishes.StoredSeqByEvent(), map[history.Carried]bool{}
 	for _, publish := range f.Traffic.Where((*facts.Exchange).IsPublish) {
-		for _, event := range publish.Carries {
+		for _, event := range publish.CarriedEvents {
 			reported := slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.Order == event.Order })
 			if !seen[event] && !reported && event.Order != "" && f.History.Call(event.Order) != nil {
 				r.judgeFirstPublish(f, replication, storedSince, publish, event)
@@ -61,13 +62,13 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 			seen[event] = true
 		}
 	}
-	// A fault-free run passes only if it shows that a position waited for a delivery.
+	// A fault-free run passes only if the relay confirmed a WAL position after an event had reached the broker.
 	switch {
 	case !faultFree || len(r.Violations) > 0:
-	case !replication.ConfirmedAfterAny(storedSince):
-		r.unknown("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
+	case !replication.ConfirmedAfterFirstEvent(storedSince):
+		r.addUnknownReason("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
 	case len(replication.Rows) > 0 && !slices.ContainsFunc(replication.Rows, func(row facts.SlotPosition) bool { return len(row.Orders) > 0 }):
-		r.unknown("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
+		r.addUnknownReason("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
 	}
 	return r
 }
@@ -76,7 +77,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replication, storedSince map[history.Carried]int, publish *facts.Exchange, event history.Carried) {
 	newestRows, orderRow := replication.ReceivedRows(publish.Instance(), publish.First.Seq, event.Order)
 	confirmation, row, confirmed := replication.ConfirmationOfAll(newestRows)
-	if orderRow == nil || replication.Unreadable[publish.Instance()] != "" || !confirmed || confirmation.Seq > storedSince[event] {
+	if orderRow == nil || replication.WhyUnreadableByInstance[publish.Instance()] != "" || !confirmed || confirmation.Seq > storedSince[event] {
 		return
 	}
 	stored := 0
@@ -85,7 +86,7 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 			stored++
 		}
 	}
-	if stored >= eventsDueFromSlot(f, publish, event.Order, orderRow.Seq) {
+	if stored >= eventsRequiredBeforeConfirm(f, publish, event.Order, orderRow.Seq) {
 		return
 	}
 	outcome := "the event reached the broker only after that confirmation"
@@ -94,25 +95,25 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 	}
 	notes := []string{
 		fmt.Sprintf("when %s was sent, the newest transaction that %s had received from its slot %s was the one that committed at %s; a row of it arrived in %s",
-			publish.Name(), publish.Instance(), row.Slot, evidence.LSN(row.Position), row.Exchange.Name()),
-		fmt.Sprintf("%s confirms %s: Postgres never again sends a transaction that committed before that position", confirmation.Exchange.Name(), evidence.LSN(confirmation.Position)),
+			publish.Name(), publish.Instance(), row.Slot, evidence.FormatLSN(row.Position), row.Exchange.Name()),
+		fmt.Sprintf("%s confirms %s: Postgres never again sends a transaction that committed before that position", confirmation.Exchange.Name(), evidence.FormatLSN(confirmation.Position)),
 		outcome,
 	}
-	r.fail(Violation{
+	r.addViolation(Violation{
 		Summary: "a slot's confirmed position passed the commit of " + event.Order + " before its event reached the broker",
 		Order:   event.Order, EventID: event.EventID,
 		Evidence: evidence.Lines(f, event.Order, event.EventID, notes, orderRow.Exchange, row.Exchange, confirmation.Exchange),
 	})
 }
 
-// eventsDueFromSlot returns how many events of the order the broker must have before the relay may
-// confirm the order's transaction. That is as many as in the fault-free run, and at least one.
-// RowSeq is when the relay received the order's row.
+// eventsRequiredBeforeConfirm returns how many events of the order the broker must have before the relay may confirm the
+// order's transaction. Normally the result is the number of events in the fault-free run, and at least one. The
+// argument rowSeq is the sequence number at which the relay received the order's row.
 //
-// The relay may have read a table or received a message between that row and the publish, and the
-// event may come from there. One event is then enough. None is due in that case if the target does
-// not claim the property.
-func eventsDueFromSlot(f *facts.Facts, publish *facts.Exchange, order string, rowSeq int) int {
+// Between that row and the publish, the relay may have read a table or received a message. The event may then come
+// from that other source, and not from the slot. In that case the result is 1 if the target claims the property,
+// and 0 if it does not.
+func eventsRequiredBeforeConfirm(f *facts.Facts, publish *facts.Exchange, order string, rowSeq int) int {
 	hadOtherSource := slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
 		input := x.Reply
 		if x.Server() == faults.Broker {

@@ -6,7 +6,7 @@ package rules
 
 import "github.com/outboxtest/outboxtest/properties/internal/facts"
 
-// The names of the properties.
+// These constants are the names of the properties.
 const (
 	NoLostEvent                 = "no-lost-event"
 	NoGhostEvent                = "no-ghost-event"
@@ -20,12 +20,13 @@ const (
 
 // Rule is a property and the function that judges it.
 type Rule struct {
-	Name, About string
-	// Always means that every outbox must have the property, whether it claims it or not.
-	Always bool
-	// Optional means that only some outboxes have the part that the property is about.
-	Optional bool
-	Judge    func(*facts.Facts) Finding
+	Name, Description string
+	// IsAlwaysRequired means that every outbox must have the property, whether it claims it or not.
+	IsAlwaysRequired bool
+	// MayNotApply means that the property is about a feature that only some outboxes have, such as a replication
+	// slot.
+	MayNotApply bool
+	Judge       func(*facts.Facts) Finding
 }
 
 // All returns the rules, in the order in which they are reported.
@@ -42,20 +43,21 @@ type Violation struct {
 // Finding is what one rule found in one history.
 type Finding struct {
 	Violations []Violation
-	// Why lists the reasons why the rule cannot decide.
-	Why []string
+	// UnknownReasons lists the reasons why the rule cannot decide.
+	UnknownReasons []string
 	// NotApplicable means that the trial had nothing that an optional rule could judge.
 	NotApplicable bool
 }
 
-func (r *Finding) fail(v Violation) { r.Violations = append(r.Violations, v) }
+func (r *Finding) addViolation(v Violation) { r.Violations = append(r.Violations, v) }
 
-// unknown adds a reason why the rule cannot decide, unless the reason is empty or known already.
-func (r *Finding) unknown(why string) {
+// addUnknownReason adds a reason why the rule cannot decide. It ignores an empty reason and a reason that is already
+// listed.
+func (r *Finding) addUnknownReason(why string) {
 	if why != "" {
-		r.Why = facts.AppendNew(r.Why, why)
+		r.UnknownReasons = facts.AppendUnique(r.UnknownReasons, why)
 	}
 }
 
-// undecided returns a finding with nothing but one reason for unknown.
-func undecided(why string) Finding { return Finding{Why: []string{why}} }
+// unknownFinding returns a finding that has no violation and one reason for the verdict unknown.
+func unknownFinding(why string) Finding { return Finding{UnknownReasons: []string{why}} }

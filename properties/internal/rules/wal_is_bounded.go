@@ -11,14 +11,14 @@ import (
 func walIsBounded() Rule {
 	return Rule{
 		Name: WALIsBounded,
-		About: "No replication slot makes Postgres keep its write-ahead log (WAL) for ever. When the outbox has drained, the harness writes to its own " +
+		Description: "No replication slot makes Postgres keep its write-ahead log (WAL) for ever. When the outbox has drained, the harness writes to its own " +
 			"database on the same server, as busy tables beside an idle outbox do. Every slot of the trial's database must then confirm a position " +
 			"beyond those writes. It is a violation if a slot has not done so within ten times the delivery deadline, while everything was healthy. " +
 			"Either no client reads the slot, or the client confirms only the events that it publishes and ignores the other positions that the " +
 			"server reports. It is also a violation if a transaction of the target stays open that long and holds back a slot's restart_lsn, the " +
 			"position from which the server keeps WAL.",
-		Optional: true,
-		Judge:    judgeWALIsBounded,
+		MayNotApply: true,
+		Judge:       judgeWALIsBounded,
 	}
 }
 
@@ -27,50 +27,51 @@ func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 	if len(readings) == 0 {
 		why := "the replication slots were not read, because the outbox did not drain completely"
 		if drain := f.History.Drain; drain != nil {
-			why = facts.Because(why, drain.Drain.Why)
+			why = facts.WithReason(why, drain.Drain.Why)
 		}
-		return Finding{Why: []string{why}, NotApplicable: true}
+		return Finding{UnknownReasons: []string{why}, NotApplicable: true}
 	}
 	first, last := readings[0], readings[len(readings)-1]
 	unconfirmed := laggingSlotNotes(first, last, func(s history.Slot) uint64 { return s.Confirmed })
-	switch why := whySlotsHadNoTime(f, first, last); {
+	switch why := whySlotWaitProvesNothing(f, first, last); {
 	case last.Ledger.Unread != "":
-		return undecided("the replication slots could not be read: " + last.Ledger.Unread)
+		return unknownFinding("the replication slots could not be read: " + last.Ledger.Unread)
 	case len(last.Ledger.Slots) == 0:
-		return undecided("the trial's database has no replication slot")
+		return unknownFinding("the trial's database has no replication slot")
 	case len(unconfirmed) == 0:
 		return judgeOpenTransactions(f, first, last)
 	case why != "":
-		return undecided("a slot did not confirm the WAL that was written for another database, but " + why)
+		return unknownFinding("a slot did not confirm the WAL that was written for another database, but " + why)
 	}
-	r.fail(Violation{
+	r.addViolation(Violation{
 		Summary:  "a replication slot did not confirm the WAL that was written for another database, so Postgres cannot remove that WAL",
 		Evidence: evidence.Lines(f, "", "", unconfirmed),
 	})
 	return r
 }
 
-// judgeOpenTransactions judges slots that have confirmed everything. A lagging restart position
-// proves nothing by itself: it moves only at checkpoints, and any transaction on the server holds it back.
+// judgeOpenTransactions checks whether an open transaction of the target makes a fully confirmed slot keep WAL. An
+// old restart_lsn alone is not a violation. Postgres advances restart_lsn only at checkpoints, and any open
+// transaction on the server can block it.
 func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Finding) {
 	slots := laggingSlotNotes(first, last, func(s history.Slot) uint64 { return s.Restart })
 	var transactions []string
 	for _, holder := range last.Ledger.Holders {
 		if !holder.Foreign {
-			transactions = append(transactions, holderNote(holder, first, last))
+			transactions = append(transactions, openTransactionNote(holder, first, last))
 		}
 	}
 	const but = "a transaction stayed open and a slot's restart_lsn did not advance, but "
-	switch why := whySlotsHadNoTime(f, first, last); {
+	switch why := whySlotWaitProvesNothing(f, first, last); {
 	case len(slots) == 0 || len(transactions) == 0:
 	case why != "":
-		r.unknown(but + why)
+		r.addUnknownReason(but + why)
 	case !last.Ledger.Checkpointed:
-		r.unknown(but + "the slot confirmed no checkpoint, and restart_lsn advances only at a checkpoint")
+		r.addUnknownReason(but + "the slot confirmed no checkpoint, and restart_lsn advances only at a checkpoint")
 	case len(transactions) < len(last.Ledger.Holders):
-		r.unknown(but + "a transaction that is not the target's was open on the server for just as long")
+		r.addUnknownReason(but + "a transaction that is not the target's was open on the server for just as long")
 	default:
-		r.fail(Violation{
+		r.addViolation(Violation{
 			Summary:  "a transaction stays open, so a replication slot keeps WAL whatever its client confirms",
 			Evidence: evidence.Lines(f, "", "", append(slots, transactions...)),
 		})
@@ -78,21 +79,23 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 	return r
 }
 
-// whySlotsHadNoTime says why the time between the two readings of the slots proves nothing.
-func whySlotsHadNoTime(f *facts.Facts, first, last *history.Event) string {
+// whySlotWaitProvesNothing returns a reason why the slots may not have had enough time to advance between the two
+// readings.
+func whySlotWaitProvesNothing(f *facts.Facts, first, last *history.Event) string {
 	deadline, waited := f.Trial.Promise.Time, history.CountedTime(f.History.Stalls, first.At, last.At)
-	switch why := f.Health.WhyUnsettled(f.History.Publisher()); {
+	switch why := f.Health.WhyWorkMayContinue(f.History.Publisher()); {
 	case why != "":
 		return why
 	case deadline <= 0:
-		return noDeadline
+		return noDeadlineReason
 	case waited/10 < deadline || waited < history.MinSilence:
-		return waitTooShort
+		return waitTooShortReason
 	}
 	return ""
 }
 
-// laggingSlotNotes describe the slots that keep WAL, and whose position is behind what the harness has written.
+// laggingSlotNotes returns a note for each slot that keeps WAL and whose position is behind the harness's own
+// writes.
 func laggingSlotNotes(first, last *history.Event, position func(history.Slot) uint64) (notes []string) {
 	for _, s := range last.Ledger.Slots {
 		if s.Restart == 0 || position(s) >= last.Ledger.Written {
@@ -103,13 +106,13 @@ func laggingSlotNotes(first, last *history.Event, position func(history.Slot) ui
 			reader = "a client streams from it"
 		}
 		notes = append(notes, fmt.Sprintf("the slot %s has confirmed %s, and the harness had written up to %s at %s: at %s the slot keeps %d bytes, from %s on; %s",
-			s.Name, evidence.LSN(s.Confirmed), evidence.LSN(last.Ledger.Written), evidence.Time(first.At), evidence.Time(last.At), s.Retained, evidence.LSN(s.Restart), reader))
+			s.Name, evidence.FormatLSN(s.Confirmed), evidence.FormatLSN(last.Ledger.Written), evidence.FormatTime(first.At), evidence.FormatTime(last.At), s.Retained, evidence.FormatLSN(s.Restart), reader))
 	}
 	return notes
 }
 
-func holderNote(h history.Holder, first, last *history.Event) string {
-	note := fmt.Sprintf("the transaction %s was open at %s and still at %s, after checkpoints that the slots have confirmed", h.ID, evidence.Time(first.At), evidence.Time(last.At))
+func openTransactionNote(h history.Holder, first, last *history.Event) string {
+	note := fmt.Sprintf("the transaction %s was open at %s and still at %s, after checkpoints that the slots have confirmed", h.ID, evidence.FormatTime(first.At), evidence.FormatTime(last.At))
 	switch {
 	case h.Prepared:
 		return note + ": it is prepared, and was neither committed nor rolled back"

@@ -13,7 +13,7 @@ import (
 func writesSurviveBrokerOutage() Rule {
 	return Rule{
 		Name: WritesSurviveBrokerOutages,
-		About: "The app refuses no order because the broker is unreachable: that is the purpose of an outbox. The rule looks at orders that never " +
+		Description: "The app refuses no order because the broker is unreachable: that is the purpose of an outbox. The rule looks at orders that never " +
 			"committed, and whose call failed or has an unknown outcome. Such an order is a violation if the app's own link to the broker was cut or " +
 			"hung while the order was placed, and no fault touched the app's process or its link to the database. An order that has no event without " +
 			"faults either does not count, because the business logic refuses it.",
@@ -32,26 +32,27 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 			continue
 		}
 		if why := whyMayHaveCommitted(f, order); why != "" {
-			r.unknown(fmt.Sprintf("%s was not written while the broker was unreachable, but %s", order, why))
+			r.addUnknownReason(fmt.Sprintf("%s was not written while the broker was unreachable, but %s", order, why))
 			continue
 		}
 		outage := f.History.Faults[i]
 		notes := []string{
 			fmt.Sprintf("%s was in force from %s; the app was asked for %s at %s, and answered %s at %s",
-				outage.Text, evidence.Time(outage.Fired.At), order, evidence.Time(call.At), answer.Answer.Outcome, evidence.Time(answer.At)),
+				outage.Text, evidence.FormatTime(outage.Fired.At), order, evidence.FormatTime(call.At), answer.Answer.Outcome, evidence.FormatTime(answer.At)),
 			"the committed query never found " + order,
 			"no fault touched the app's process or its link to Postgres",
 		}
-		r.fail(Violation{Summary: order + " was refused while the broker was unreachable", Order: order, Evidence: evidence.Lines(f, order, "", notes)})
+		r.addViolation(Violation{Summary: order + " was refused while the broker was unreachable", Order: order, Evidence: evidence.Lines(f, order, "", notes)})
 	}
 	return r
 }
 
-// isBrokerOutage reports whether the fault kept the app from the broker at some time between two
-// seqs. A hang lasts until it is healed. A cut ends earlier if a new connection carries a message.
+// isBrokerOutage reports whether the fault made the broker unreachable for the app at any time between two
+// sequence numbers. A hang fault lasts until it is healed. A cut fault ends earlier if a new connection carries a
+// message.
 //
-// The rule names cut and hang, and so it ignores silence, although that acts on a link too. Asking
-// for the trait instead would change verdicts.
+// The rule considers only cut and hang faults, although a silence fault also acts on a link. Selecting the faults
+// by their [faults.Traits] instead would change verdicts.
 func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, from, until int) bool {
 	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.Joins(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > until {
 		return false
@@ -69,18 +70,18 @@ func hadOtherReasonToRefuse(f *facts.Facts, call, answer *history.Event) bool {
 	if baseline := f.Trial.Baseline; baseline != nil && baseline.Events[call.Call.Order] == 0 {
 		return true
 	}
-	return f.Health.DeathAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
+	return f.Health.ProcessEndSeqAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
 		firedOnApp := facts.After(answer, fault.Fired) && history.RoleOf(fault.On) == faults.App
 		return firedOnApp && (fault.Kind == faults.Kill || history.ServerOf(fault.On) != faults.Broker)
 	})
 }
 
-// whyMayHaveCommitted says why an order without a row may have been written all the same.
+// whyMayHaveCommitted returns a reason why an order may have committed although it has no row.
 func whyMayHaveCommitted(f *facts.Facts, order string) string {
-	if f.Traffic.WhyUnreadable(faults.App, faults.Postgres) != "" || len(f.Traffic.Bypassed) > 0 {
+	if f.Traffic.WhyUnreadable(faults.App, faults.Postgres) != "" || len(f.Traffic.BypassingConnections) > 0 {
 		return "the harness may have missed its commit"
 	}
-	if commits := f.Orders.WireCommits(order); len(commits.Seen) > 0 || len(commits.Unanswered) > 0 {
+	if commits := f.Orders.WireCommits(order); len(commits.Confirmed) > 0 || len(commits.Unanswered) > 0 {
 		return "a transaction may have committed it, and its row may have been removed later"
 	}
 	return ""
