@@ -9,18 +9,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// What a session reports.
+// These are the types that a [Session] reports.
 type (
 	Result      = report.Result      // everything that a run has found
 	Replayed    = sweep.Replayed     // the result of [Session.Replay]
 	Examination = doctor.Examination // the result of [Session.Examine]
-	Progress    = sweep.Progress     // how far a run has come
+	Progress    = sweep.Progress     // how much of a run is done
 )
 
 // InputError says that the options, the target or the scenario are invalid.
 type InputError = sweep.InputError
 
-// The parts of a [Result]; docs/json.md says what each of them holds.
+// These are the parts of a [Result]. The file docs/json.md describes each of them.
 type (
 	Points      = report.Points
 	Property    = report.Property
@@ -42,7 +42,7 @@ type (
 	WrongStep   = report.WrongStep
 )
 
-// The explanation of a [Violation] for people.
+// These types explain a [Violation] to a human reader.
 type (
 	Story     = story.Story
 	Cause     = story.Cause
@@ -50,11 +50,11 @@ type (
 	Account   = story.Account
 )
 
-// The parts of an [Examination].
+// These are the parts of an [Examination].
 type (
 	Step  = diagnosis.Step  // one thing that was checked, and what is wrong with it
 	State = diagnosis.State // the outcome of a step
-	Pace  = diagnosis.Pace  // how long the outbox takes
+	Pace  = diagnosis.Pace  // the measured timings of the outbox
 	// Estimate is roughly how long a sweep will take.
 	Estimate = doctor.Estimate
 	// Transaction says whether an order and its outbox row commit together.
@@ -63,8 +63,8 @@ type (
 	Atomicity = diagnosis.Atomicity
 )
 
-// TargetError is the error of a run whose target cannot be tested as it is. Its Stage says
-// how far the trial came.
+// TargetError is the error of a run whose target cannot be tested until it is fixed. Its field Stage says in which
+// stage of the trial the error happened.
 type (
 	TargetError = trial.TargetError
 	Stage       = trial.Stage

@@ -11,9 +11,11 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Child plays the role that the environment names, and then ends the process. If the environment
-// names no role, it returns at once. A program that opens a [Session] must call it first in main,
-// with the targets whose roles are Go functions: the harness starts the program again for each role.
+// Child runs one role of a target, such as the relay, if the harness has started this process for that role. The
+// process then exits. In any other process, Child returns immediately.
+//
+// A program that opens a [Session] must call Child first in main, because the harness starts the same program
+// again for each role. Pass the targets whose roles are Go functions.
 func Child(list ...targets.Target) {
 	role := os.Getenv(roles.Variable)
 	if role == "" {
@@ -26,13 +28,14 @@ func Child(list ...targets.Target) {
 	os.Exit(0)
 }
 
-// Main is the TestMain of a package that uses [Test]. It plays a role if the test binary was started
-// again for one, and otherwise runs the tests.
+// Main is the TestMain of a package that uses [Test]. If the harness has started the test binary to run a role,
+// Main runs that role. Otherwise Main runs the tests.
 func Main(m *testing.M, list ...targets.Target) {
 	Child(list...)
 	os.Setenv(mainVariable, "1")
 	os.Exit(m.Run())
 }
 
-// mainVariable tells Test that Main is in use. Without Main, every start of a role would run the tests again.
+// mainCalledEnvVar is the environment variable that tells [Test] that [Main] was called. Without Main, every start
+// of a role would run the tests again.
 const mainVariable = "OUTBOXTEST_MAIN"

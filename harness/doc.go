@@ -9,6 +9,7 @@
 //	func TestOutbox(t *testing.T) { harness.Test(t, target(), harness.Options{}) }
 //
 // A reported failure is real: it comes with its evidence and with a scenario file that replays it.
-// A pass is not a proof. It says that every crash point of the recorded runs was visited, and that
-// no event was lost, invented or applied twice at those points.
+// A pass does not prove that the outbox is correct.
+// It means that a fault was injected at every crash point of the recorded runs,
+// and that none of these faults caused a lost event, a ghost event or a duplicate effect.
 package harness

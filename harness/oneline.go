@@ -11,9 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// OneLine returns the scenario for faults that are given on one line, as a report prints them (see
-// [faults.ParseFaults]). The workload is that of the recorded run with the given name, with
-// Options.Orders orders. An empty name means the stepwise run.
+// OneLine builds a scenario from faults in the one-line format that reports print (see [faults.ParseFaults]). The
+// scenario uses the workload of the recorded run with the given name. Options.Orders sets the number of orders. An
+// empty name means the stepwise run.
 func OneLine(target targets.Target, line, run string, o Options) (scenario.Scenario, error) {
 	o, err := o.withDefaults()
 	if err != nil {

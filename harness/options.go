@@ -16,24 +16,26 @@ import (
 // DefaultOut is the default folder for the files that a run writes.
 const DefaultOut = ".outboxtest"
 
-// The depths of a sweep.
+// These are the values of Options.Depth, which chooses the second faults of a sweep.
 const (
-	// DepthLikely sweeps single faults. It adds second faults after a broken publish and after a
-	// consumer's broken transaction, and the same kill a second time.
+	// DepthLikely tests all single faults, and the second faults that most often find bugs. It injects a second
+	// fault after a broken publish and after a consumer's broken transaction. It also repeats a kill during the
+	// recovery from that kill.
 	DepthLikely = sweep.DepthLikely
-	// DepthSingle sweeps single faults only.
+	// DepthSingle tests single faults only.
 	DepthSingle = sweep.DepthSingle
-	// DepthPairs sweeps single faults. It adds second faults after one fault of every kind.
+	// DepthPairs tests all single faults. It also injects second faults after one first fault of every kind.
 	DepthPairs = sweep.DepthPairs
 )
 
 const (
 	defaultOrders = 3
-	// defaultChain is long enough that creating the database and starting the processes costs little for each cell.
+	// defaultChainLength is the default number of cells in a chain. With this many cells, creating the database
+	// and starting the processes adds little time per cell.
 	defaultChain = 32
 )
 
-// Options say how to run. The zero value sweeps with all defaults.
+// Options configures a run. The zero value runs a sweep with all defaults.
 type Options struct {
 	// Jobs is the number of trials that run side by side, each on its own servers. With 0, a run starts
 	// with two jobs for each processor, at most eight. On Linux it then adds more while processors are
@@ -41,29 +43,32 @@ type Options struct {
 	Jobs int
 	// Orders is the number of orders in a recorded run; 0 means 3.
 	Orders int
-	// Faults are the kinds of fault that are swept; nil means all but hang.
+	// Faults lists the kinds of fault that the sweep injects. Nil means all kinds except hang.
 	Faults []faults.Kind
-	// Points keeps only the cells whose point contains this text.
+	// Points restricts the sweep to the cells whose point contains this text, such as "relay.0/broker".
 	Points string
 	// Depth says which second faults are swept: [DepthLikely] (the zero value), [DepthSingle] or
 	// [DepthPairs]. [DepthLikely] adds its second faults only if Points is empty.
 	Depth int
-	// Budget is the time after which the sweep ends. It includes the fault-free runs; 0 means no
-	// limit. Explore has a time of its own.
+	// Budget is the time limit of the sweep, including the fault-free runs. Zero means no limit. The time for
+	// random scenarios is set separately, by Explore.
 	Budget time.Duration
-	// ProveOverdue lets every trial with an overdue event or effect run past the budget. Otherwise such
-	// trials do so only until the run has a violation, which is wrong for a caller that accepts some violations.
+	// ProveOverdue lets a trial continue past the Budget while an event or an effect is overdue, so that the trial
+	// can confirm the loss. Without this option, trials continue only until the run has its first violation. Set
+	// it if you accept some violations as known failures.
 	ProveOverdue bool
-	// Chain is the largest number of cells that share a trial, one after another on the same processes;
-	// 0 means 32. With 1, every cell has a trial of its own. A cell that needs empty tables always has.
+	// Chain is the maximum number of cells that run one after another in one trial, on the same processes. Zero
+	// means 32. With 1, every cell gets a separate trial. A cell that needs empty tables always gets a separate
+	// trial.
 	Chain int
-	// Shard is the part of the cells and of the random scenarios that this run takes. The zero value takes all.
+	// Shard selects the part of the cells and random scenarios that this run executes. The zero value selects all
+	// of them.
 	Shard Shard
-	// Explore adds random scenarios for this long.
+	// Explore is how long the run executes random scenarios.
 	Explore time.Duration
-	// ExploreTrials ends the random scenarios after this many trials; 0 means no limit.
+	// ExploreTrials is the maximum number of random scenarios. Zero means no limit.
 	ExploreTrials int
-	// Seed decides the random scenarios. With 0, the run picks a seed and reports it in the result.
+	// Seed is the seed for the random scenarios. With 0, the run picks a seed and reports it in the result.
 	Seed uint64
 	// SkipSweep leaves the cells out, so that only the fault-free runs and the random scenarios are executed.
 	SkipSweep bool
@@ -77,9 +82,9 @@ type Options struct {
 	// PostgresBin is the folder with the Postgres binaries. If it is empty, the PATH and the usual
 	// places are searched.
 	PostgresBin string
-	// Broker is auto, local or container, for a server of the kind that the manifest names. It can also
-	// be a kind of broker such as kafka, which overrides the manifest; container:KIND; or a URL.
-	// Empty means auto.
+	// Broker chooses the message broker. The values auto, local and container start the kind of broker that the
+	// manifest names. A kind such as kafka, or container:KIND, overrides the manifest. A URL selects an existing
+	// broker. Empty means auto.
 	Broker string
 	// PostgresImage and BrokerImage replace the official container images. Registry is put in front of
 	// image names that have no registry. Pull says when images are pulled: missing (the default), always or never.
@@ -89,13 +94,13 @@ type Options struct {
 	// KeepLogs is a folder for the process logs of the trial that [Session.Replay] returns. Its
 	// contents are replaced. If it is empty, no logs are kept.
 	KeepLogs string
-	// Progress, if set, is called now and then, also while a violation is replayed or shrunk. It is
-	// called from one goroutine at a time.
+	// Progress, if set, is called periodically with the progress of the run, also while a violation is replayed or
+	// shrunk. It is called from one goroutine at a time.
 	Progress func(Progress)
 	// Log gets the harness's debug messages; nil discards them.
 	Log *slog.Logger
 
-	adaptive bool // Jobs is only the number to start with
+	adaptive bool // if true, the run may start more jobs than Jobs
 }
 
 // withSeed picks a seed if the options have none.

@@ -38,8 +38,8 @@ func scenarioFiles(dir string) ([]string, error) {
 	return files, nil
 }
 
-// replayFile replays a scenario file. If it does not pass, the returned lines have the violations
-// with their evidence, or the reason why the file no longer tests anything. An error means that
+// replayFile replays a scenario file. If the scenario fails, the returned lines describe the violations and their
+// evidence. If the verdict is unknown, the lines say why the file no longer tests anything. An error means that
 // the file could not be replayed.
 func (s *Session) replayFile(ctx context.Context, target targets.Target, path string, o Options) (failure []string, err error) {
 	sc, err := scenario.Load(path)

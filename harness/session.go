@@ -13,12 +13,13 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Session owns the servers of a run, and a guard process that cleans up if this process is killed.
-// One session can test several targets, one after another or at once with [Session.SideBySide].
-// Close ends everything that the session has started.
+// Session owns the servers of a run. It also owns a guard process, which cleans up if the current process is
+// killed. One session can test several targets, one after another or in parallel with [Session.SideBySide]. Close
+// stops everything that the session has started.
 type Session struct{ servers *session.Session }
 
-// Open starts the guard process, and one PostgreSQL and one broker for each job.
+// Open starts a session with one PostgreSQL server and one broker for each job. It also starts the guard process
+// that cleans up if the current process is killed.
 func Open(ctx context.Context, o Options) (*Session, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -31,7 +32,8 @@ func Open(ctx context.Context, o Options) (*Session, error) {
 	return &Session{servers}, nil
 }
 
-// Close removes what the session has created and ends what it has started. It may be called again.
+// Close stops the session's processes and removes everything that the session has created. It is safe to call
+// Close more than once.
 func (s *Session) Close() error { return s.servers.Close() }
 
 // Run tests one target in a session of its own. See [Session.Run].
@@ -44,13 +46,13 @@ func Run(ctx context.Context, target targets.Target, o Options) (Result, error) 
 	return result, errors.Join(err, s.Close())
 }
 
-// Run records the fault-free runs of a target, visits their cells, and executes random scenarios if
-// the options ask for them. It writes its files under Options.Out. It ignores the options that choose
-// servers, because the session has already started them.
+// Run records the fault-free runs of a target and tests their cells. It then executes random scenarios if the
+// options ask for them. It writes its files under Options.Out. It ignores the options that choose servers, because
+// the session has already started the servers.
 //
-// An error means that the run did not finish. It is a *[TargetError] if the target cannot be tested
-// as it is, the context's error if the run was interrupted, and another error if the servers or the
-// machine have failed. The result then holds what was found until then, and its verdict is fail or unknown.
+// An error means that the run did not finish. The error is a *[TargetError] if the target cannot be tested until
+// it is fixed. It is the context's error if the run was interrupted. Any other error means that the servers or the
+// machine have failed. After an error, the result holds what was found so far, and its verdict is fail or unknown.
 func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Result, error) {
 	r, err := s.newRun(ctx, target, o.withSeed(), scenario.Scenario{})
 	if err != nil {
@@ -95,12 +97,13 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	return s.servers.NewRun(ctx, target, o.forRun(), start)
 }
 
-// Examine checks a target step by step: it builds the target, creates the schema, and observes one
-// fault-free trial of one order. It stops at the first step that is wrong, which is no error. If no
-// step is wrong, it executes and measures the fault-free runs of a sweep.
+// Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free
+// trial with one order. It stops at the first step that fails, and reports that step in the result instead of
+// returning an error. If all steps work, it executes and measures the fault-free runs of a sweep.
 //
-// If onStep is not nil, it gets each step as soon as the step is known. The estimate is for
-// Options.Jobs. The errors are those of [Session.Run], except for those that a step reports.
+// If onStep is not nil, Examine calls it with the result of each step as soon as that result is known. The
+// estimate of the sweep's duration assumes Options.Jobs jobs. Examine returns the same errors as [Session.Run],
+// except for those that it reports as a failed step.
 func (s *Session) Examine(ctx context.Context, target targets.Target, o Options, onStep func(Step)) (Examination, error) {
 	o, err := o.withSeed().withDefaults()
 	if err != nil {
@@ -109,10 +112,12 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 	return doctor.Examine(ctx, s.servers, target, o.forRun(), o.Jobs, onStep)
 }
 
-// SideBySide calls do n times in parallel, for example to run n targets. Each call gets a part of the
-// session, with at least one job and its servers. The calls start in order, as many at a time as there
-// are jobs. SideBySide returns when all have ended. The first error cancels the running calls, starts
-// no more, and is returned. A part ends with its session, and closing a part does nothing.
+// SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of
+// the session, with at least one job and its servers. The calls start in order, and at most one call per job runs
+// at a time. SideBySide returns when all calls have ended.
+//
+// If a call returns an error, SideBySide cancels the running calls, starts no more calls, and returns that error.
+// Closing a part does nothing: the parts are closed together with the session.
 func (s *Session) SideBySide(ctx context.Context, n int, do func(ctx context.Context, part *Session, i int) error) error {
 	parts, err := s.servers.Split(n)
 	if err != nil {

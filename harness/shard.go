@@ -8,11 +8,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// Shard is one of Of parts of the cells. Index counts from 1.
+// Shard selects one part of a sweep's cells. Its field Of is the number of parts, and its field Index is the
+// number of this part, starting at 1.
 type Shard = report.Shard
 
-// ParseShard reads I/N, as [Shard.String] writes it. It refuses a leading zero or a sign, so that
-// each shard has only one name.
+// ParseShard parses a shard in the form I/N, such as 1/3, which [Shard.String] writes. It rejects a leading zero
+// or a sign, so that each shard has only one spelling.
 func ParseShard(text string) (Shard, error) {
 	first, second, ok := strings.Cut(text, "/")
 	index, err := strconv.Atoi(first)

@@ -1,5 +1,5 @@
-// Package doctor checks a target step by step, from its manifest to its first effect, and names the
-// first step that is wrong. If all steps work, it measures the target and estimates how long a sweep takes.
+// Package doctor checks a target step by step, from reading the manifest to applying the first event. It names the
+// first step that fails. If all steps work, it measures the target and estimates how long a sweep takes.
 package doctor
 
 import (
@@ -27,8 +27,8 @@ import (
 type Examination struct {
 	// Steps are all steps of the target, in their order.
 	Steps []diagnosis.Step
-	// Result is the result of the fault-free runs if no step is wrong. If the outbox itself may be
-	// wrong, it is the result of one trial that waited for a proof. Otherwise it is nil.
+	// Result is the result of the fault-free runs, if all steps work. If a step fails and the cause may be a bug
+	// in the outbox, Result comes from one trial that tries to confirm the bug. Otherwise Result is nil.
 	Result *report.Result
 	// Transaction says whether the order and its outbox row commit together. It is nil if a step is wrong.
 	Transaction *diagnosis.Transaction
@@ -60,8 +60,9 @@ func (e Examination) Verdict() properties.Verdict {
 	return e.Result.Verdict
 }
 
-// Examine checks a target. A wrong step is no error. The estimate is for the given number of jobs.
-// If onStep is not nil, it gets each step as soon as the step is known.
+// Examine checks a target step by step. A failed step is reported in the result, and not as an error. The estimate
+// of the sweep's duration assumes the given number of jobs. If onStep is not nil, Examine calls it with the result
+// of each step as soon as that result is known.
 func Examine(ctx context.Context, s *session.Session, target targets.Target, o sweep.Options, jobs int, onStep func(diagnosis.Step)) (Examination, error) {
 	x := &examiner{target: target.WithDefaults(), jobs: jobs, onStep: onStep}
 	if avg, err := load.AvgWithContext(ctx); err == nil {
@@ -72,7 +73,7 @@ func Examine(ctx context.Context, s *session.Session, target targets.Target, o s
 	return x.out, err
 }
 
-// examiner fills in one examination.
+// examiner runs the doctor's checks and collects their results in an [Examination].
 type examiner struct {
 	target targets.Target
 	jobs   int
@@ -125,8 +126,8 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	return nil
 }
 
-// add adds each step once. A step that looked fine is replaced if it turns out to be wrong, for
-// example because its process exits later.
+// addSteps adds each step to the examination once. A step that looked fine is replaced if it turns out to be
+// wrong, for example because its process exits later.
 func (x *examiner) add(steps ...diagnosis.Step) {
 	for _, step := range steps {
 		if i := slices.IndexFunc(x.out.Steps, func(s diagnosis.Step) bool { return s.Name == step.Name }); i >= 0 {
@@ -142,7 +143,7 @@ func (x *examiner) add(steps ...diagnosis.Step) {
 	}
 }
 
-// endWith adds the given steps, and all remaining steps as not tried.
+// endWithSteps adds the given steps to the examination, and marks all remaining steps as not tried.
 func (x *examiner) endWith(steps ...diagnosis.Step) {
 	x.add(steps...)
 	for _, name := range diagnosis.StepNames(x.target.Manifest) {

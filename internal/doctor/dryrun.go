@@ -19,8 +19,8 @@ func oneOrder(t targets.Target) scenario.Scenario {
 	return scenario.Scenario{Target: t.Ref, Replicas: 1, Workload: []scenario.Step{{Place: &scenario.Order{Order: "o1", Customer: "c1"}}}}
 }
 
-// DryRun executes one order on the run's first job, without judging it, and diagnoses each step.
-// While the trial runs, onSteps gets the steps that already work.
+// DryRun places one order on the run's first job and diagnoses each step, without checking any property. While the
+// trial runs, DryRun calls onSteps with the steps that already work.
 func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) (Examination, error) {
 	job, ok := r.Pool.Jobs[0].(*trial.Job)
 	if !ok {
@@ -51,8 +51,9 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 	return dry, nil
 }
 
-// proveViolation executes the same order again and waits for a proof. It is for an outbox that may
-// itself be wrong: a proven violation is worth more than a guess about the manifest.
+// confirmViolation places the same order again in a normal trial, which waits long enough to confirm a violation.
+// It is used when the outbox itself may have a bug. A confirmed violation helps the user more than a guess about
+// the manifest.
 func (x *examiner) proveViolation(ctx context.Context, r *sweep.Run) error {
 	t, err := r.Worker(0).Execute(ctx, oneOrder(r.Target), trial.Options{})
 	if err == nil {

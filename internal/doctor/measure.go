@@ -17,13 +17,14 @@ import (
 
 // Estimate is roughly how long a sweep will take.
 type Estimate struct {
-	// Cells is the number of cells of the recorded runs. Some cells share a trial, so there are
-	// fewer Trials. Second faults are not included, because only the sweep shows them.
+	// Cells is the number of cells of the recorded runs. Trials is the number of trials, which is lower because
+	// some cells share a trial. Neither number includes second faults, because those are planned during the sweep.
 	Cells  int `json:"cells"`
 	Trials int `json:"trials"`
 	// Jobs is how many trials run side by side.
 	Jobs int `json:"jobs"`
-	// Least assumes one processor for each job. Most assumes the processors of this machine.
+	// Least is the sweep's duration if each job has its own CPU. Most is the duration with the CPUs of this
+	// machine.
 	Least time.Duration `json:"least_ns"`
 	Most  time.Duration `json:"most_ns"`
 }
@@ -54,8 +55,9 @@ func (x *examiner) measure(ctx context.Context, r *sweep.Run) error {
 	return err
 }
 
-// estimate adds up the time for the trials of a sweep. Every trial takes as long as a recorded one.
-// A single cell adds the restart of a killed process. Each cell of a chain adds an order and a restart.
+// estimateSweep adds up the durations of a sweep's trials. It assumes that each trial takes as long as a recorded
+// run. For a trial with one cell, it adds the time to restart a killed process. For a chain, it adds the time for
+// an order and a restart per cell.
 func estimate(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
 	e := &Estimate{Trials: len(trials), Jobs: jobs}
 	var restart, total time.Duration
@@ -73,9 +75,9 @@ func estimate(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
 	return e
 }
 
-// measureLease kills the relay once, just before it publishes, and measures how long the event then
-// takes. No fault-free run shows how long a dead relay keeps its rows locked. Any violation in this
-// trial is left for the sweep to find.
+// measureLease kills the relay once, just before a publish, and measures how long the event is delayed. A
+// fault-free run cannot show how long a dead relay keeps its rows locked. A violation in this trial is not
+// reported, because the sweep will find it.
 func measureLease(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
 	publisher := faults.Relay
 	if r.Target.Relay.InApp {

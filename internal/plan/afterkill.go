@@ -9,12 +9,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// The races in this file need a kill first, so only the trial with that kill shows their two points.
+// The races in this file can happen only after a kill. So their cells are planned from the trial of that kill, and
+// not from a recorded run.
 
-// ListenRaceCells returns the cell in which the next order commits between a restarted relay's first read and
-// its LISTEN. A relay that reads first and listens afterwards misses that order. The recording is a
-// trial in which the relay was killed with no work left. There is no cell if the relay listens
-// first, or never listens.
+// ListenRaceCells returns a cell in which the next order commits between a restarted relay's first read and its
+// LISTEN. A relay that reads first and listens afterwards misses that order. The argument rec is a trial in which
+// the relay was killed while it had no work. The result is empty if the relay listens first, or never listens.
 func ListenRaceCells(rec Recording) []Cell {
 	run := parse(rec)
 	s := run.Scenario
@@ -24,7 +24,8 @@ func ListenRaceCells(rec Recording) []Cell {
 	}
 	read, listen := readBeforeListen(rec.History, on.To(faults.Postgres), firedAt)
 	commit := run.traffic.NextCommit(firedAt, "")
-	// If the two numbers differ, an earlier order's request had the same name, and the hold would catch that one.
+	// If the commit's two occurrence numbers differ, an earlier order sent a request with the same label and
+	// number. The hold would then delay the wrong request.
 	if read == nil || commit == nil || commit.Before.N != commit.After.N || publishesEarlierOrder(rec.History, firedAt) {
 		return nil
 	}
@@ -32,8 +33,8 @@ func ListenRaceCells(rec Recording) []Cell {
 	return []Cell{{Run: run.nameAfterFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
 }
 
-// readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after it.
-// The read has the name that it would have if it found nothing.
+// readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after that read. The
+// read gets the label of a query that finds no rows.
 func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, listen *faults.Point) {
 	var idleRead label.Label
 	idleReplies := map[label.Label]int{}
@@ -58,7 +59,8 @@ func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, 
 	return nil, nil
 }
 
-// publishesEarlierOrder reports whether an order from before an index of the history is published after that index.
+// publishesEarlierOrder reports whether an order that was placed before the given history index is published after
+// that index.
 func publishesEarlierOrder(h []history.Event, index int) bool {
 	before := history.NewView(h[:index])
 	return slices.ContainsFunc(h[index:], func(e history.Event) bool {
@@ -74,13 +76,13 @@ func ConsumerIsConcurrent(rec Recording) bool {
 	})
 }
 
-// DuplicateRaceCells returns the cell in which a consumer works on an event and its duplicate at once. The effect
-// of the first delivery waits until the second delivery has checked for it. A consumer that checks
-// first and writes afterwards applies both. The recording is a trial in which a kill caused a duplicate.
+// DuplicateRaceCells returns a cell in which a consumer processes an event and its duplicate at the same time. The
+// first delivery's write is held until the second delivery has checked whether the event was already applied. A
+// consumer that checks first and writes afterwards then applies the event twice. The argument rec is a trial in
+// which a kill caused a duplicate.
 //
-// There is no cell if the consumer writes without a check, because Postgres then reports the conflict.
-// Nor is there one if both deliveries went to one instance, as those of a partition do, and the
-// consumer is not concurrent.
+// The result is empty if the consumer writes without a check, because Postgres then reports the conflict. The
+// result is also empty if both deliveries went to one instance that handles one message at a time.
 func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	list := rec.Run.Scenario.Faults
 	if len(list) != 1 || list[0].Do != faults.Kill || list[0].Instance().Is(faults.Consumer) {

@@ -9,10 +9,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Anchor names points by what happens there, so that one row of the [Catalogue] fits any target.
+// Anchor describes where to inject a fault in terms that fit any target, such as "the first publish". The rows of
+// the [Catalogue] use anchors.
 type Anchor string
 
-// The anchors.
+// These are all anchors that a row can use.
 const (
 	// FirstPublish is the moment before the first publish.
 	FirstPublish Anchor = "first-publish"
@@ -20,41 +21,45 @@ const (
 	FirstAckedPublish Anchor = "first-acked-publish"
 	// FirstEffect is the moment before a consumer first commits something after a delivery.
 	FirstEffect Anchor = "first-effect"
-	// FirstEffects is FirstEffect, and also the same instance's first effect on another connection.
-	// With several connections, timing decides which of two messages comes first.
+	// FirstEffects is the point of [FirstEffect], plus the same instance's first effect on a second connection.
+	// Both points are needed, because timing decides which of two messages is processed first.
 	FirstEffects Anchor = "first-effects"
-	// ClaimCommit is each commit by which a role takes on the first event, before the reply arrives.
+	// ClaimCommit is each commit by which a role claims the first event. The fault fires before the commit's reply
+	// arrives.
 	ClaimCommit Anchor = "claim-commit"
-	// LateCommit is the commit that comes last in an overlap. A hold there waits for the other commit.
+	// LateCommit is the later commit of two overlapping transactions. A hold at this anchor waits for the other
+	// transaction's commit.
 	LateCommit Anchor = "late-commit"
-	// EventInHand is each point at which a role has taken an event and has not finished it: both
-	// sides of the first publish, and the moment before each kind of a consumer's writes.
+	// EventInHand is each point at which a role has started to process an event and has not finished. These points
+	// are just before and just after the first publish, and before each kind of write by a consumer.
 	EventInHand Anchor = "event-in-hand"
-	// EachCall is each kind of call by which a role works on an order, once the server has processed it.
+	// EachCall is each kind of request that a role sends for an order. The fault fires after the server has
+	// processed the request.
 	EachCall Anchor = "each-call"
 )
 
 const (
-	// maxClaims limits the points of [ClaimCommit] for each role.
+	// maxClaimCommits is the maximum number of points per role for [ClaimCommit].
 	maxClaims = 3
-	// maxCalls limits the points of [EachCall] on one link, and the consumer's writes in [EventInHand].
+	// maxCalls is the maximum number of points per link for [EachCall]. It is also the maximum number of consumer
+	// writes for [EventInHand].
 	maxCalls = 16
 )
 
-// site is one point of an anchor in a recorded run.
+// anchorSite is one place in a recorded run that matches an anchor.
 type site struct {
 	at *faults.Point
-	// until is the point that releases a hold. Only [LateCommit] has one.
+	// releasePoint is the point at which a hold ends. It is set only for [LateCommit].
 	until *faults.Point
 	// link is the link of the recorded exchange. It names one instance, even if the point matches any replica.
 	link faults.Link
 }
 
-// locator finds the sites of anchors in one recorded run.
+// anchorLocator finds the places in one recorded run that match an anchor.
 type locator struct {
 	run     *parsedRun
 	options Options
-	// bySent has the run's exchanges in the order of their requests, not of their replies.
+	// exchangesBySendTime holds the run's exchanges in the order of their requests, not of their replies.
 	bySent traffic.List
 }
 
@@ -62,7 +67,7 @@ func newLocator(run *parsedRun, o Options) *locator {
 	return &locator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.BySent)}
 }
 
-// sites returns the sites of an anchor, in the order of the run.
+// findSites returns the places that match an anchor, in the order in which they occur in the run.
 func (l *locator) sites(a Anchor) []site {
 	switch a {
 	case FirstPublish:
@@ -86,12 +91,13 @@ func (l *locator) sites(a Anchor) []site {
 	return nil
 }
 
-// siteBefore returns the site before an exchange, on the instance that had it.
+// siteBefore returns the site just before an exchange. The site names the instance that made the exchange.
 func siteBefore(e traffic.Exchange) site {
 	return site{at: e.Point(faults.Before, false), link: e.Link}
 }
 
-// sharedSite returns the site for a moment of an exchange, on whichever replica gets there first.
+// siteOnAnyReplica returns the site for a moment of an exchange. If the role has several replicas, the site
+// matches the first replica that reaches the exchange.
 func (l *locator) sharedSite(e traffic.Exchange, m faults.Moment) site {
 	return site{at: e.Point(m, l.run.replicated[e.Role()]), link: e.Link}
 }
@@ -159,8 +165,8 @@ func (l *locator) lateCommit() []site {
 	case history.OnlyCommits(late.Before.Label):
 		return []site{{late.Before, early.After, late.Before.Link}}
 	}
-	// The late request also writes, so it must reach the server, where the overlap blocks it. The
-	// hold makes the other commit come after that request.
+	// The late transaction commits with a request that also writes. That request must reach the server, where the
+	// overlap blocks it. So the hold delays the other commit until that request is sent.
 	return []site{{early.Before, late.Before, early.Before.Link}}
 }
 
@@ -183,8 +189,8 @@ func (l *locator) eventInHand() (sites []site) {
 	return sites
 }
 
-// eachCall returns the first exchange of each kind. For the first order it also returns the second
-// call of each kind to Postgres, because a claim and a mark may have the same label.
+// eachCallSites returns a site for the first exchange of each kind. For the first order it also includes the
+// second Postgres request of each kind, because claiming a row and marking it may have the same label.
 func (l *locator) eachCall() (sites []site) {
 	starts, steps := l.workStarts(l.bySent), l.run.steps
 	ofLink, ofSeries := map[traffic.Series]int{}, map[traffic.Series]int{}
@@ -219,9 +225,9 @@ func (l *locator) maxCallsOf(role faults.Role) int {
 	return maxCalls
 }
 
-// workStarts returns for each role the index of the history at which it has finished starting and
-// works on the first order. An app starts at the call and a consumer at the delivery. A relay starts
-// with its last two calls to Postgres before it publishes, which may be a claim and its commit.
+// workStartsByRole returns, for each role, the history index at which the role begins to work on the first order.
+// The app begins when the harness places the order. A consumer begins at the delivery. A relay begins with its
+// last two Postgres requests before it publishes, because these may be a claim and its commit.
 func (l *locator) workStarts(exchanges traffic.List) map[faults.Role]int {
 	firstCall := -1
 	if calls := l.run.traffic.View.Calls; len(calls) > 0 {
@@ -243,8 +249,8 @@ func (l *locator) workStarts(exchanges traffic.List) map[faults.Role]int {
 	return starts
 }
 
-// restingPoint returns the point at which the second order commits, when relays and consumers are
-// idle. It returns nil if no order commits, or if the link has no open connection at rest.
+// idlePoint returns the point at which the second order commits. Relays and consumers are idle at that moment. The
+// result is nil if no order commits, or if the link keeps no connection open while idle.
 func (l *locator) restingPoint(link faults.Link) *faults.Point {
 	commit, later := l.run.secondCommit(), 0
 	if commit == nil { // the run has one order, and the second will commit in the same way
@@ -261,8 +267,9 @@ func (l *locator) restingPoint(link faults.Link) *faults.Point {
 	return &p
 }
 
-// keepsConnectionOpen reports whether a connection of the link that has worked or listened is still
-// open when the outbox has drained. A client that connects for each piece of work has none.
+// keepsConnectionOpen reports whether the link still has an open connection after the outbox has drained. Only
+// connections that have done work or received a notification count. The result is false for a client that opens a
+// new connection for each task.
 func keepsConnectionOpen(h []history.Event, link faults.Link) bool {
 	open, name := map[int]bool{}, link.String()
 	for _, e := range h {

@@ -7,28 +7,29 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// All durations of the catalogue.
+// These are all durations that the rows of the catalogue use.
 const (
-	// outage is longer than five retries that are one second apart. A client that doubles its
-	// backoff at each retry may then wait as long again before its next attempt.
+	// outageDuration is long enough to use up five retries that are one second apart. A client with exponential
+	// backoff may need the same time again after the outage before it retries.
 	outage = 8 * time.Second
-	// streamingOutage is longer than ten seconds. By default, replication clients confirm their
-	// position to Postgres at that interval.
+	// streamingOutageDuration is longer than ten seconds. By default, a replication client confirms its WAL
+	// position to Postgres every ten seconds.
 	streamingOutage = 11 * time.Second
-	// pastTimeout is longer than five seconds, a common timeout for a call, a flush or a lock, and a
-	// common window in which a relay looks for late commits.
+	// longerThanCommonTimeout is just over five seconds. Five seconds is a common timeout for a call, a flush or a
+	// lock. Many relays also look back five seconds for late commits.
 	pastTimeout = 5500 * time.Millisecond
-	// slowEffect gives a consumer time to finish other messages while one effect is delayed.
+	// slowEffectDelay is how long one effect is delayed, so that the consumer can finish other messages first.
 	slowEffect = 1500 * time.Millisecond
-	// takeover is how much longer than a lease a pause lasts. Another instance takes the work in this time.
+	// takeoverTime is how long a pause continues after the paused instance's lease has expired. Another instance
+	// takes over the work in this time.
 	takeover = 2 * time.Second
 )
 
-// ordersToShowStall is the minimum number of orders for a fault after which a role may stop working
-// for good, or be overtaken. Only the orders that follow the fault show that.
+// ordersToShowStall is the minimum number of orders for faults that may make a role stop working permanently, or
+// let another instance overtake it. Only orders that come after the fault can reveal these problems.
 const ordersToShowStall = 3
 
-// The names of the special runs.
+// These are the names of the special fault-free runs in the [Catalogue].
 const (
 	RunOverlap  = "overlap"
 	RunCrossed  = "crossed"
@@ -80,7 +81,8 @@ func Catalogue() []Row {
 		},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses",
 	}, {
-		// An app that publishes gets no such outage, because it could not take any order.
+		// This row skips an app that publishes its own events, because such an app could not accept any order
+		// during the outage.
 		Name: "relay-postgres-outage",
 		Reason: "A worker that counts failed polls ends, while its process looks healthy. " +
 			"If the publish fails too, the event needs the loop that schedules retries, and that loop may have ended.",
@@ -175,15 +177,16 @@ func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
 	}
 }
 
-// concurrentRequests asks one app for four pairs of orders. In the first pair the second order comes
-// at the first write of the first order. In the others it comes after the first order's first, second
-// and third request, which usually are the begin and the writes of the order and its event.
+// concurrentRequests returns a workload that sends four pairs of concurrent orders to one app. In the first pair,
+// the second order arrives at the first order's first write. In the other pairs, it arrives after the first
+// order's first, second or third request. These requests are usually BEGIN, the insert of the order, and the
+// insert of the event.
 func concurrentRequests(s Shape) []scenario.Step {
 	if !s.TakesConcurrentOrders {
 		return nil
 	}
 	steps, first := []scenario.Step{place(1)}, place
-	if s.CanAbort { // a rollback also undoes the other order's statements in its transaction
+	if s.CanAbort { // if two orders share a transaction, one order's rollback also undoes the other order
 		steps, first = append(steps, abort(1)), abort
 	}
 	for after := range 4 {

@@ -12,15 +12,15 @@ type Cell struct {
 	Run      string
 	Fault    faults.Fault
 	Scenario scenario.Scenario
-	// Row is the name of the row of the [Catalogue] that made the cell, if a row did.
+	// Row is the name of the [Catalogue] row that created the cell. It is empty for all other cells.
 	Row string
 	// Rank orders the cells: the lower the rank, the likelier the cell is to show a bug.
 	Rank int
-	// Postponed is true if the cell mostly waits and a similar cell comes early. The sweep visits it
-	// halfway through, beside the chains, which mostly use the processor.
+	// Postponed is true for a cell that spends most of its time waiting, if a similar cell is tested early.
+	// Postponed cells run in the middle of the sweep, in parallel with the chains, which need mostly CPU time.
 	Postponed bool
-	// IsSecondFault is true if the cell comes from a trial with a fault and not from a recorded run. The
-	// target may recover in another way the next time.
+	// IsSecondFault is true if the cell was planned from a trial with a fault, and not from a recorded run. Such a
+	// cell's fault may not fire, because the target may recover differently next time.
 	IsSecondFault bool
 	// Segment is the cell as a part of a chain. It is nil if the cell needs a trial of its own.
 	Segment *scenario.Segment
@@ -37,15 +37,15 @@ func WithoutChains(cells ...Cell) []Cell {
 	return cells
 }
 
-// Omitted is a cell that a rule leaves out.
+// Omitted is a cell that the planner skips, together with the reason.
 type Omitted struct {
 	Run    string       `json:"run"`
 	Fault  faults.Fault `json:"fault"`
 	Reason string       `json:"reason"`
 }
 
-// The reasons for omitting a cell. Results store these sentences, and docs/coverage-omitted.md
-// explains the rules. Each rule has a test with a bug that would hide behind it.
+// These are the reasons for omitting a cell. Results store these sentences, and docs/coverage-omitted.md explains
+// the rules. Each rule has a test which checks that the rule does not hide a bug.
 const (
 	ReasonIdle             = "an idle poll after the first one: the state is the same"
 	ReasonSetup            = "a request for deliveries or a session setup after the first one: it changes nothing on a server"
@@ -55,18 +55,19 @@ const (
 	ReasonSecondConnection = "a message lost on a second connection to the same server: timing decides which connection comes first"
 	ReasonSameState        = "the same step of another order, or the same message again: a visited cell meets the same state"
 
-	// The stepwise run visits these three kinds of cells.
+	// The next three reasons are for cells that the stepwise run already covers.
 	ReasonStart         = "a session setup: the stepwise run has the same one"
 	ReasonRelays        = "an exchange of the app or the consumer in the run with several relays: the stepwise run has the same one"
 	ReasonBeforeOverlap = "an exchange before the transactions overlap: the stepwise run has the same one"
 
-	// The sweep gives these three reasons while it runs. A merge of shards writes the first one too.
+	// The next three reasons are assigned while the sweep runs. Merging the results of shards can also assign the
+	// first of them.
 	ReasonSchedule      = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 	ReasonRecovery      = "a second fault that did not fire in three trials: the target recovered in another way"
 	ReasonAlreadyFailed = "the same fault at the same point has already failed with another order"
 )
 
-// Reasons lists the reasons, in the order of the docs.
+// Reasons lists all reasons for omitting a cell, in the same order as the docs.
 func Reasons() []string {
 	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonStart, ReasonRelays, ReasonBeforeOverlap, ReasonSameState, ReasonSchedule, ReasonRecovery, ReasonAlreadyFailed}
 }

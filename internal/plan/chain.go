@@ -9,18 +9,20 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// CellChain is a chain: one scenario that visits several cells.
+// CellChain is a chain: one scenario that tests several cells in sequence.
 type CellChain struct {
 	Scenario scenario.Scenario
-	// Cells has the index of the cell that each of the scenario's Segments visits, or -1 for a fault-free order.
+	// Cells holds, for each segment of the scenario, the index of the cell that the segment tests. The index is -1
+	// for a fault-free segment.
 	Cells []int
-	// Orders maps each order of the scenario to the order of the recorded run that it copies.
+	// Orders is a map from each order of the chain to the order of the recorded run that it copies.
 	Orders map[string]string
 }
 
-// NewChain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and
-// ends with a fault-free order, and has one after each broken connection. The client may notice the
-// break only at that order, and the next fault might restart a role that has stopped working for good.
+// NewChain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and ends
+// with a fault-free order. A fault-free order also follows each broken connection, because the client may notice
+// the break only at its next order. Without that order, the next fault could restart a stuck role and hide the
+// bug.
 func NewChain(cells []Cell) CellChain {
 	run := cells[0].Scenario
 	chain := CellChain{Orders: map[string]string{}}
@@ -47,8 +49,8 @@ func NewChain(cells []Cell) CellChain {
 	return chain
 }
 
-// CellsOfSegments returns the index of the cell for each of the Segments of the part of the chain that was
-// executed. The index is -1 for a segment without a fault.
+// CellsOfSegments returns the cell index for each segment of a chain that was actually executed. The index is -1
+// for a segment without a fault.
 func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells []int) {
 	for _, segment := range executed.Segments {
 		cell := -1
@@ -60,8 +62,8 @@ func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells []int) {
 	return cells
 }
 
-// Baseline converts the baseline of the recorded run into that of the chain. Each order must show
-// what the order that it copies showed.
+// Baseline converts the baseline of the recorded run into a baseline for the chain. Each order of the chain must
+// produce as many events as the order that it copies.
 func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 	if ofRun == nil {
 		return nil

@@ -9,18 +9,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// maxOccurrences is how many exchanges of one series get cells for each order, besides the last one.
+// maxOccurrences is how many repetitions of the same exchange get cells, per order. The last repetition always
+// gets cells too.
 const maxOccurrences = 16
 
-// deriver applies the rules that decide which faults at the exchanges of one run become cells, and
-// collects the cells and the omitted faults.
+// cellBuilder decides which faults at the exchanges of one run become cells. It collects the cells and the omitted
+// faults.
 type deriver struct {
 	run     *parsedRun
 	options Options
 
 	cells   []Cell
 	omitted []Omitted
-	// isCell and isOmitted have the text of each fault in the two lists.
+	// isCell and isOmitted say whether a fault is in cells or in omitted. The key is the fault's text.
 	isCell, isOmitted map[string]bool
 	// coveredBecause is the reason why another cell covers the current exchange. It is empty if none does.
 	coveredBecause string
@@ -30,8 +31,8 @@ func newDeriver(run *parsedRun, o Options) *deriver {
 	return &deriver{run: run, options: o, isCell: map[string]bool{}, isOmitted: map[string]bool{}}
 }
 
-// ExchangeCells returns the cells at the exchanges of one recording, likeliest first, and those that the
-// rules omit. It is the part of [New] that the tests of the rules call.
+// ExchangeCells returns the cells for the exchanges of one recording, sorted by rank, and the omitted cells. It is
+// one step of [New], exported for the tests.
 func ExchangeCells(rec Recording, o Options) ([]Cell, []Omitted) { return exchangeCells(parse(rec), o) }
 
 func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
@@ -48,7 +49,8 @@ func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
 	if which != AtEachExchange {
 		return d.cells, nil
 	}
-	// Two exchanges may share a name. If one of them has a cell, the name is not omitted.
+	// Two exchanges may have the same label and number. If one of them has a cell, do not list the other as
+	// omitted.
 	return d.cells, slices.DeleteFunc(d.omitted, func(o Omitted) bool { return d.isCell[o.Fault.String()] })
 }
 
@@ -81,15 +83,16 @@ func (d *deriver) addEachExchange() {
 	}
 }
 
-// add makes a cell of a fault. Holds are further faults that the cell's scenario needs.
+// addCell adds a cell for a fault. The argument holds lists extra faults that the cell's scenario needs.
 func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
-	// Only this kind of cell starts a relay beside the open transaction of a dead process.
+	// Keep the first kill with lingering backends. No other cell restarts a relay while the dead process's
+	// transaction is still open.
 	firstLingeringKill := d.coveredBecause == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
 	switch key := f.String(); {
 	case !d.options.wantsPoint(f):
 	case d.coveredBecause != "" && !firstLingeringKill && !d.options.IncludeOmitted:
 		d.omit(f, d.coveredBecause)
-	case !d.isCell[key]: // replicas that share a point share its cells
+	case !d.isCell[key]: // add only one cell if several replicas have the same point
 		d.isCell[key] = true
 		s := d.run.Scenario
 		s.Faults = slices.Concat(holds, s.Faults, []faults.Fault{f})
@@ -97,7 +100,8 @@ func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
 	}
 }
 
-// omit records that a rule leaves a fault out. With [Options.IncludeOmitted] the fault becomes a cell of the last rank.
+// omitFault records that a fault gets no cell, and why. With [Options.IncludeOmitted], the fault becomes a cell
+// with the lowest priority instead.
 func (d *deriver) omit(f faults.Fault, reason string) {
 	switch key := f.String(); {
 	case d.options.IncludeOmitted:
@@ -113,14 +117,15 @@ func (d *deriver) wantsProcessed(e traffic.Exchange, kind faults.Kind) bool {
 	return d.options.wantsPoint(faults.Fault{At: d.run.point(e, e.ProcessedMoment()), Do: kind})
 }
 
-// sameSetupAsStepwise reports whether the exchange sets up a session as it does in the stepwise run, on empty tables.
+// sameSetupAsStepwise reports whether the exchange is a session setup that the stepwise run also makes, on empty
+// tables.
 func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
 	// The relays of a batch are different: they start when the orders are already there.
 	return e.Label.IsSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
 }
 
-// sameStates returns the indexes of the exchanges at which the servers and the process are in the
-// same state as at another exchange. It returns none if the user has named the points.
+// findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
+// process are in the same state as at another exchange. It returns none if [Options.Points] is set.
 func (d *deriver) sameStates() map[int]bool {
 	same := map[int]bool{}
 	if d.options.Points != "" {
@@ -139,7 +144,8 @@ func (d *deriver) sameStates() map[int]bool {
 	}
 	seen := map[seriesOfCall][]int{}
 	for i, e := range d.run.exchanges {
-		// Until its second order, a batch is the stepwise run for all roles but the relays, which start later.
+		// Before its second order, the batch run is identical to the stepwise run. Only the relays differ, because
+		// they start later.
 		if d.run.Name == RunBatch && !e.Link.Is(faults.Relay) {
 			same[i] = len(placements) < 2 || e.Done < placements[1] && d.run.publisher != faults.App
 		}
@@ -156,8 +162,8 @@ func (d *deriver) sameStates() map[int]bool {
 // breaksLink reports whether a kind of fault makes a link fail and is quick enough to try at every exchange.
 func breaksLink(t faults.Traits) bool { return t.ActsOn == faults.ALink && !t.OnlyReorders && !t.Slow }
 
-// addBreaks adds the cells in which the connection of exchange i breaks. The client survives, so
-// each moment of the exchange meets another part of the client's code.
+// addConnectionBreaks adds the cells in which the connection of exchange i breaks. The client process survives, so
+// each moment of the exchange tests a different part of the client's error handling.
 func (d *deriver) addBreaks(kind faults.Kind, i int, e traffic.Exchange) {
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.point(e, m), Do: kind}

@@ -10,7 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// generator generates whole scenarios. If first is not nil, it is the goal of the first fault.
+// scenarioGenerator returns a generator of random scenarios. If first is not nil, it decides the first fault of
+// each scenario.
 func (s Space) generator(first *goal) *rapid.Generator[scenario.Scenario] {
 	minRelays := 1
 	if s.shape.Partitioned {
@@ -51,7 +52,7 @@ func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Ste
 	return scenario.Step{Place: &o}
 }
 
-// drawFault draws a fault at any exchange or at any time.
+// drawFault returns a random fault, which fires either at a random exchange or at a random time.
 func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 	do := rapid.SampledFrom(s.kinds).Draw(t, "do")
 	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
@@ -69,7 +70,8 @@ func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 	return f
 }
 
-// drawFaultAt draws a fault that meets the goal, at an occurrence that the scenario's orders are likely to reach.
+// drawFaultAt returns a random fault that matches the template g. It chooses an occurrence number that the
+// scenario's orders are likely to reach.
 func drawFaultAt(t *rapid.T, g goal, of scenario.Scenario) faults.Fault {
 	placed, _ := of.Orders()
 	n := rapid.IntRange(1, max(1, g.exchange.perOrder*len(placed))).Draw(t, "occurrence")

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// goal fixes the first fault of a random scenario: its kind of exchange, its moment and its kind.
-// The draw chooses the occurrence, the replica and the restart.
+// faultTemplate describes the first fault of a random scenario by its kind of exchange, its moment and its kind of
+// fault. The occurrence number, the replica and the restart condition are chosen at random.
 type goal struct {
 	exchange exchangeKind
 	moment   faults.Moment
@@ -17,7 +17,8 @@ type goal struct {
 	name     string
 }
 
-// goalName returns the name of the goal that a fault at a point meets. It decides the order of the draws.
+// templateName returns the name of the [faultTemplate] that matches a fault at a point. The hash of this name
+// decides the order in which the templates are used.
 func goalName(p faults.Point, do faults.Kind) string {
 	s := traffic.SeriesOf(p)
 	return fmt.Sprintf("%s at %s/%s %q %s", do, s.Role, s.Server, s.Label, p.Moment)
@@ -38,8 +39,8 @@ func (s Space) listGoals() (list []goal) {
 	return list
 }
 
-// PreferUnvisited returns a space whose draws prefer the exchanges, moments and kinds of fault that the list
-// does not have. It does not tell occurrences, replicas and restarts apart.
+// PreferUnvisited returns a copy of the space that prefers faults that are not in the list. Two faults count as
+// equal if they differ only in the occurrence number, the replica or the restart condition.
 func (s Space) PreferUnvisited(list []faults.Fault) Space {
 	visited := map[string]bool{}
 	for _, f := range list {
@@ -51,11 +52,12 @@ func (s Space) PreferUnvisited(list []faults.Fault) Space {
 	return s
 }
 
-// goalOfDraw returns the goal of the i-th draw. One of every four draws has none. The others go
-// through the unvisited goals, and then repeatedly through all goals, in an order that the seed gives.
-// The goal depends only on the seed and on i, so no draw depends on when another one finished.
+// templateForDraw returns the template for the first fault of random scenario i. One in four scenarios has no
+// template. The other scenarios first use the templates that the sweep has not tested, and then cycle through all
+// templates. The result depends only on the seed and on i, so it does not depend on the timing of other trials.
 func (s Space) goalOfDraw(seed uint64, i int) *goal {
-	// The position of the free draw varies, so that shards that take every n-th draw each get their share.
+	// Vary which of the four scenarios has no template. Otherwise a shard that takes every n-th scenario might get
+	// none of these.
 	group, position := i/4, i%4
 	free := int(hashName(seed, fmt.Sprint("four ", group)) % 4)
 	if len(s.goals) == 0 || position == free {

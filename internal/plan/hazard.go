@@ -10,13 +10,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// HazardCells returns the cells that turn a hazard into a loss. In the recording, a relay released an
-// event in Postgres before the broker had it, so for a while only the relay's memory held the event.
-// The cells kill the relay in that state.
+// HazardCells returns cells that kill a relay while an event exists only in the relay's memory. In the recording,
+// the relay released the event in Postgres before the broker had the event.
 //
-// In the first cell the broker is down from the relay's first publish on, for longer than the
-// recording took to publish the event. Any timer that released the event expires in that time. In
-// the second cell the recording's own faults fire again, and the publish that succeeded is lost.
+// In the first cell, the broker is unreachable from the relay's first publish on. The outage lasts longer than the
+// recording needed to publish the event, so any timer that releases the event expires during the outage. In the
+// second cell, the recording's own faults fire again, and the publish that succeeded in the recording is lost.
 func HazardCells(rec Recording, eventID string) []Cell {
 	run := parse(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {

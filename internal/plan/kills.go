@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// maxInFlight limits how many messages in flight get a cell for one kill.
+// maxInFlightMessages is the maximum number of in-flight messages that get a cell for one kill.
 const maxInFlight = 8
 
-// addKills adds the kills at exchange i. A kill leaves only what the servers have received. So all
-// moments between two messages that change a server are equivalent, and one of them gets a cell.
+// addKills adds the kills at exchange i. After a kill, only the state of the servers remains. So all kills between
+// two messages that change a server are equivalent, and only one of these kills gets a cell.
 func (d *deriver) addKills(i int, e traffic.Exchange) {
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.point(e, m), Do: faults.Kill}
@@ -28,11 +28,13 @@ func (d *deriver) addKills(i int, e traffic.Exchange) {
 	}
 }
 
-// addKillVariants adds a kill and its two variants. In one, the dead process's backends linger with
-// an open transaction. In the other, messages in flight on the instance's other connections are lost.
+// addKillVariants adds a kill and its two variants. In the first variant, the dead process's Postgres backends
+// stay alive with an open transaction. In the second variant, the messages in flight on the instance's other
+// connections are lost.
 func (d *deriver) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
 	covered := d.coveredByNext(i, faults.Kill)
-	// Lingering backends keep the locks of each statement, so the next statement does not cover this one.
+	// A backend that stays alive keeps its locks. Each statement may take new locks, so a kill at the next
+	// statement is not equivalent.
 	if e.InstanceInTx && f.At.Moment != faults.Before && !(covered && e.TakesNoLock()) {
 		lingering := f
 		lingering.Then.Restart = faults.BackendsLinger
@@ -54,8 +56,8 @@ func (d *deriver) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
 	}
 }
 
-// wantsPreviousKill reports whether the options select the kill at the instance's last exchange
-// before i that may change a server. That kill leaves the same state as one just before exchange i.
+// wantsPreviousKill reports whether the options select a kill at the instance's previous exchange that may change
+// a server. That kill leaves the same state as a kill just before exchange i.
 func (d *deriver) wantsPreviousKill(i int) bool {
 	previous := d.run.exchanges[:i].Last(func(e traffic.Exchange) bool {
 		return e.Link.Instance == d.run.exchanges[i].Link.Instance && e.MayChangeServer()
@@ -63,9 +65,10 @@ func (d *deriver) wantsPreviousKill(i int) bool {
 	return previous != nil && d.wantsProcessed(*previous, faults.Kill)
 }
 
-// coveredByNext reports whether the fault at the instance's next exchange has a cell and leaves the
-// same state as at exchange i. Of several transient exchanges in a row, the last one gets the cell.
-// By then the process has used the most sequence numbers, and done the most work that the wire does not show.
+// isCoveredByNextExchange reports whether the fault at exchange i can be omitted, because the same fault at the
+// instance's next exchange leaves the same state. If Postgres would roll back several statements in a row, only
+// the last statement gets a cell. At the last statement, the process has used the most sequence numbers and has
+// done the most internal work.
 func (d *deriver) coveredByNext(i int, kind faults.Kind) bool {
 	e := d.run.exchanges[i]
 	next := d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance })
@@ -76,9 +79,9 @@ func (d *deriver) coveredByNext(i int, kind faults.Kind) bool {
 	return !newOrder && next.Transient() && (next.MayChangeServer() || next.N == 1) && d.wantsProcessed(*next, kind)
 }
 
-// inFlight lists the messages that may not have arrived at a moment of the exchange. These are the
-// messages that the instance sent on another connection after it last heard from the server there.
-// To drop one of them also drops all later messages on its connection.
+// messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. These
+// are the messages that the instance sent on its other connections after the last message from the server on each
+// connection. Dropping one of these messages also drops all later messages on its connection.
 func (r *parsedRun) inFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
 	now := e.Done
 	if m == faults.Before {

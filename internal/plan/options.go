@@ -16,18 +16,20 @@ type Options struct {
 	// Points selects the cells whose point contains this text. A text that names one replica also
 	// selects the points that all replicas share.
 	Points string
-	// SingleOrder is true if the stepwise run places only one order. A failed order may leave something
-	// in the app's memory that shows only at the next order, and then only the other runs have one.
+	// SingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
+	// app's memory, which only the next order reveals. With SingleOrder, only the other runs have such a next
+	// order.
 	SingleOrder bool
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
 	AutoCommitInterval time.Duration
 	// Leases says for each role how long one instance may keep work from the other instances.
 	Leases map[string]time.Duration
-	// Chained is true if the sweep visits the cells that have a segment in chains.
+	// Chained is true if the sweep may combine several cells into one chain.
 	Chained bool
-	// HarnessPlaysApp is true if the harness plays the app.
+	// HarnessPlaysApp is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessPlaysApp bool
-	// IncludeOmitted also makes cells of what the rules omit. The tests of the rules use it.
+	// IncludeOmitted makes the planner also create the cells that it normally omits. The tests use this option to
+	// check that omitting them is safe.
 	IncludeOmitted bool
 }
 
@@ -43,7 +45,7 @@ func (o Options) wantsKind(k faults.Kind) bool {
 // wantsPoint reports whether [Options.Points] selects the fault.
 func (o Options) wantsPoint(f faults.Fault) bool {
 	text := f.At.String()
-	if f.On.Role != "" { // the point only says when the fault fires, not where
+	if f.On.Role != "" { // the fault hits the link f.On, and f.At only says when the fault fires
 		text = f.On.String()
 	}
 	return strings.Contains(text, o.Points) || f.At.Link.Index == faults.Any && strings.Contains(text, withAnyReplica(o.Points))

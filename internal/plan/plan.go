@@ -7,15 +7,15 @@ import (
 )
 
 const (
-	// CellsInFirstLook is how many of the likeliest cells get a trial of their own. They fail too often for
-	// a chain, where each violation must be proven twice.
+	// CellsInFirstLook is the number of top-ranked cells that always get a separate trial. These cells fail often,
+	// and a violation in a chain must be confirmed again in a separate trial.
 	CellsInFirstLook = 5
-	// CellsBeforeSlow is how many cells are visited before the slow cells of the catalogue. Most bugs
-	// show by then, and enough quick cells remain to keep the other jobs busy.
+	// CellsBeforeSlow is how many cells are tested before the slow cells of the catalogue. Most bugs are found
+	// within these first cells. Enough quick cells remain afterwards to keep the other jobs busy.
 	CellsBeforeSlow = 32
 )
 
-// Plan is what a sweep visits and what it omits.
+// Plan lists the cells that a sweep tests and the cells that it omits.
 type Plan struct {
 	// Cells are the cells of all runs, in the order in which the sweep visits them.
 	Cells []Cell
@@ -29,13 +29,14 @@ type RunPlan struct {
 	// Cells are in the order in which the crash matrix lists them.
 	Cells   []Cell
 	Omitted []Omitted
-	// Extended is the workload of the cells that need a minimum number of orders, or nil if there
-	// are none. It may have more orders than the run, and it uses the run's baseline.
+	// Extended is the workload for the cells that need a minimum number of orders, or nil if there are no such
+	// cells. This workload may have more orders than the recorded run, but it uses the recorded run's baseline.
 	Extended *scenario.Scenario
 }
 
-// New derives the cells of the recorded runs and orders them. The quick cells are sorted by rank.
-// The slow cells of the catalogue follow the first [CellsBeforeSlow], and the postponed ones come halfway through.
+// New derives the cells of the recorded runs and puts them in order. The quick cells are sorted by rank. The slow
+// cells of the catalogue are inserted after the first [CellsBeforeSlow] cells. The postponed cells are inserted in
+// the middle of the list.
 func New(recordings []Recording, o Options) (p Plan) {
 	var quick, slow, postponed []Cell
 	for _, rec := range recordings {

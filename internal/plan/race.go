@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// addRaces adds the cells in which an order commits just before a statement of a relay. The order is
-// the late one of an overlap, the customer's second while the relay works on the first, or the
-// first while the relay starts.
+// addCommitRaces adds the cells in which an order commits just before a statement of a relay. It covers three
+// cases. The later of two overlapping orders commits. A customer's second order commits while the relay works on
+// the first. The first order commits while the relay starts.
 func (d *deriver) addRaces() {
 	if !d.options.wantsKind(faults.Hold) {
 		return
@@ -26,9 +26,10 @@ func (d *deriver) addRaces() {
 	}
 }
 
-// addRacesBetween puts the commit before each statement of a relay between two indexes of the history.
-// From index 0 the relay is starting, and only statements that can remove rows count, because a
-// position or a slot is created before there are orders.
+// addCommitRacesBetween adds a cell for each statement of a relay between two history indexes. In each cell, the
+// commit happens just before that statement. If from is 0, the relay is still starting, and only statements that
+// can remove rows get a cell. The others are skipped because a relay creates its cursor or replication slot before
+// any order exists.
 func (d *deriver) addRacesBetween(commit *traffic.Commit, from, until int) {
 	starting := from == 0
 	var lastRead *faults.Point

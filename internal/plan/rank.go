@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// The ranks, likeliest first. They depend only on the wire and not on the target. The first rank
-// is where a dual write goes wrong.
+// These are the ranks of cells, starting with the rank that is most likely to show a bug. A rank depends only on
+// the network traffic, and not on the target's code. The first rank finds dual-write bugs.
 const (
 	rankBetweenEffects = iota // a kill between an effect on one server and the next effect on the other
 	rankTxEnd                 // a kill at the end of a transaction
@@ -17,7 +17,7 @@ const (
 	rankUnknownOutcome        // a connection that breaks at an effect, so the client cannot know the outcome
 	rankOtherKill
 	rankOtherBreak
-	rankLingeringKill // a kill whose backends linger
+	rankLingeringKill // a kill after which the process's Postgres backends stay alive
 	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
@@ -26,7 +26,8 @@ func SortByRank(cells []Cell) {
 	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })
 }
 
-// rankOfKill ranks a kill just after an exchange. Later are the run's exchanges that follow it.
+// rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow
+// e.
 func rankOfKill(e traffic.Exchange, later traffic.List) int {
 	if e.HasEffect() {
 		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasEffect() })
@@ -40,7 +41,7 @@ func rankOfKill(e traffic.Exchange, later traffic.List) int {
 	return rankOtherKill
 }
 
-// rankOfBreak ranks a connection that breaks at a moment of an exchange.
+// rankOfBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
 func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
 	if e.HasEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
 		return rankUnknownOutcome
@@ -48,8 +49,8 @@ func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
 	return rankOtherBreak
 }
 
-// rankOfDrop ranks a kill just after an exchange that loses a message in flight. If the two are
-// effects on different servers, the kill comes between effects too.
+// rankOfDrop returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
+// lost message change different servers, the kill gets the first rank.
 func rankOfDrop(e, lost traffic.Exchange) int {
 	if e.HasEffect() && lost.HasEffect() && e.Link.Server != lost.Link.Server {
 		return rankBetweenEffects

@@ -27,9 +27,9 @@ func (rec Recording) HasPointsOf(f faults.Fault) bool {
 	})
 }
 
-// HasRetriedRequest reports whether a client in a fault-free run gave up on a request and sent it again, as
-// it does when a server is slow for a moment. Only the retry would then get cells, and other
-// trials do not have that retry.
+// HasRetriedRequest reports whether a client in a fault-free run abandoned a request and sent it again. Clients do
+// that when a server is briefly slow. Such a recording is not usable, because only the retry would get cells, and
+// other trials have no retry.
 func HasRetriedRequest(h []history.Event) bool {
 	all := traffic.Read(h).All
 	for i, e := range all {
@@ -43,9 +43,9 @@ func HasRetriedRequest(h []history.Event) bool {
 	return false
 }
 
-// OtherReplicaHadExchange reports whether another replica had the exchange that the fault was waiting for. Timing
-// decides which replica takes the work. An app that does not publish is the exception, because the
-// workload names the instance for each order.
+// OtherReplicaHadExchange reports whether another replica made the exchange that the fault was waiting for. This
+// can happen because timing decides which replica takes the work. The result is always false for an app that does
+// not publish, because the workload assigns each order to one app instance.
 func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	t := traffic.Read(h)
 	if f.At == nil || f.At.Link.Index == faults.Any || f.At.Link.Is(faults.App) && t.View.Publisher() != faults.App {
@@ -56,7 +56,8 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	})
 }
 
-// cell returns the cell that injects exactly these faults into the run. The last fault names the cell.
+// cellWithFaults returns a cell that injects exactly the given faults into the run. The cell is named after the
+// last fault.
 func (r Run) cell(list ...faults.Fault) Cell {
 	r.Scenario.Faults = list
 	if len(list) > 1 {
@@ -70,26 +71,26 @@ func (r Run) nameAfterFirstFault() string {
 	return fmt.Sprintf("%s, after %s", r.Name, r.Scenario.Faults[0])
 }
 
-// parsedRun is a recording as the planner reads it. Its methods answer questions about what
-// happened in the run, and decide nothing.
+// parsedRun is a recording that has been parsed for the planner. Its methods only report what happened in the run,
+// and do not choose cells.
 type parsedRun struct {
 	Run
 	traffic   *traffic.Traffic
-	exchanges traffic.List // the completed ones
+	exchanges traffic.List // only the completed exchanges
 	steps     []stepSpan
 	publisher faults.Role
-	// replicated has the roles of which several instances ran.
+	// hasReplicas is true for each role that ran with more than one instance.
 	replicated map[faults.Role]bool
-	// streams is true if a role reads a replication stream.
+	// usesReplicationStream is true if a role reads a replication stream.
 	streams bool
 }
 
-// stepSpan is the part of a history that belongs to one step of the workload: from its call to the
-// call of the next step. A batch has one span for all its steps.
+// stepSpan is the part of a history that belongs to one step of the workload. It lasts from the step's call to the
+// app until the next step's call. A batch has one span for all its steps.
 type stepSpan struct {
 	from, until int // indexes into the history
 	workload    []scenario.Step
-	// fresh is true if the step meets new processes and empty tables.
+	// startsFresh is true if the step begins with new processes and empty tables.
 	fresh bool
 }
 
@@ -120,7 +121,8 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 		return []stepSpan{{from: spans[0].from, until: len(t.View.Events), workload: s.Workload}}
 	}
 	if len(spans) > 0 {
-		// The cells of the first step keep the later orders. These come at once when a fault hits a relay.
+		// The cells of the first step keep all later orders in their workload. If a fault hits a relay, these
+		// orders are placed immediately.
 		spans[0].fresh, spans[0].workload = true, s.Workload
 	}
 	return spans
@@ -136,12 +138,14 @@ func firstOrder(step scenario.Step) string {
 	return firstOrder(step.Apart()[0])
 }
 
-// sharesPoints reports whether the exchange belongs to one of several relays, which share their points.
+// isOfReplicatedRelay reports whether the exchange belongs to a relay that has several replicas. A fault at such
+// an exchange matches any replica (relay.*).
 func (r *parsedRun) sharesPoints(e traffic.Exchange) bool {
 	return e.Link.Is(faults.Relay) && r.replicated[faults.Relay]
 }
 
-// point returns the point for a moment of the exchange, as most cells name it.
+// faultPoint returns the point for a moment of the exchange. If the exchange belongs to one of several relays, the
+// point matches any relay.
 func (r *parsedRun) point(e traffic.Exchange, m faults.Moment) *faults.Point {
 	return e.Point(m, r.sharesPoints(e))
 }
@@ -151,8 +155,8 @@ func (r *parsedRun) indexOf(p faults.Point) int {
 	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
 }
 
-// kindOf returns the label of exchange i. For a commit it adds the label of the statement before,
-// so that commits of different work are different kinds.
+// exchangeKindAt returns the label of exchange i. For a commit it appends the label of the previous statement, to
+// tell the commits of different transactions apart.
 func (r *parsedRun) kindOf(i int) label.Label {
 	e := r.exchanges[i]
 	if e.Label != label.Commit {
@@ -174,8 +178,8 @@ func (r *parsedRun) overlapStart() int {
 	return r.steps[i].from
 }
 
-// overlapCommits returns the commits of the two orders of the overlap run. The late one belongs to
-// the order that began first. A commit is nil in any other run, and if the app does not end its
+// overlapCommits returns the commits of the two orders of the overlap run. The late commit belongs to the order
+// that began first. Both results are nil for any other run. A result is also nil if the app does not commit that
 // transaction itself.
 func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
 	start, view := r.overlapStart(), r.traffic.View
@@ -200,8 +204,8 @@ func (r *parsedRun) secondCommit() *traffic.Commit {
 	return r.traffic.NextCommit(r.steps[1].from, "")
 }
 
-// firstFault returns where the first fault fired and its index in the history. For a fault on a
-// process the link has no server.
+// firstFiredFault returns the link on which the first fault fired, and the fault's index in the history. For a
+// fault on a process, the link has no server.
 func (r *parsedRun) firstFault() (on faults.Link, index int, fired bool) {
 	if len(r.traffic.View.Fired) == 0 {
 		return on, 0, false

@@ -8,14 +8,14 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// Row is one entry of the [Catalogue]. It is either a special fault-free run, which has a Workload,
-// or a set of timed cells, which has an Anchor and Faults.
+// Row is one entry of the [Catalogue]. A row with a Workload defines an extra fault-free run. A row with an Anchor
+// and Faults defines cells with long faults, such as outages.
 type Row struct {
 	Name string
 	// Reason says which bug the row looks for. The docs print it.
 	Reason string
-	// Mutant is a target that the row must fail, and Twin is a similar target that it must pass.
-	// Both are built-in targets or variations in the tests of the harness.
+	// Mutant names a target with the bug that this row must find. Twin names a similar target without the bug,
+	// which must pass. Both are built-in targets, or variants in the tests of package harness.
 	Mutant, Twin string
 
 	// Workload returns the steps of the run, or nil if the target cannot do them.
@@ -23,40 +23,42 @@ type Row struct {
 	// Cells says which exchanges of the run get cells. It is empty if the run needs no fault.
 	Cells RunCells
 
-	// Anchor says where the faults fire. Each of Faults makes one cell at each point of the anchor.
+	// Anchor says where the faults fire. Each entry of Faults creates one cell at each point of the anchor.
 	Anchor Anchor
 	Faults []Injection
 	// MinOrders is the minimum number of orders that the cells place, even if the run has fewer.
 	MinOrders int
-	// Broad is true if the row has many cells for each role. [Options.Points] selects among them,
-	// and the sweep visits only one of them early. The other rows have no cells if Points is set.
+	// Broad is true if the row has many cells for each role. The sweep tests only one of these cells early. If
+	// [Options.Points] is set, it filters the cells of such rows, and all other rows get no cells.
 	Broad bool
 }
 
 // RunCells says which exchanges of a fault-free run get cells. The docs print the value.
 type RunCells string
 
-// The choices for [Row.Cells].
+// These are the possible values of [Row.Cells].
 const (
 	AtEachExchange       RunCells = "at each exchange"
 	InSharedTransactions RunCells = "a kill at each of the app's exchanges with Postgres, if two orders met in one transaction"
 )
 
-// Injection is a fault without a point. The anchor of its row supplies the point.
+// Injection describes a fault, but not where the fault fires. The anchor of the [Row] decides that.
 type Injection struct {
 	// Run is the recorded run into which the fault is injected.
 	Run string
 	// If restricts the fault to some points of the anchor. It is empty for all points.
 	If Condition
 
-	// Do, For, Later and Restart are those of [faults.Fault].
+	// Do, For, Later and Restart are copied into the [faults.Fault].
 	Do         faults.Kind
 	For, Later time.Duration
 	Restart    faults.Restart
-	// PlusLease adds the role's lease to For. PlusAutoCommit adds [Options.AutoCommitInterval] to Later.
+	// PlusLease adds the role's lease time to the field For. PlusAutoCommit adds [Options.AutoCommitInterval] to
+	// the field Later.
 	PlusLease, PlusAutoCommit bool
 
-	// Server moves the fault to the instance's link to this server. If it is empty, the fault hits the anchor's link.
+	// Server, if set, makes the fault hit the instance's link to this server. Otherwise the fault hits the link on
+	// which the anchor was found.
 	Server faults.Server
 	// AtRest makes the fault hit the anchor's link when the second order commits, while relays and
 	// consumers are idle. There is no such cell if the link keeps no connection open.
@@ -70,7 +72,7 @@ type Injection struct {
 // Condition restricts an injection to some points of an anchor. The docs print the value.
 type Condition string
 
-// The conditions.
+// These are the possible values of [Injection.If].
 const (
 	IsRelay      Condition = "only for a relay with a process of its own"
 	FirstOfRole  Condition = "only at the first point of each role"
@@ -78,7 +80,8 @@ const (
 	NotStreaming Condition = "unless the target reads a replication stream"
 )
 
-// allows reports whether the condition is true at a site. Earlier are the anchor's sites before it.
+// isTrueAt reports whether the condition is true at site s. The argument earlier holds the anchor's sites that
+// come before s.
 func (c Condition) allows(run *parsedRun, s site, earlier []site) bool {
 	switch c {
 	case IsRelay:
@@ -101,8 +104,8 @@ func cellsOfRun(name string) RunCells {
 	return AtEachExchange
 }
 
-// catalogueCells returns the timed cells of a run, and its [RunPlan.Extended]. The cells are listed
-// anchor by anchor and point by point, so rows with the same anchor take turns.
+// catalogueCells returns the cells that the [Catalogue] adds to a run, and the value for [RunPlan.Extended]. The
+// cells are ordered by anchor and then by point, so the cells of rows with the same anchor alternate.
 func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario.Scenario) {
 	rows, locator := Catalogue(), newLocator(run, o)
 	var anchors []Anchor
@@ -135,7 +138,8 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 	return cells, extended
 }
 
-// cellsAt returns the row's cells at one site of its anchor, as far as the options want them.
+// cellsAt returns the row's cells at one site of its anchor. It leaves out the cells that the options do not
+// select.
 func (row Row) cellsAt(l *locator, s site, earlier []site) (cells []Cell) {
 	for _, in := range row.Faults {
 		if in.Run != l.run.Name || !l.options.wantsKind(in.Do) || !in.If.allows(l.run, s, earlier) {
@@ -172,7 +176,8 @@ func (row Row) extend(run Run) Run {
 	return run
 }
 
-// fault returns the injection as a fault at a site. The fault has no point if the run has none for it.
+// faultAt returns the fault for this injection at a site. The fault's field At is nil if the run has no suitable
+// point.
 func (in Injection) fault(l *locator, s site) faults.Fault {
 	f := faults.Fault{At: s.at, Until: s.until, Do: in.Do, For: in.For, Later: in.Later, Then: faults.Then{Restart: in.Restart}}
 	if in.PlusLease {
@@ -190,12 +195,13 @@ func (in Injection) fault(l *locator, s site) faults.Fault {
 	return f
 }
 
-// earlyCells notes the kinds of fault and the roles that already have an early cell of a broad row.
-// With more early cells most jobs of a sweep would wait, while likelier cells have not had their turn.
+// earlyCellSet records which pairs of fault kind and role already have a slow cell early in the sweep. One such
+// cell per pair is the limit. With more, most jobs would be waiting while more promising cells are still untested.
 type earlyCells map[[2]string]bool
 
-// admit reports whether the fault is the one early cell of its kind and role. An app that only
-// places orders has none. An early silence hits Postgres, because its clients have no heartbeats.
+// tryAdd reports whether the fault should be tested early, and records the fault if so. Only one fault per kind
+// and role is tested early, and none for an app that only places orders. A silence fault is tested early only on
+// Postgres, because Postgres clients have no heartbeats.
 func (e earlyCells) admit(f faults.Fault, publisher faults.Role) bool {
 	on := f.Target()
 	key := [2]string{string(f.Do), on.Role}

@@ -30,10 +30,10 @@ type Shape struct {
 	Partitioned bool
 }
 
-// The names of the basic runs. The [Catalogue] adds the special runs.
+// These are the names of the basic runs. The [Catalogue] adds the special runs.
 const (
 	RunStepwise = "stepwise" // one order after another, with one relay if one can do all the work
-	RunReplicas = "replicas" // the same with all relays
+	RunReplicas = "replicas" // like the stepwise run, but with all relays
 	RunBatch    = "batch"    // all orders are placed before the relays start
 )
 
@@ -55,9 +55,10 @@ func Runs(s Shape) []Run {
 	return runs
 }
 
-// basicWorkload places the orders, and aborts one more before the last if it can. The first two
-// orders have one customer and, in a run of three, follow each other directly. So the second order
-// shows what the first left in the app's memory, or what a restart removed from it.
+// basicWorkload returns steps that place the given number of orders. If aborts is true, it adds an aborted order
+// before the last order. The first two orders belong to the same customer, and in a run of three orders they are
+// adjacent. So the second order reveals any state that the first order left in the app's memory, or that a restart
+// erased.
 func basicWorkload(orders int, aborts bool) (steps []scenario.Step) {
 	for i := 1; i <= orders; i++ {
 		steps = append(steps, place(i))

@@ -24,8 +24,8 @@ func DefaultFirstFaults(cells []Cell) []Cell {
 	})
 }
 
-// AllFirstFaults returns one cell for each kind of first fault, likeliest first. Cells are of one kind if
-// they differ only in the occurrence, the replica, the run, or the messages that they drop.
+// AllFirstFaults returns one cell for each kind of first fault, sorted by rank. Two cells are of the same kind if
+// they differ only in the occurrence number, the replica, the run, or the dropped messages.
 func AllFirstFaults(cells []Cell) (list []Cell) {
 	type kind struct {
 		do      faults.Kind
@@ -50,8 +50,8 @@ func AllFirstFaults(cells []Cell) (list []Cell) {
 	return list
 }
 
-// isSimpler reports whether a represents its kind of fault better than b: it is in the stepwise run,
-// drops fewer messages, or fires at an earlier occurrence.
+// isSimplerCell reports whether cell a is a simpler example of its kind of fault than cell b. It prefers the
+// stepwise run, then fewer dropped messages, then a lower occurrence number.
 func isSimpler(a, b Cell) bool {
 	if (a.Run == RunStepwise) != (b.Run == RunStepwise) {
 		return a.Run == RunStepwise
@@ -59,8 +59,8 @@ func isSimpler(a, b Cell) bool {
 	return cmp.Or(len(a.Fault.Drop)-len(b.Fault.Drop), a.Fault.At.N-b.Fault.At.N) < 0
 }
 
-// SameKillAgain picks from the second faults after a kill the one that is the same kill again. A role
-// that counts an attempt before it does the work may run out of retries after two crashes.
+// SameKillAgain returns the second fault that repeats the first kill, if the list has one. A role that counts an
+// attempt before it does the work may run out of retries after two crashes.
 func SameKillAgain(seconds []Cell, first faults.Fault) []Cell {
 	i := slices.IndexFunc(seconds, func(c Cell) bool {
 		p := c.Fault.At
@@ -111,7 +111,8 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	return d.cells
 }
 
-// addSameBreak adds the first fault again where its link reconnects, and where the link retries the exchange.
+// addSameBreak adds cells that break the same link again: once when the client reconnects, and once when it
+// retries the exchange.
 func (d *deriver) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
 	retried, reconnected := false, false
 	for _, e := range d.run.exchanges {
@@ -129,8 +130,8 @@ func (d *deriver) addSameBreak(first faults.Fault, on faults.Link, firedAt int) 
 	}
 }
 
-// indexOfRetry returns the index of the exchange that retries the one at which a fault fired, or -1.
-// The retry has the same label and the same order, since other orders may pass before it.
+// indexOfRetry returns the index of the exchange that retries the exchange at which a fault fired, or -1. The
+// retry must have the same label and belong to the same order, because exchanges of other orders may come first.
 func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 	if p == nil {
 		return -1

@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// assignSegments gives a segment to each cell that a chain can visit. A running system does not know
-// which order of the recorded run a segment stands for. So of the cells with the same segment, only one is kept.
+// assignSegments gives a segment to each cell that can run in a chain. Cells that differ only in their order of
+// the recorded run get identical segments. Only one of these cells is kept.
 func (d *deriver) assignSegments() {
 	seen := map[string]bool{}
 	var cells []Cell
@@ -31,12 +31,13 @@ func (d *deriver) assignSegments() {
 	d.cells = cells
 }
 
-// segmentOf returns the step in which the fault fires, with the fault's occurrences counted from the
-// step's call. It returns nil if the fault needs a trial of its own.
+// segmentOf returns a segment with the fault and the workload step in which the fault fires. The fault's
+// occurrence numbers are counted from the start of that step. The result is nil if the fault needs a separate
+// trial.
 //
-// The first order meets empty tables and a new customer, and the wire does not show whether the
-// recovery code depends on that. So each state that a fault leaves on the servers there gets one
-// kill and one cut in trials of their own.
+// The first order is special, because the tables are empty and the customer is new. The network traffic does not
+// show whether the recovery code depends on that. So for each server state during the first order, one kill and
+// one cut get separate trials.
 func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
 	if f.Until != nil {
 		return nil
@@ -50,11 +51,11 @@ func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
 		}
 		e := d.run.exchanges[at]
 		if len(steps) > 0 && e.Idle() && e.Done < steps[0].from && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
-			step = 0 // a poll before the first order occurs again when the relay is idle
+			step = 0 // a poll before the first order happens again whenever the relay is idle
 			break
 		}
 		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.Sent >= s.from && e.Done < s.until })
-		// A relay without a checkpoint may send the batch that it finds as a snapshot, with other code.
+		// A relay without a checkpoint may publish the existing rows as a snapshot, using a different code path.
 		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
 		if s < 0 || (steps[s].fresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
 			return nil
@@ -69,9 +70,9 @@ func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
 	return &scenario.Segment{Pace: d.run.Scenario.Pace, Workload: steps[step].workload, Faults: []faults.Fault{f}}
 }
 
-// otherCellLeavesSameState reports whether another cell leaves the servers as the fault at exchange i
-// does. That cell is the same fault at an earlier idle poll, the same kill without lingering
-// backends, the cut before the reply, or the cut at the next statement of the transaction.
+// otherCellLeavesSameState reports whether another cell leaves the servers in the same state as the fault at
+// exchange i. For example, the other cell can be the same fault at an earlier idle poll, or the same kill without
+// lingering backends. It can also be a cut before the reply, or a cut at the transaction's next statement.
 func (d *deriver) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	e := d.run.exchanges[i]
 	for j := 0; j < i && e.Idle(); j++ {
@@ -85,15 +86,15 @@ func (d *deriver) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsProcessed(e, f.Do) || d.coveredByNext(i, f.Do)
 }
 
-// recursInChain reports whether the exchange occurs again when a running system gets the same step.
-// The relays of a batch restart for each segment, but only their first start creates a slot.
+// recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
+// In a batch run the relays restart for each segment, but only their first start creates a replication slot.
 func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
 	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.streams
 	return restarts || e.Label == label.Begin || !e.Label.IsSetup()
 }
 
-// countBefore counts the exchanges before an index of the history that are numbered together with e.
-// The count is not certain if one of them was in progress at that index.
+// countEarlierOccurrences returns how many exchanges of the same kind as e finished before a history index. The
+// count is not certain if such an exchange was in progress at that index.
 func (r *parsedRun) countBefore(e traffic.Exchange, index int) (n int, certain bool) {
 	for _, x := range r.exchanges {
 		switch {

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// CellsOfShard returns the cells of shard i of n, counted from 1, in their given order. Only its name decides
-// which shard has a cell, so machines whose recordings differ in some exchanges agree on all others.
-// Every cell is in exactly one shard. If n is 1 or less, Part returns all cells.
+// CellsOfShard returns the cells of shard i of n, in their given order. Shards are numbered from 1. A cell's shard
+// depends only on the cell's name, so machines with slightly different recordings still agree on their common
+// cells. Every cell is in exactly one shard. If n is 1 or less, CellsOfShard returns all cells.
 func CellsOfShard(cells []Cell, i, n int) []Cell {
 	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return n > 1 && hashName(0, c.String())%uint64(n) != uint64(i-1) })
 }
@@ -33,8 +33,8 @@ func hashName(seed uint64, name string) uint64 {
 	return splitMix64(h.Sum64())
 }
 
-// splitMix64 is the output function of the SplitMix64 generator. It maps numbers one to one, so that
-// close numbers differ in about half of their bits.
+// splitMix64 is the output function of the SplitMix64 generator. Different inputs give different outputs. The
+// outputs of two similar inputs differ in about half of their bits.
 func splitMix64(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -12,30 +12,33 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Space is what random scenarios are drawn from: the exchanges of the recorded runs, and the time that the runs took.
+// Space generates random scenarios. It knows the exchanges of the recorded runs, and how long those runs took.
 type Space struct {
 	shape     Shape
 	maxRelays int
 	exchanges []exchangeKind
-	duration  time.Duration // from the first call to the last event on the wire
+	duration  time.Duration // from the first order to the last network message
 	kinds     []faults.Kind
-	// goals has every goal once, and unvisited has those that the sweep has not visited.
+	// templates lists every fault template once. untestedTemplates lists the templates that the sweep has not
+	// tested.
 	goals, unvisited []goal
 	uniform          uniformSpace
 }
 
-// exchangeKind is an exchange of the recorded runs, without its occurrence.
+// exchangeKind describes an exchange of the recorded runs, without its occurrence number.
 type exchangeKind struct {
 	link    faults.Link
 	label   label.Label
 	moments []faults.Moment
-	// perOrder is the highest number of occurrences for each placed order in any run, rounded up.
+	// occurrencesPerOrder is how often the exchange happens per placed order, rounded up. It is the maximum over
+	// all recorded runs.
 	perOrder int
 }
 
-// NewSpace learns from the recorded runs where a fault can fire. A scenario starts at most maxRelays
-// relays. Kinds are the wanted faults, and nil means [DefaultFaults]. Only kinds with the trait Random
-// are drawn: a draw cannot guess what a hold should wait for, and the other kinds take seconds each.
+// NewSpace learns from the recorded runs where a fault can fire. A random scenario starts at most maxRelays
+// relays. The argument kinds lists the wanted kinds of fault, and nil means [DefaultFaults]. Only the kinds with
+// the trait Random are used. A random hold would not know what to wait for, and the remaining kinds take seconds
+// each.
 func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults.Kind) Space {
 	if kinds == nil {
 		kinds = DefaultFaults()
@@ -54,7 +57,7 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 		}
 		for _, e := range t.Completed {
 			occurrence := e.N
-			if e.Link.Is(faults.Relay) { // with several relays, a point matches whichever comes first
+			if e.Link.Is(faults.Relay) { // with several relays, a fault hits the first relay that makes the exchange
 				e.Link.Index, occurrence = 0, e.SharedN
 			}
 			if e.Link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
@@ -74,7 +77,8 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 	return s
 }
 
-// workloadStart returns the time of the first call. The clock of the faults starts then.
+// workloadStart returns the time of the first call to the app. The times of fixed-time faults are measured from
+// that call.
 func workloadStart(v *history.View) time.Duration {
 	if len(v.Calls) == 0 {
 		return 0
@@ -82,7 +86,7 @@ func workloadStart(v *history.View) time.Duration {
 	return v.Calls[0].At
 }
 
-// Empty reports whether there is nothing to draw from.
+// Empty reports whether the space has no exchanges or no kinds of fault, and so cannot generate a scenario.
 func (s Space) Empty() bool { return len(s.exchanges) == 0 || len(s.kinds) == 0 }
 
 // Draw returns the i-th random scenario of a seed. The same space always gives the same scenario.

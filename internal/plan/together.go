@@ -22,8 +22,8 @@ func (d *deriver) addSharedTransactions() {
 	}
 }
 
-// mixesWrites reports whether a transaction of the app in the step has a sequence of writes that no
-// transaction before the step had. Then two orders have met in that transaction.
+// mixesOrdersInOneTx reports whether the app wrote two orders in one transaction during the step. It detects this
+// by a sequence of writes that no transaction before the step had.
 func (r *parsedRun) mixesWrites(step stepSpan) bool {
 	type transaction struct {
 		start  int // the index of its first write in the history

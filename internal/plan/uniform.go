@@ -9,14 +9,14 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// uniformSpace is the stepwise run without any knowledge of where bugs are likely. The benchmarks
-// compare a sweep with uniform random searches in it.
+// uniformSpace lists all places for a fault in the stepwise run, without any ranking. The benchmarks pick from
+// these places at random, to compare a random search with a sweep.
 type uniformSpace struct {
 	scenario    scenario.Scenario
 	points      []faults.Point
 	instances   []faults.Instance
 	links       []faults.Link
-	first, last time.Duration // of the exchanges, since the workload began
+	first, last time.Duration // measured from the start of the workload
 }
 
 func newUniformSpace(recordings []Recording) (u uniformSpace) {
@@ -56,9 +56,9 @@ func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
 	return out
 }
 
-// RandomClock returns the i-th scenario of a seed that has one fault at a random time, as chaos tools
-// inject them. The fault hits any instance or link, after the workload has begun and between the
-// first and the last exchange of the stepwise run.
+// RandomClock returns random scenario i of a seed. The scenario has one fault at a random time, as in chaos
+// testing tools. The fault hits any instance or link. It fires after the workload has begun, between the first and
+// the last exchange of the stepwise run.
 func (s Space) RandomClock(seed uint64, i int) scenario.Scenario {
 	u, out := s.uniform, s.uniform.scenario
 	if len(u.links) == 0 || len(s.kinds) == 0 {

@@ -14,20 +14,21 @@ import (
 const (
 	// maxProposals is the largest number of scenarios that [ProposeHolds] returns.
 	maxProposals = 32
-	// maxPinned is how many of them may come from [pinnedScenarios].
+	// maxPinnedProposals is the maximum number of proposals that come from [pinnedScenarios].
 	maxPinned = 18
-	// pinnedFirst is how many pinned scenarios come before those with a late reply.
+	// leadingPinnedProposals is how many proposals of [pinnedScenarios] come before the proposals of
+	// [proposeLateReplies].
 	pinnedFirst = 2
-	// maxExchanges is how many exchanges near the violation [ProposeHolds] searches for races.
+	// maxSearchedExchanges is the number of exchanges near the violation that [ProposeHolds] searches for races.
 	maxExchanges = 1000
 )
 
-// ProposeHolds proposes scenarios that repeat the timing of a failing trial. Each is the trial's scenario
-// with faults that keep the order of its exchanges. The proposals are valid, and the likeliest comes
-// first. A scenario with segments has none, because each segment counts its occurrences from 1.
+// ProposeHolds proposes scenarios that repeat the timing of a failing trial. Each proposal is the trial's scenario
+// with extra faults that force the same order of exchanges. All proposals are valid, and the most promising one
+// comes first. A chain gets no proposals, because each of its segments numbers the exchanges from 1.
 //
-// The first proposals keep the other connections where they were when a fault fired. The later ones
-// keep the order in which the exchanges of two instances passed.
+// The first proposals reproduce the state of the other connections at the moment when a fault fired. The later
+// proposals reproduce the order of exchanges between two instances.
 func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 	if len(s.Segments) > 0 {
 		return nil
@@ -49,8 +50,8 @@ func addFaults(s scenario.Scenario, more ...faults.Fault) scenario.Scenario {
 	return withFaults(s, s.Faults, more)
 }
 
-// validProposals returns the first [maxProposals] proposals that can be executed, without duplicates
-// and without the original scenario, which is known not to fail every time.
+// validProposals returns the first [maxProposals] proposals that can be executed. It removes duplicates. It also
+// removes the original scenario, which is known not to fail every time.
 func validProposals(proposals []scenario.Scenario, original scenario.Scenario) (list []scenario.Scenario) {
 	seen := scenarioSet{}
 	_, _ = seen.add(original) // if it cannot be formatted, no valid proposal equals it
@@ -65,7 +66,8 @@ func validProposals(proposals []scenario.Scenario, original scenario.Scenario) (
 	return list
 }
 
-// hasClashingHold reports whether a hold is at the point of another kind of fault, or is in the list twice.
+// hasClashingHold reports whether the list contains the same hold twice, or a hold and another kind of fault at
+// the same point.
 func hasClashingHold(list []faults.Fault) bool {
 	for i, f := range list {
 		for j, g := range list {
@@ -77,8 +79,8 @@ func hasClashingHold(list []faults.Fault) bool {
 	return false
 }
 
-// workExchanges lists the exchanges that change or find something, in the order in which they were
-// sent. It includes those whose reply never reached the client.
+// workExchanges lists the exchanges that change or find data, in the order in which they were sent. The list
+// includes exchanges whose reply never reached the client.
 func workExchanges(t *traffic.Traffic) traffic.List {
 	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.Reached != faults.Unanswered })
 	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e traffic.Exchange) bool { return !e.IsWork() })
@@ -86,8 +88,8 @@ func workExchanges(t *traffic.Traffic) traffic.List {
 	return list
 }
 
-// violationIndexes returns the indexes of the history at which the orders of its violations were
-// placed, published and delivered. If there are none, it returns the index of the last exchange.
+// violationIndexes returns the indexes of the history events that place, publish or deliver a violated order. If
+// there are no such events, it returns the index of the last exchange.
 func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 	violated := map[string]bool{}
 	for _, r := range properties.Judge(h).Results {
@@ -107,7 +109,8 @@ func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 	return indexes
 }
 
-// nearestExchanges keeps the n exchanges that are nearest to the focus, in their order.
+// nearestExchanges returns the n exchanges that are nearest to the history indexes in focus, in the order in which
+// they were sent.
 func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
 	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
 		return cmp.Compare(distance(focus, a.Sent), distance(focus, b.Sent))
@@ -115,7 +118,7 @@ func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
 	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.BySent)
 }
 
-// distance returns how far an index is from the nearest index of the focus, or -1 if the focus is empty.
+// distanceToNearest returns the distance from index to the nearest element of focus, or -1 if focus is empty.
 func distance(focus []int, index int) int {
 	nearest := -1
 	for _, i := range focus {

@@ -8,7 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// pointsForClocks replaces a fault on the clock by the same fault at a nearby point.
+// moveClockFaultsToPoints proposes scenarios in which a fault fires at a nearby exchange instead of at a fixed
+// time.
 func pointsForClocks(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		for _, near := range atNearestPoints(v, f) {
@@ -20,9 +21,9 @@ func pointsForClocks(s scenario.Scenario, v *history.View) (list []scenario.Scen
 
 func isOnClock(f faults.Fault) bool { return f.At == nil }
 
-// atNearestPoints moves a fault on the clock to each of the points that were nearest when it fired,
-// on the connections that it hit. The points just before the fault come first, nearest first, and
-// after every two of them comes a point from just after the fault.
+// atNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
+// It uses only the connections that the fault hit. The result alternates between two points before the fault and
+// one point after the fault, nearest first.
 func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := firedAt(v, f)
@@ -53,8 +54,8 @@ func firedAt(v *history.View, f faults.Fault) int {
 	})
 }
 
-// passedPoints lists the points that passed on a link or an instance, in their order. The server may
-// have processed a request that has no answer, so the moments Unanswered of such requests come last.
+// passedPoints lists the points that a link or an instance went through, in order. For a request that got no
+// answer, the point Unanswered comes at the end of the list, because the server may have processed the request.
 func passedPoints(h []history.Event, on faults.Link) (points []faults.Point) {
 	unanswered := map[history.ExchangeKey]faults.Point{}
 	var requests []history.ExchangeKey

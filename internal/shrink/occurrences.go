@@ -7,11 +7,13 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// AtFirstOccurrence returns the fault with each of its points at the first occurrence.
+// AtFirstOccurrence returns a copy of the fault in which every occurrence number is 1. For example, "commit" #3
+// becomes "commit" #1.
 func AtFirstOccurrence(f faults.Fault) faults.Fault { return lowerOccurrences(f, maxOccurrence(f)) }
 
-// earlierOccurrences first moves all faults to the first occurrence. Then it moves one fault at a
-// time: to the first occurrence, to half of its number, and back by one.
+// earlierOccurrences proposes scenarios whose faults have lower occurrence numbers. The first proposal sets all
+// numbers to 1. The other proposals change one fault each: they set its number to 1, halve the number, or subtract
+// 1.
 func earlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 	if maxOccurrence(s.Faults...) <= 1 {
 		return nil
@@ -28,9 +30,10 @@ func earlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerOrders removes one step of the workload, starting with the last, or one of two concurrent
-// orders. The exchanges of that order disappear, so a fault may now need an earlier occurrence. The
-// occurrences are tried unchanged, lower by a few, lower by one order's share, and at the first.
+// fewerOrders proposes scenarios without one step of the workload, or without one of two concurrent orders. It
+// starts with the last step. Removing an order also removes its exchanges, so a fault may need a lower occurrence
+// number. Each scenario is therefore proposed with the numbers unchanged, lowered by 1 to 3, lowered by the
+// average per order, and set to 1.
 func fewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	placed, aborted := s.Orders()
 	orders, highest := len(placed)+len(aborted), maxOccurrence(s.Faults...)
@@ -59,7 +62,7 @@ func maxOccurrence(list ...faults.Fault) (n int) {
 	return n
 }
 
-// lowerOccurrences lowers the occurrence of each point of the fault, but not below 1.
+// lowerOccurrences subtracts by from each occurrence number of the fault. No number goes below 1.
 func lowerOccurrences(f faults.Fault, by int) faults.Fault {
 	return editPoints(f, func(p *faults.Point) { p.N = max(1, p.N-by) })
 }

@@ -10,20 +10,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// ordering says that one instance's exchange finished before another instance's request was sent. A hold can force it.
+// ordering records that one instance finished an exchange before another instance sent a request. A hold can force
+// the same order in another trial.
 type ordering struct {
 	first, then traffic.Exchange
-	distance    int // from the violation
+	distance    int // the number of history events between this ordering and the violation
 	// mirror is the same ordering with the two instances swapped, if the history shows that too.
 	mirror *ordering
 }
 
-// forceOrderings proposes the scenario with the holds that force each ordering.
+// forceOrderings proposes, for each ordering, the scenario with extra holds that force that ordering.
 //
-// For replicas of one role, an ordering and its mirror together come first, because then it does not
-// matter which replica takes which part. A hold on their shared points comes next. A hold that names
-// the instances comes last: it needs one particular replica to be behind, and a machine can start
-// the replicas in the same order ten times in a row.
+// For two replicas of one role, the first proposal forces both the ordering and its mirror, so either replica may
+// be the faster one. The next proposal uses one hold that matches any replica. Proposals with a single hold on a
+// named instance come last. They work only if one particular replica is slower, and that can be true by chance ten
+// times in a row.
 func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 	var ofReplicas, ofInstances []scenario.Scenario
 	for _, o := range all {
@@ -38,8 +39,9 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 	return append(ofReplicas, ofInstances...)
 }
 
-// orderings lists the orderings between instances that the exchanges show, likeliest to be a race first.
-// It pairs each request with every other instance's last exchange, and with its last one at the same table.
+// findOrderings lists the orderings between the exchanges of different instances. The orderings that are most
+// likely to be races come first. Each request is paired with the latest exchange of every other instance, and with
+// that instance's latest exchange on the same table.
 func orderings(all traffic.List, focus []int) (list []ordering) {
 	for i, then := range all {
 		if !then.Holdable() || then.Reached != faults.After {
@@ -68,16 +70,18 @@ func orderings(all traffic.List, focus []int) (list []ordering) {
 func (o ordering) sameRole() bool   { return o.first.Role() == o.then.Role() }
 func (o ordering) sameServer() bool { return o.first.Link.Server == o.then.Link.Server }
 
-// sameTable compares the last words of the two labels. That word is the table, or else the verb.
+// isSameTable reports whether the two exchanges go to the same server and their labels end in the same word. The
+// last word of a label is the table's name, or the verb if there is no table.
 func (o ordering) sameTable() bool {
 	a, b := string(o.first.Label), string(o.then.Label)
 	return o.sameServer() && a[strings.LastIndexByte(a, ' ')+1:] == b[strings.LastIndexByte(b, ' ')+1:]
 }
 
-// gap returns the number of events from the first exchange to the second.
+// eventsBetween returns the number of history events from the first exchange to the second.
 func (o ordering) gap() int { return o.then.Sent - o.first.Done }
 
-// findMirror returns the mirror of an ordering between two replicas, or nil.
+// findMirror returns the same ordering with the two replicas swapped, or nil if the history does not show that
+// ordering.
 func (o ordering) findMirror(all traffic.List) *ordering {
 	if !o.sameRole() {
 		return nil
@@ -94,8 +98,8 @@ func (o ordering) findMirror(all traffic.List) *ordering {
 	return &ordering{first: *first, then: *then}
 }
 
-// hold returns the fault that forces the ordering. If anyReplica is true, the fault matches whichever
-// replica gets there first. Otherwise it names the instances of the history.
+// holdFault returns the hold that forces the ordering. If anyReplica is true, the hold matches the first replica
+// that reaches the exchange. Otherwise the hold names the same instances as the history.
 func (o ordering) hold(anyReplica bool) faults.Fault {
 	return traffic.Hold(o.then.Point(faults.Before, anyReplica), o.first.Point(o.first.Reached, anyReplica))
 }

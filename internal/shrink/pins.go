@@ -13,18 +13,20 @@ import (
 // maxHoldsPerPin limits the holds that one pin adds.
 const maxHoldsPerPin = 6
 
-// pin keeps the other connections where they were when one fault fired. A fault names a moment on
-// only one connection, and timing decides how far the others have come. This is true even for two
-// connections of one process to one server.
+// pin is a set of holds and dropped messages for one fault. They reproduce the state that the other connections
+// had when the fault fired. A fault controls the timing of only one connection, so the state of the other
+// connections varies between trials. This is true even for two connections from one process to one server.
 type pin struct {
-	fault int // the index in the scenario
-	// holds delay the fault until the exchanges before it have passed, and delay the exchanges after it until it has fired.
+	fault int // the index into the scenario's faults
+	// holds force the original order. The fault waits for the exchanges that came before it, and the later
+	// exchanges wait for the fault.
 	holds []faults.Fault
-	// drop lists the requests of the same instance that were not finished or not yet sent. The fault drops them.
+	// droppedRequests lists the requests of the faulted instance that were unfinished or not yet sent. The fault
+	// drops these requests.
 	drop []faults.Point
 }
 
-// scope says which connections a pin keeps in place.
+// pinScope says which connections a [pin] controls.
 type scope uint8
 
 const (
@@ -33,8 +35,9 @@ const (
 	allInstances              // the connections of the other instances too
 )
 
-// pinnedScenarios proposes the scenario with its faults pinned as they fired in a failing trial. The
-// narrowest scope comes first. Within a scope all faults are pinned first, and then each fault alone.
+// pinnedScenarios proposes scenarios that add a [pin] to the faults, to repeat the timing of a failing trial. The
+// pins that control the fewest connections come first. For each scope, the first proposal pins all faults, and the
+// next proposals pin one fault each.
 func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	for _, base := range withoutClocks(t, s) {
 		for _, within := range []scope{sameServer, sameInstance, allInstances} {
@@ -60,8 +63,9 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 	return list
 }
 
-// withoutClocks removes the faults on the clock, which fire at another point each time. It returns
-// one scenario without them, and one with each of them at its nearest point.
+// withoutClockFaults gets rid of the faults that fire at a fixed time, because they hit a different exchange in
+// each trial. It returns one scenario without those faults, and one scenario with each such fault moved to its
+// nearest point.
 func withoutClocks(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
 	if !slices.ContainsFunc(s.Faults, isOnClock) {
 		return []scenario.Scenario{s}
@@ -87,9 +91,9 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	return s
 }
 
-// locateFault returns the exchange at which a fault fired and the index of the history, or nil. A
-// fault that the trial's scenario does not have stands for one on the clock. It counts as fired
-// where its point passed.
+// locateFault returns the exchange at which a fault fired, and the index of that moment in the history. The
+// exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
+// fixed-time fault. For such a fault, locateFault returns the moment when the trial reached the fault's point.
 func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
 	if isOnClock(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
@@ -109,18 +113,19 @@ func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) 
 	return own, own.Done
 }
 
-// firing is a fault at the moment when it fired, with all exchanges of its trial.
+// firedFault is a fault at the moment when it fired, together with all exchanges of its trial.
 type firing struct {
 	all   traffic.List
 	fault faults.Fault
-	own   traffic.Exchange // at which the fault fired
-	index int              // of the history
+	own   traffic.Exchange // the exchange at which the fault fired
+	index int              // the index of the history event at which the fault fired
 }
 
-// pin returns the pin of the fault. InFlightArrived says whether a request that was in flight on
-// another connection of the instance counts as having arrived.
+// buildPin returns the [pin] for the fault. If inFlightArrived is true, it assumes that the server received the
+// requests that were in flight on the instance's other connections.
 func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
-	// To delay the fault, a hold delays the fault's own request or the one before it on its connection.
+	// To delay the fault, hold the request at which the fault fires, or the previous request on the same
+	// connection.
 	delayed := f.all.Last(func(e traffic.Exchange) bool {
 		return e.Conn == f.own.Conn && e.Holdable() && (e.Seen < f.own.Seen || e.Seen == f.own.Seen && f.fault.At.Moment != faults.Before)
 	})
@@ -147,9 +152,9 @@ func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
 	return p
 }
 
-// lastOfOthers returns the last finished exchange of each other connection in the scope, without idle
-// polls. All connections of another instance count as one. The fault's own instance comes first,
-// and then the latest exchange.
+// lastOfOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
+// For any instance that the fault did not hit, it returns only one exchange. The exchanges of the faulted instance
+// come first, and newer exchanges come before older ones.
 func (f firing) lastOfOthers(within scope) traffic.List {
 	type party struct {
 		instance faults.Instance
@@ -176,8 +181,8 @@ func (f firing) lastOfOthers(within scope) traffic.List {
 	})
 }
 
-// nextAfter returns the first request on the connection of an exchange that was not finished when the
-// fault fired. If the history has none, the result is a prediction.
+// nextRequestAfter returns the first request after last, on the same connection, that was unfinished when the
+// fault fired. If the history has no such request, nextRequestAfter predicts one.
 func (f firing) nextAfter(last traffic.Exchange) *traffic.Exchange {
 	if next := f.all.First(func(e traffic.Exchange) bool { return isLaterRequest(e, last) && (e.Done < 0 || e.Done > f.index) }); next != nil {
 		return next
@@ -190,9 +195,9 @@ func isLaterRequest(e, other traffic.Exchange) bool {
 	return e.Conn == other.Conn && e.Seen > other.Seen && e.Shape != traffic.Push
 }
 
-// predictNext returns the request that would have followed an exchange if the fault had not broken its
-// connection, or nil. That is the request which another connection sent after the same kind of
-// exchange, with the next free number.
+// predictNextRequest guesses which request would have followed an exchange if the fault had not broken the
+// connection. It copies the request that another connection sent after the same kind of exchange, and gives the
+// copy the next free occurrence number. It returns nil if there is no such request.
 func (f firing) predictNext(last traffic.Exchange) *traffic.Exchange {
 	for _, similar := range f.all {
 		if similar.Conn == last.Conn || similar.Series() != last.Series() {

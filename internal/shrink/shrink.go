@@ -1,6 +1,6 @@
-// Package shrink proposes better versions of a failing scenario. [Shrink] makes the scenario
-// smaller, and [ProposeHolds] adds faults that make a race repeat. The package is pure: the caller executes
-// the scenarios.
+// Package shrink proposes better versions of a failing scenario. [Shrink] makes the scenario smaller, and
+// [ProposeHolds] adds faults that make a race repeatable. The package executes no trials itself: the caller
+// executes the scenarios.
 package shrink
 
 import (
@@ -11,21 +11,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Oracle reports whether a scenario fails in the same way as the one that is being shrunk. It executes
-// the scenario as often as it needs to be sure. An error ends the shrinking, which has no limit of its own.
+// Oracle reports whether a scenario fails in the same way as the original scenario. An Oracle may execute the
+// scenario several times to be sure. [Shrink] has no limit of its own, so an Oracle returns an error to stop it.
 type Oracle func(ctx context.Context, s scenario.Scenario) (fails bool, err error)
 
-// Shrink simplifies a failing scenario for as long as it still fails. It repeatedly takes the first
-// simpler scenario that fails, in an order that depends only on the scenario and the history. Orders
-// keep their names. Shrink assumes that the given scenario fails, and does not execute it. After an
-// error it returns the smallest scenario so far.
+// Shrink simplifies a failing scenario for as long as the scenario still fails. In each round it takes the first
+// simpler scenario that fails. The sequence of attempts depends only on the scenario and the history. Orders keep
+// their names. Shrink assumes that the given scenario fails, and does not execute it. After an error, Shrink
+// returns the smallest scenario so far.
 //
-// The history is that of a failing trial of the scenario. It tells which exchange was nearest to a
-// fault on the clock. Without a history such a fault stays on the clock.
+// The argument h is the history of a failing trial of the scenario. Shrink uses the history to move a fixed-time
+// fault to the nearest exchange. Without a history, such a fault keeps its fixed time.
 //
-// Shrink does not use the package rapid, which shrinks only inside rapid.Check. That function panics
-// outside of go test unless the test flags were parsed, takes its seed and its time limit from the
-// flags of the process, stops by the clock, and writes a file.
+// Shrink does not use the library rapid, which shrinks only inside rapid.Check. Outside of go test, rapid.Check
+// panics unless the test flags were parsed. It also reads its seed and time limit from command-line flags, stops
+// at that time limit, and writes a file.
 func Shrink(ctx context.Context, s scenario.Scenario, fails Oracle, h []history.Event) (scenario.Scenario, error) {
 	k := &shrinker{fails: fails, tried: scenarioSet{}, smallest: s}
 	if _, err := k.tried.add(s); err != nil {
@@ -51,7 +51,8 @@ type shrinker struct {
 	smallest scenario.Scenario
 }
 
-// takeFirstFailing tries the candidates in order, and makes the first one that fails the smallest scenario.
+// takeFirstFailing tries the candidates in order, and stores the first failing candidate as the smallest scenario
+// so far.
 func (k *shrinker) takeFirstFailing(ctx context.Context, candidates []scenario.Scenario) (found bool, err error) {
 	for _, s := range candidates {
 		isNew, err := k.tried.add(s)
@@ -76,7 +77,7 @@ func (k *shrinker) takeFirstFailing(ctx context.Context, candidates []scenario.S
 	return false, nil
 }
 
-// scenarioSet identifies scenarios by the text of their files.
+// scenarioSet is a set of scenarios. The key is the text of a scenario's file.
 type scenarioSet map[string]bool
 
 // add puts the scenario into the set, and reports whether it is new.

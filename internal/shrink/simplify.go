@@ -9,12 +9,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// simplification lists scenarios that are simpler than the given one in one respect. It never undoes
-// an earlier entry of [simplifications], so shrinking always ends. It copies what it changes.
+// simplification is a function that proposes scenarios that are simpler than s in one way. It never undoes an
+// earlier entry of [simplifications], so shrinking always ends. It must not modify s.
 type simplification func(s scenario.Scenario) []scenario.Scenario
 
-// simplifications returns what [Shrink] tries, in order. Those that remove the most come first.
-// Occurrences come before orders, because a fault at a first occurrence needs no earlier orders.
+// simplifications returns the functions that [Shrink] tries, in order. The functions that remove the most come
+// first. Occurrence numbers are lowered before orders are removed, because a fault at occurrence 1 needs no
+// earlier orders.
 func simplifications(v *history.View) []simplification {
 	return []simplification{
 		fewerSegments,
@@ -51,7 +52,8 @@ func replaceStep(s scenario.Scenario, i int, steps ...scenario.Step) scenario.Sc
 // without returns a copy of the list without element i.
 func without[T any](list []T, i int) []T { return slices.Delete(slices.Clone(list), i, i+1) }
 
-// fewerSegments keeps only one segment, starting with the last. Then it removes one segment.
+// fewerSegments first proposes each segment alone, starting with the last. Then it proposes the scenario with one
+// segment removed.
 func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 	all := s.All()
 	if len(all) == 1 {
@@ -66,9 +68,10 @@ func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerFaults keeps only one fault, and then removes one fault. Two holds that mirror each other
-// count as one. With both, it does not matter which instance comes first. With only one, the failure
-// depends on timing, and a machine can have the same timing many times in a row.
+// fewerFaults first proposes the scenario with only one fault, and then with one fault removed. Two holds that
+// differ only in swapped instances are kept or removed together. With only one of these holds, the failure would
+// depend on which instance is faster. Replays may not reveal that, because a machine can have the same timing many
+// times in a row.
 func fewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 	var groups [][]faults.Fault
 	for _, f := range s.Faults {
@@ -101,8 +104,8 @@ func areMirrorHolds(a, b faults.Fault) bool {
 		b.At.Link.Instance == a.Until.Link.Instance && same(*a.At, *b.At) && same(*a.Until, *b.Until)
 }
 
-// separateOrders makes two concurrent orders follow each other. It also turns a crossed, blocked or
-// long overlap into a plain one.
+// separateOrders proposes scenarios in which two concurrent orders run one after the other. It also proposes
+// overlapping orders without the settings Crossed, Blocked and Open.
 func separateOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, step := range s.Workload {
 		if two := step.Apart(); len(two) > 0 {
@@ -120,7 +123,7 @@ func separateOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerReplicas starts fewer relays. A fault on a relay that no longer exists moves to the first relay.
+// fewerReplicas proposes scenarios with fewer relays. A fault on a removed relay moves to the first relay.
 func fewerReplicas(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
 	relays := s.Replicas
 	if relays == 0 {
@@ -143,8 +146,8 @@ func fewerReplicas(s scenario.Scenario, v *history.View) (list []scenario.Scenar
 	return list
 }
 
-// countRelays returns how many relays take part in a scenario that leaves their number to the
-// manifest, as far as its faults and its history show.
+// countRelays estimates the number of relays from a scenario's faults and history. It is for scenarios that leave
+// this number to the manifest.
 func countRelays(s scenario.Scenario, v *history.View) (n int) {
 	count := func(i faults.Instance) {
 		if i.Is(faults.Relay) && i.Index == faults.Any {
@@ -189,7 +192,8 @@ func stepwisePace(s scenario.Scenario) []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// fewerDelays removes the delay of a kill, the outage after a cut, or the condition for a restart.
+// fewerDelays proposes scenarios without the delay of a kill, the outage after a cut, or the condition for a
+// restart.
 func fewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		if now := f; f.Later != 0 {
@@ -208,7 +212,7 @@ func fewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerDrops makes a fault drop no message, and then one message fewer.
+// fewerDrops proposes scenarios in which a fault drops no messages, or one message fewer.
 func fewerDrops(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		drops := f.Drop

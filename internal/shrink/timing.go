@@ -10,12 +10,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// The proposals in this file repeat what the clock decided in a failing trial: how soon a relay had
-// started, and how late a reply came.
+// The proposals in this file reproduce two accidents of timing in a failing trial: a relay that started late, and
+// a reply that came late.
 
-// lateRelayStarts proposes the scenario with the relay's start held until after the commit that it
-// followed in the trial. The last start comes first. A relay starts when it creates a slot or, for a
-// fault at an idle poll, with its first poll.
+// proposeLateRelayStarts proposes scenarios in which a relay starts only after the same commit as in the failing
+// trial. The proposal for the latest start comes first. A relay counts as started when it creates a replication
+// slot. If the scenario has a fault at an idle poll, the relay's first poll also counts as a start.
 func lateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	var last *traffic.Commit
 	next := t.NextCommit(0, "")
@@ -41,8 +41,8 @@ func lateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 	return list
 }
 
-// lastFaultBefore returns the point of the last fault that fired before an index of the history. It
-// returns nil if no fault fired, or if that fault is on the clock.
+// lastFaultBefore returns the point of the last fault that fired before an index of the history. It returns nil if
+// no fault fired, or if the last fault fired at a fixed time.
 func lastFaultBefore(t *traffic.Traffic, s scenario.Scenario, index int) *faults.Point {
 	for _, e := range slices.Backward(t.View.Fired) {
 		if t.Index(e) < index && e.Fault.Index < len(s.Faults) {
@@ -52,13 +52,13 @@ func lastFaultBefore(t *traffic.Traffic, s scenario.Scenario, index int) *faults
 	return nil
 }
 
-// maxLateReplies limits the proposals of [lateReplies].
+// maxLateReplies is the maximum number of proposals from [proposeLateReplies].
 const maxLateReplies = 4
 
-// lateReplies proposes the scenario with a reply that comes too late, nearest to the violation first.
-// On a busy machine an instance may time out on a reply that has arrived or is about to, and no hold
-// can order a message and a timer. The history then shows a rollback beside another exchange of the
-// instance. A hang at that exchange causes the timeout every time.
+// proposeLateReplies proposes scenarios in which a reply comes too late. The replies nearest to the violation come
+// first. On a busy machine, an instance may time out just as a reply arrives. A hold cannot reproduce that,
+// because holds do not control timers. The history shows such a timeout as a rollback during another exchange of
+// the same instance. A hang fault at that exchange causes the timeout every time.
 func lateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (list []scenario.Scenario) {
 	var timedOut traffic.List
 	for _, rollback := range t.All {

@@ -14,14 +14,14 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Baselines remembers what each workload showed without faults. A trial with faults is judged
-// against the baseline of its workload. Baselines is safe for concurrent use.
+// Baselines stores the result of each workload's fault-free trial. A trial with faults is compared with the stored
+// result (the baseline) of its workload. Baselines is safe for concurrent use.
 type Baselines struct {
 	target targets.Target
 
 	mu         sync.Mutex
 	byWorkload map[string]*properties.Baseline
-	judgements map[string]properties.Judgement // by [Baselines.judgementKey]
+	judgements map[string]properties.Judgement
 	events     eventsPerOrder
 }
 
@@ -29,8 +29,8 @@ func newBaselines(target targets.Target) *Baselines {
 	return &Baselines{target: target, byWorkload: map[string]*properties.Baseline{}, judgements: map[string]properties.Judgement{}}
 }
 
-// For returns the baseline to judge a scenario against. It is nil for a fault-free scenario, and
-// for a workload that was never executed without faults.
+// For returns the baseline that a trial of the scenario is compared with. It returns nil for a fault-free
+// scenario, and for a workload that was never executed without faults.
 func (b *Baselines) For(s scenario.Scenario) *properties.Baseline {
 	if len(s.AllFaults()) == 0 {
 		return nil
@@ -73,7 +73,7 @@ func (b *Baselines) set(s scenario.Scenario, baseline *properties.Baseline) {
 	b.byWorkload[workloadKey(s)] = baseline
 }
 
-// judgement returns the stored judgement of a fault-free scenario.
+// storedJudgement returns the stored judgement of a fault-free scenario.
 func (b *Baselines) judgement(s scenario.Scenario) (properties.Judgement, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,7 +86,8 @@ func (b *Baselines) judgementKey(s scenario.Scenario) string {
 	return fmt.Sprint(b.target.Relays(s.Replicas), " ", workloadKey(s))
 }
 
-// workloadKey identifies a scenario's workload and pace, whatever its faults are.
+// workloadKey returns a map key for a scenario's workload and its Pace field. The key ignores the scenario's
+// faults.
 func workloadKey(s scenario.Scenario) string {
 	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Workload: s.Workload, Segments: s.Calm().Segments})
 	if err != nil {
@@ -104,12 +105,13 @@ func interruptsApp(s scenario.Scenario) bool {
 	})
 }
 
-// eventsPerOrder is how many events the orders of the fault-free runs had.
+// eventsPerOrder records how many events one order produced in the fault-free runs.
 type eventsPerOrder struct {
 	min, max int
-	// sawBatch is true if some run had several orders pending at once, so that the target could have merged their events.
+	// sawBatch is true if some run had several orders pending at once. In such a run the target had the chance to
+	// merge the events of those orders.
 	sawBatch bool
-	// severalCommits is true if, in some run, the order's own commit did not create all its events.
+	// hasSeveralCommits is true if, in some run, the commit of an order did not create all events of that order.
 	severalCommits bool
 }
 
@@ -124,8 +126,8 @@ func (e *eventsPerOrder) add(s scenario.Scenario, b *properties.Baseline) {
 	e.sawBatch = e.sawBatch || s.Pace == scenario.Batch && len(b.Events) > 1
 }
 
-// fixedCount returns the number of events if every order has the same number, and more than one.
-// Otherwise it returns 0, and a trial with fewer events proves nothing.
+// constantCount returns the number of events per order, if that number is at least 2 and is the same for every
+// order. Otherwise it returns 0, and an order with fewer events than usual does not count as a loss.
 func (e eventsPerOrder) fixedCount() int {
 	if !e.sawBatch || e.min != e.max || e.max < 2 {
 		return 0
@@ -133,7 +135,8 @@ func (e eventsPerOrder) fixedCount() int {
 	return e.max
 }
 
-// caveat says which of an order's events a pass does not cover. It is empty if a pass covers all.
+// caveat returns a warning for the user if a passing run does not check all events of an order. Otherwise it
+// returns "".
 func (e eventsPerOrder) caveat() string {
 	if e.fixedCount() == 0 || !e.severalCommits {
 		return ""

@@ -6,25 +6,25 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// budgetOverrun is how long running trials may go on after the budget is spent. That is enough for
-// a chain to end, and the cells of a chain count only at its end.
+// budgetOverrun is how long running trials may continue after the time budget is used up. This extra time lets a
+// running chain finish. The cells of an unfinished chain would not count as tested.
 const budgetOverrun = 3 * time.Second
 
-// Budget is the time after which a sweep ends. The zero value is never spent.
+// Budget is the time limit of a sweep. The zero value means no limit.
 type Budget struct {
 	total    time.Duration
 	deadline time.Time
 }
 
-// NewBudget returns a budget that counts from start. A total of 0 means no limit.
+// NewBudget returns a time budget that ends at start plus total. A total of 0 means no limit.
 func NewBudget(total time.Duration, start time.Time) Budget { return Budget{total, start.Add(total)} }
 
 func (b Budget) spent() bool { return b.exceededBy(0) }
 
 func (b Budget) exceededBy(d time.Duration) bool { return b.total != 0 && time.Since(b.deadline) >= d }
 
-// ShouldGiveUp reports whether a trial of the sweep must end because of the budget. A trial that is
-// about to prove the run's first violation goes on: otherwise the run would look clean although an
+// ShouldGiveUp reports whether a running trial must be aborted because the time budget is used up. A trial with an
+// overdue event continues if the run has no violation yet. Otherwise the run would report no violation although an
 // event is missing.
 func (r *Run) ShouldGiveUp(overdue bool) bool {
 	return r.Budget.exceededBy(budgetOverrun) && (!overdue || !r.Options.ProveOverdue && r.Findings.Result("").Verdict == properties.Fail)

@@ -17,19 +17,18 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// chainResult is the outcome of a chain. Its indexes refer to the cells of the work item.
+// chainResult is the outcome of a chain. It identifies each cell by the cell's index in the work item.
 type chainResult struct {
 	triage.Trial
-	// cellOfSegment has the cell whose fault fired in each executed segment, or -1.
+	// cellOfSegment holds, for each executed segment, the index of the cell whose fault fired, or -1.
 	cellOfSegment []int
-	// included is true for the cells that were executed.
+	// wasCellExecuted is true for the index of each cell that the chain executed.
 	included map[int]bool
 }
 
-// visitChain injects the faults of several cells into one running system, one after another. The
-// cells count only if the whole history passes. A cell whose fault did not fire gets a trial of its
-// own, and so does the cell that is blamed for a chain that did not pass. The other cells of that
-// chain go back to the queue.
+// runChain injects the faults of several cells into one running target, one after another. The cells count as
+// tested only if the whole chain passes. A cell whose fault did not fire gets a separate trial. If the chain does
+// not pass, the cell that caused this also gets a separate trial, and the other cells go back to the queue.
 func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) error {
 	chain, err := s.executeChain(ctx, w, item)
 	unvisited := s.queue.takeUnvisited(item)
@@ -78,8 +77,8 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 	if hasBlamed && s.needsTrial(item.cells[blamed]) {
 		err = s.visitCell(ctx, w, item.cells[blamed])
 	}
-	// A violation is never dropped. If no single trial has shown it for the same fault by now, it is
-	// reported with the whole chain. So is a target that has misbehaved.
+	// A violation is never dropped. If no single-cell trial has shown the same violation for the same fault, the
+	// whole chain is reported. The whole chain is also reported if it ended with an error of the target.
 	if chain.TargetMisbehaved || !s.run.Findings.ExplainsChain(chain.Trial) {
 		err = cmp.Or(err, w.Triage(ctx, chain.Trial, chainName(item.cells[0])))
 	}
@@ -92,8 +91,8 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
 	t, err := w.Execute(ctx, chain.Scenario, trial.Options{WantSegment: func(segment int) bool {
-		// A fault-free segment belongs to the cell before it, but the last segment is always executed.
-		// A retried trial asks again, and must get the same answers.
+		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
+		// executed. A retry of the trial calls this function again, and must get the same answers.
 		i, _ := lastCellUpTo(chain.Cells, segment)
 		if _, asked := included[i]; !asked {
 			if included[i] = s.queue.advance(item, i) && s.needsTrial(item.cells[i]); included[i] {
@@ -119,8 +118,9 @@ func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
 	t.Logs = copied
 }
 
-// BlamedCell returns the cell that made a chain fail: the cell whose order is in a violation, or
-// whose segment did not finish. cellOfSegment has the cell of each segment, or -1.
+// BlamedCell returns the index of the cell that made a chain fail. That is the cell whose order appears in a
+// violation, or whose segment did not finish. The argument cellOfSegment holds the cell index of each segment, or
+// -1.
 func BlamedCell(chain triage.Trial, cellOfSegment []int) (cell int, found bool) {
 	for _, p := range chain.Judgement.Results {
 		for _, violation := range p.Violations {
@@ -136,8 +136,8 @@ func BlamedCell(chain triage.Trial, cellOfSegment []int) (cell int, found bool) 
 	return lastCellUpTo(cellOfSegment, chain.Segments-1)
 }
 
-// lastCellUpTo returns the cell of a segment, or of the last segment before it that has one. If a
-// fault-free segment fails, an earlier fault has caused that.
+// lastCellUpTo returns the cell of the given segment. For a fault-free segment it returns the nearest earlier
+// cell, because only an earlier fault can make that segment fail.
 func lastCellUpTo(cellOfSegment []int, segment int) (cell int, found bool) {
 	for i := min(segment, len(cellOfSegment)-1); i >= 0; i-- {
 		if cellOfSegment[i] >= 0 {
@@ -147,5 +147,5 @@ func lastCellUpTo(cellOfSegment []int, segment int) (cell int, found bool) {
 	return 0, false
 }
 
-// chainName names the chain of a cell in messages.
+// chainName returns the name that messages use for the chain that contains the cell.
 func chainName(c plan.Cell) string { return c.Run + ", in a chain" }

@@ -11,16 +11,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// coverage builds the crash matrix of a run. It keeps a small entry for each cell, and nothing for a trial.
+// coverage builds the crash matrix of a run. It stores one small entry per cell, and no data about trials.
 type coverage struct {
 	rows     []*row
 	rowByKey map[rowKey]*row
-	cells    map[string]*report.Cell // by [plan.Cell.String]
-	// singles are the planned cells that have one fault.
-	singles []plan.Cell
+	cells    map[string]*report.Cell // the key is [plan.Cell.String]
+	singles  []plan.Cell
 }
 
-// rowKey identifies a row of the matrix: an exchange of a run. For a second fault, after is the first fault.
+// rowKey identifies a row of the crash matrix by a recorded run and one of its exchanges. The field firstFault is
+// set only in the row of a second fault.
 type rowKey struct{ run, after, exchange string }
 
 type row struct {
@@ -43,7 +43,7 @@ func (c *coverage) addExchanges(rec plan.Recording) {
 		if err != nil {
 			continue
 		}
-		// A point names either one instance, or whichever replica gets there first.
+		// Add two rows, because a fault can name one instance (relay.0) or any instance of the role (relay.*).
 		for _, index := range []int{link.Index, faults.Any} {
 			link.Index = index
 			c.rowFor(rowKey{run: rec.Run.Name}, faults.Point{Link: link, Label: e.Wire.Label, N: e.Wire.N})
@@ -100,8 +100,8 @@ func (c *coverage) set(cell plan.Cell, status report.Status, reason string) {
 	entry.Status, entry.Reason = status, reason
 }
 
-// visitedFaults returns the faults of the single-fault cells that this shard or another one visits.
-// It leaves out the cells that were not reached or had no turn, because those differ from run to run.
+// testedFaults returns the faults of the single-fault cells that this shard or another shard tests. It leaves out
+// the cells with the status "not reached" or "not tried", because those cells differ from run to run.
 func (c *coverage) visitedFaults() (list []faults.Fault) {
 	for _, cell := range c.singles {
 		entry := c.cells[cell.String()]
@@ -112,7 +112,8 @@ func (c *coverage) visitedFaults() (list []faults.Fault) {
 	return list
 }
 
-// matrix returns the rows for the result. A cell that never had its turn gets endReason.
+// matrixRows returns the rows of the crash matrix. For a cell that was never tried, the row gives endReason as the
+// reason.
 func (c *coverage) matrix(endReason string) (rows []report.Row) {
 	moments := []string{string(faults.Before), string(faults.Unanswered), string(faults.After)}
 	for _, r := range c.rows {

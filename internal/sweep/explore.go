@@ -18,9 +18,9 @@ import (
 // MaxExploredRelays is the largest number of relays in a random scenario, if the target sets no limit.
 const MaxExploredRelays = 3
 
-// explore executes random scenarios until the requested time or number is reached. The draws prefer
-// what the sweep has not visited. So one seed gives the same scenarios with the same options, unless
-// the sweep ran out of budget or could not reach a cell. Their number may depend on the time.
+// explore executes random scenarios until the time limit or the trial limit is reached. The scenarios prefer
+// faults that the sweep has not tested. The same seed and options give the same scenarios, unless the sweep ran
+// out of time or could not reach a cell. With a time limit, the number of scenarios may vary.
 func (r *Run) explore(ctx context.Context) error {
 	o := r.Options
 	space := plan.NewSpace(Shape(r.Target, o.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
@@ -34,7 +34,7 @@ func (r *Run) explore(ctx context.Context) error {
 	start, explored := time.Now(), &report.Explored{}
 	r.explored = explored
 	return parallel.Times(ctx, r.Pool, cmp.Or(o.ExploreTrials, math.MaxInt), func(ctx context.Context, worker, i int) error {
-		// The time limits the draws. It does not end the trials that are running.
+		// After the time limit, no new scenario starts. The running trials continue.
 		if o.Explore > 0 && time.Since(start) >= o.Explore {
 			return cmp.Or(ctx.Err(), parallel.ErrStop)
 		}
@@ -56,8 +56,8 @@ func (r *Run) explore(ctx context.Context) error {
 			explored.Partly++
 		}
 		mu.Unlock()
-		// A random fault may never fire. Such a trial counts as partly exercised, and not as passed.
-		// Its violations still count.
+		// A random fault may never fire. A trial with such a fault counts as partly exercised, and not as passed.
+		// The violations of that trial still count.
 		if fired == len(s.Faults) || t.InfraErr != nil || t.Judgement.Verdict == properties.Fail {
 			if err := w.Triage(ctx, t, name); err != nil {
 				return err

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// MaxJobs limits the sets of servers that one run starts.
+	// MaxJobs is the maximum number of parallel jobs in one run. Each job has its own servers.
 	MaxJobs = 64
-	// maxJobsPerCPU limits the jobs even on an idle machine, because a waiting target still polls.
+	// maxJobsPerCPU is the maximum number of jobs per CPU, even on an idle machine. A target that only waits still
+	// uses some CPU time for polling.
 	maxJobsPerCPU = 16
 	// pollInterval is how often a run checks for a free job, or for work.
 	pollInterval = 10 * time.Millisecond
@@ -28,25 +29,26 @@ type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
 }
 
-// Pool lends the jobs of a run to its workers. As many jobs as the run started with may always be
-// busy. More jobs are started and used only while the machine has capacity for them.
+// Pool gives the jobs of a run to its workers. The pool always allows len(Jobs) trials at the same time. It allows
+// more trials, and starts more jobs, only while the machine has free capacity.
 type Pool struct {
 	// Jobs are the jobs that the run starts with.
 	Jobs []Job
 	// HasCapacity reports whether the machine can take one more busy job. If it is nil, no job is added.
 	HasCapacity func() bool
-	// StartJob starts one more job. Its function stop ends the job's servers. It may be set even after an error.
+	// StartJob starts one more job. The returned function stop shuts down the job's servers. StartJob may return a
+	// stop function together with an error.
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
 	Log      *slog.Logger
 
 	starts      sync.WaitGroup
 	mu          sync.Mutex
-	busy        uint64 // one bit for each of [MaxJobs]
+	busy        uint64 // bit i is set while job i is busy
 	added       []Job
 	stops       []func() error
 	maxAdded    int  // the highest number of added jobs so far
-	starting    int  // jobs whose servers are still starting
-	startFailed bool // no more jobs are started
+	starting    int  // the number of jobs whose servers are still starting
+	startFailed bool // if true, the pool starts no more jobs
 }
 
 // Acquire implements [parallel.Pool].
@@ -59,7 +61,8 @@ func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
 	return worker, ok
 }
 
-// tryAcquire takes an idle job if one more may be busy. If no job is idle, it starts a new one in the background.
+// tryAcquire takes an idle job if the machine has capacity for one more trial. If no job is idle, tryAcquire
+// starts a new job in the background.
 func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -102,8 +105,8 @@ func (p *Pool) job(worker int) Job {
 	return p.added[worker-len(p.Jobs)]
 }
 
-// borrow returns the caller's own worker followed by idle ones, at most n in all. The function
-// release gives back only the borrowed workers.
+// borrowIdleWorkers returns at most n workers: the caller's own worker, followed by idle workers. The returned
+// function releases only the borrowed workers.
 func (p *Pool) borrow(own, n int) (workers []int, release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

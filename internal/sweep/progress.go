@@ -8,23 +8,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/triage"
 )
 
-// Progress is how far a run has come.
+// Progress says how much of a run is done.
 type Progress struct {
 	// Phase is what the run is doing: build, recording, first look (with StopAtFirst), sweep, recovery or explore.
 	Phase string
-	// Done and Total count the cells of the phase, or its trials if it has no cells. Total is 0 if it is not known.
+	// Done is the number of finished cells in the phase, and Total is the number of all its cells. A phase without
+	// cells counts trials instead. Total is 0 if the number is not known.
 	Done, Total int
-	// Trials counts the trials of the whole run so far.
+	// Trials is the number of trials in the whole run so far.
 	Trials int
-	// Violations counts the different violations so far.
+	// Violations is the number of different violations so far.
 	Violations int
-	// Undecided counts the trials so far that have an unknown verdict and count for the result.
+	// Undecided is the number of trials so far whose unknown verdict affects the result.
 	Undecided int
-	// Slow says why a sweep is slow, if one thing takes most of its time.
+	// Slow names the activity that takes most of a slow sweep's time. It is empty if there is no such activity.
 	Slow string
 }
 
-// The phases that more than one file names.
+// These are the names of the phases that are used in more than one file.
 const (
 	PhaseBuild = "build"
 	phaseSweep = "sweep"
@@ -40,12 +41,13 @@ type progressMeter struct {
 	seconds timesheet
 }
 
-// ReportProgress tells Options.Progress how far a phase has come.
+// ReportProgress passes the progress of a phase to the callback Options.Progress.
 func (r *Run) ReportProgress(phase string, done, total int) {
 	r.progress.update(func(p *Progress) { p.Phase, p.Done, p.Total = phase, done, total })
 }
 
-// countTrial also reports the progress, so that it moves while a violation is replayed and shrunk.
+// countTrial counts one trial and reports the progress. So the user also sees progress while a violation is
+// replayed and shrunk.
 func (m *progressMeter) countTrial(spent map[string]time.Duration, isReplay bool) {
 	m.update(func(p *Progress) {
 		p.Trials++
@@ -53,7 +55,7 @@ func (m *progressMeter) countTrial(spent map[string]time.Duration, isReplay bool
 	})
 }
 
-// countChainedCells counts cells that shared a trial as trials of their own.
+// countChainedCells adds n to the number of trials, because the progress counts each cell of a chain as one trial.
 func (m *progressMeter) countChainedCells(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -74,7 +76,7 @@ func (m *progressMeter) update(change func(*Progress)) {
 	}
 }
 
-// timesheet holds the seconds that all trials have spent on each activity.
+// secondsByActivity is a map from an activity to the total seconds that all trials have spent on that activity.
 type timesheet map[string]float64
 
 func (s timesheet) add(spent map[string]time.Duration, isReplay bool) {
@@ -86,9 +88,10 @@ func (s timesheet) add(spent map[string]time.Duration, isReplay bool) {
 	}
 }
 
-// whySlow names the activity that takes most of the time, if it takes a second or more for each cell.
+// whySlow names the activity that takes more than half of the total time and at least one second per cell. It
+// returns "" if there is none.
 func (s timesheet) whySlow(cells int) string {
-	const minCells = 20 // fewer cells say too little
+	const minCells = 20 // an average over fewer cells is not reliable
 	total := 0.0
 	for _, seconds := range s {
 		total += seconds

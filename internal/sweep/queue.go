@@ -8,25 +8,26 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan"
 )
 
-// maxChainFailures is how often cells of one kind may make a chain fail before all cells of that
-// kind get trials of their own. One bug shows at dozens of points, and each would cost a chain.
+// maxChainFailures is the number of chains that cells of one kind may cause to fail. After that, each cell of this
+// kind gets a separate trial. One bug can make dozens of cells fail, and each failure would waste a chain.
 const maxChainFailures = 2
 
-// queue hands out the cells of a sweep as work items, likeliest first. It is safe for concurrent use.
+// queue holds the cells of a sweep and hands them out as work items. The cells that are most likely to show a bug
+// come first. A queue is safe for concurrent use.
 type queue struct {
 	maxChainLength int
 
 	mu            sync.Mutex
 	waiting       []plan.Cell
 	running       []*workItem
-	chainFailures map[string]int // by [kindOfCell]
+	chainFailures map[string]int // the key is [kindOfCell]
 }
 
 // workItem is what one worker does at a time: one cell in a trial of its own, or several cells of
 // one run in a chain.
 type workItem struct {
 	cells []plan.Cell
-	// The item still has to visit cells[next:end]. The cells after end were given to another item.
+	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
 	next, end int
 	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
 	startedAt, readyAt time.Time
@@ -43,7 +44,7 @@ func (q *queue) insert(position int, cells ...plan.Cell) {
 	q.waiting = slices.Insert(q.waiting, min(position, len(q.waiting)), cells...)
 }
 
-// countChainFailure notes that a cell has made a chain fail.
+// countChainFailure records that a cell has made a chain fail.
 func (q *queue) countChainFailure(c plan.Cell) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -54,15 +55,16 @@ func kindOfCell(c plan.Cell) string {
 	return string(c.Fault.Do) + " " + c.Fault.At.Link.Role + " " + string(c.Fault.Then.Restart)
 }
 
-// state reports whether a work item is available now, and whether all work is done.
+// workStatus reports whether a work item is available now, and whether all work is done.
 func (q *queue) state() (hasWork, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.waiting) > 0 || q.slowestChain() != nil, len(q.waiting)+len(q.running) == 0
 }
 
-// next returns a work item, which the caller ends with [queue.finish], or nil if there is none now.
-// If no cell is waiting, the item takes over the second half of what the slowest chain has left.
+// nextItem returns a work item, or nil if none is available now. The caller must pass the item to
+// [queue.finishItem] afterwards. If no cell is waiting, the new item takes the second half of the slowest chain's
+// remaining cells.
 func (q *queue) next() *workItem {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -97,8 +99,8 @@ func (q *queue) popChain() []plan.Cell {
 	return cells
 }
 
-// slowestChain returns the chain for which a split saves the most time, judged by its speed so far.
-// It returns nil if no split saves more time than the start of another trial costs.
+// slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
+// It returns nil if starting another trial would cost more time than it saves.
 func (q *queue) slowestChain() (slowest *workItem) {
 	maxSaved := time.Second
 	for _, item := range q.running {
@@ -113,7 +115,8 @@ func (q *queue) slowestChain() (slowest *workItem) {
 	return slowest
 }
 
-// advance notes that a chain has come to its cell i, and reports whether that cell still belongs to it.
+// advanceToCell records that a chain has reached cell i. It returns false if another worker has taken over that
+// cell.
 func (q *queue) advance(item *workItem, i int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -124,7 +127,7 @@ func (q *queue) advance(item *workItem, i int) bool {
 	return i < item.end
 }
 
-// takeUnvisited removes and returns the cells that a finished chain did not come to.
+// takeUntestedCells removes and returns the cells that a finished chain did not reach.
 func (q *queue) takeUnvisited(item *workItem) []plan.Cell {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -133,7 +136,8 @@ func (q *queue) takeUnvisited(item *workItem) []plan.Cell {
 	return rest
 }
 
-// finish notes that a work item will add no more cells to the queue.
+// finishItem removes a work item from the list of running items. The item must not add cells to the queue
+// afterwards.
 func (q *queue) finish(item *workItem) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -21,19 +21,22 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// maxRepeats is how many extra recordings decide whether an exchange happens every time.
+// maxExtraRecordings is the maximum number of times that a fault-free run is repeated to check whether an exchange
+// happens every time.
 const maxRepeats = 5
 
-// Recorder executes the fault-free runs and keeps their histories, from which the cells are planned.
+// Recorder executes the fault-free runs and stores their histories. The planner derives the cells from these
+// histories.
 type Recorder struct {
 	run        *Run
 	Recordings []plan.Recording
 	// AllPassed is true if every recording so far has passed.
 	AllPassed bool
-	ackWait   time.Duration // the longest ack wait in any recording
+	ackWait   time.Duration // the longest acknowledgement timeout of a consumer in any recording
 
 	mu sync.Mutex
-	// repeats are extra recordings, by the name of their run. They are made when a fault does not fire.
+	// extraRecordingsByRun holds repetitions of the fault-free runs. A run is repeated when one of its faults does
+	// not fire.
 	repeats map[string][]plan.Recording
 }
 
@@ -72,9 +75,9 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 	})
 }
 
-// looksPartitioned reports whether a loss in a fault-free run only shows that each relay has its
-// own part of the events. In that case too few relays leave events unpublished, and all relays
-// together leave none. One result could be luck, so each must be seen twice.
+// looksPartitioned reports whether a fault-free run lost events only because each relay publishes its own
+// partition of the events. That is the case if a run with fewer relays loses events, and a run with all relays
+// passes. Each of these two results must occur twice, to rule out chance.
 func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Trial) (bool, error) {
 	fewer, all := t.Scenario, t.Scenario
 	all.Replicas = 0
@@ -94,9 +97,9 @@ func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Tr
 	return true, nil
 }
 
-// reportWrongStep adds the doctor's diagnosis of a fault-free run with an unknown verdict to the
-// findings. It stops the recording if the diagnosis is certain or no order could be placed, because
-// the other runs would show the same. If the outbox itself may be wrong, they go on to prove that.
+// reportWrongStep adds the doctor's diagnosis to the findings if a fault-free run has an unknown verdict. It stops
+// the recording if the diagnosis is certain or no order could be placed, because the other runs would have the
+// same problem. If the cause may be a bug in the outbox, the other runs continue so that they can confirm the bug.
 func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 	target, command := rec.run.Target, ""
 	step := wrongStep(target, t)
@@ -113,7 +116,8 @@ func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 	return nil
 }
 
-// wrongStep returns the step that the doctor would blame for the unknown verdict of a fault-free run, or nil.
+// diagnoseWrongStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
+// or nil.
 func wrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
 		return nil
@@ -159,7 +163,7 @@ func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell)
 				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
 			}
 			if t.Judgement.Verdict != properties.Pass || len(triage.ViolatedProperties(t.Judgement)) > 0 {
-				// This trial does not repeat the recording, so it is a result of its own.
+				// This trial has a different outcome than the recording, so it is reported separately.
 				return false, w.Triage(ctx, t, run.Name)
 			}
 			rec.repeats[run.Name] = append(rec.repeats[run.Name], plan.Recording{Run: run, History: t.History})

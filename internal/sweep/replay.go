@@ -18,23 +18,25 @@ import (
 
 // Replayed is the result of executing one scenario several times.
 type Replayed struct {
-	// Runs counts all executions. Failed, Passed and Unknown count them by verdict.
+	// Runs is the number of executions. Failed, Passed and Unknown are the numbers of executions with each
+	// verdict.
 	Runs    int `json:"runs"`
 	Failed  int `json:"failed"`
 	Passed  int `json:"passed"`
 	Unknown int `json:"unknown"`
-	// Unclaimed counts the executions that did not fail, but violated a property that the target does not claim.
+	// Unclaimed is the number of executions that did not fail, but violated a property that the target does not
+	// claim.
 	Unclaimed int `json:"unclaimed,omitempty"`
-	// Why lists the first few different reasons of the executions with an unknown verdict.
+	// Why lists the first few different reasons for unknown verdicts.
 	Why []string `json:"why,omitempty"`
 	// Judgement is the worst judgement, and History is the history of that trial.
 	Judgement properties.Judgement `json:"judgement"`
 	History   []properties.Event   `json:"-"`
-	// WithoutFaults is true if Judgement is that of the scenario without its faults. That happens
-	// if the fault-free scenario fails, and the worst execution with faults is unknown.
+	// WithoutFaults is true if Judgement comes from executing the scenario without its faults. That happens if the
+	// fault-free execution fails, and the worst verdict of the executions with faults is unknown.
 	WithoutFaults bool `json:"without_faults,omitempty"`
-	// Logs is the folder with the output of that trial's processes. It is empty if the logs were
-	// not asked for or could not be written.
+	// Logs is the folder with the process logs of the trial that has the worst judgement. Logs is empty if the
+	// caller did not ask for logs, or if they could not be written.
 	Logs string `json:"logs,omitempty"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
 	FirstUnknown []properties.Event `json:"-"`
@@ -67,8 +69,8 @@ func (r *Replayed) add(j properties.Judgement, history []properties.Event) (isWo
 	return isWorst
 }
 
-// preferFailedBaseline reports the fault-free trial if it has failed and the trials with faults are
-// only unknown. Those trials had no baseline to be compared with.
+// preferFailedBaseline makes the fault-free trial the reported result, if that trial failed and the worst verdict
+// with faults is unknown. In that case the trials with faults had no baseline to be compared with.
 func (r *Replayed) preferFailedBaseline(baseline triage.Trial) {
 	if r.Unknown > 0 && r.Failed == 0 && baseline.Judgement.Verdict == properties.Fail {
 		r.Judgement, r.History, r.Logs, r.WithoutFaults = baseline.Judgement, baseline.History, "", true

@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Result sums up what the run has shown so far. No trial may be running.
+// Result returns a summary of what the run has found so far. Do not call it while a trial is running.
 func (r *Run) Result() report.Result {
 	out, events := r.Findings.Result(r.endReason()), r.Baselines.events
 	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.start).Seconds(), r.progress.current.Trials
@@ -41,7 +41,7 @@ func (r *Run) Result() report.Result {
 	return out
 }
 
-// endReason explains the cells that never had their turn.
+// endReason returns the reason why the run ended before it tried all cells.
 func (r *Run) endReason() string {
 	if r.interrupted {
 		return report.ReasonInterrupted

@@ -14,45 +14,48 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MaxTries limits the attempts when the servers fail, when a fault does not fire, and when a
-// client gives up a request during a recording.
+// MaxTries is the maximum number of attempts at a trial for one kind of problem. The problems are a server
+// failure, a fault that does not fire, and a request that a client abandons during a recording.
 const MaxTries = 3
 
-// purpose says why a trial is executed. It decides which outcomes are worth a retry.
+// trialPurpose says why a trial is executed. The purpose decides which outcomes lead to a retry.
 type purpose int
 
 const (
-	plain       purpose = iota // any judgement will do
-	recording                  // a fault-free run, from which cells are planned
-	sweeping                   // a cell, whose fault must fire
-	exploring                  // a random scenario, whose faults need not fire
-	replaying                  // a scenario that the user has asked for
-	healthCheck                // a fault-free trial that shows whether the servers still work
+	plain       purpose = iota // the caller accepts any verdict
+	recording                  // the trial is a fault-free run, from which cells are planned
+	sweeping                   // the trial tests a cell, whose fault must fire
+	exploring                  // the trial executes a random scenario, whose faults need not fire
+	replaying                  // the trial executes a scenario that the user has given
+	healthCheck                // the trial has no faults and checks whether the servers still work
 )
 
-// executeWithRetries executes a scenario and judges it. This is the only retry policy. The last attempt counts.
+// executeWithRetries executes a scenario and judges it. It returns the last attempt.
+// No other function retries trials.
 //
 // A round of attempts ends with a judgement. Within a round, a trial is retried:
 //   - after the servers failed, MaxTries-1 times;
-//   - after a shortened ack wait left a consumer's verdict open, once.
+//   - after a forced early redelivery left a consumer's verdict unknown, once.
 //
 // A new round starts:
-//   - after shortened waits showed something that needs a full proof, once;
+//   - after a trial with shortened waits gave a result that must be confirmed with full waits, once;
 //   - after a cell's fault did not fire or its verdict was unknown, MaxTries-1 times;
 //   - after a recording's verdict was unknown, once, or a client gave up a request, MaxTries-1 times;
 //   - after a replay's fault did not fire, once.
 //
-// So there are at most 4 rounds, each with at most 4 attempts and one health check. An attempt
-// that missed its overlap is executed a second time, and the two count as one.
+// So there are at most 4 rounds, each with at most 4 attempts and one health check. If two
+// transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
 func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p purpose, o trial.Options) (triage.Trial, error) {
 	r := w.run
-	// After enough proofs for such faults, one more loss may be declared much sooner.
+	// If similar faults have already caused enough confirmed violations, this trial may report a lost event after
+	// a much shorter wait.
 	shortWaits := (p == sweeping || p == exploring) && r.Findings.ExpectsViolation(s, p == exploring)
 	o.Recheck = o.Recheck || shortWaits
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
 		out, err := w.attempt(ctx, s, o)
-		// The job has now learned by which request the app commits.
+		// The two transactions did not overlap as planned. The job now knows which request commits an order, so
+		// try once more.
 		if overlapRetried = out.MissedOverlap && !overlapRetried; overlapRetried {
 			continue
 		}
@@ -81,13 +84,13 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p p
 		case rounds == 1 && shortWaits && !r.Findings.NeedsNoProof(t, p == exploring):
 			o = trial.Options{StartOverdue: true}
 		case p == sweeping && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFired()):
-			// If the fault did not fire, the next round starts the way that the recorded run did.
+			// If the fault did not fire, the next round starts the target in the same way as the recorded run did.
 			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFired(), StartOverdue: t.AllFired()}, retries+1
 		case p == recording && rounds == 1 && unknown && !isCertain(wrongStep(r.Target, t)):
 			// The target's own timeouts may have expired while the machine was busy for a moment.
 			o = trial.Options{}
 		case p == recording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
-			// The request that was given up would have no cells.
+			// Record again, because the planner would create no cells for the request that the client abandoned.
 			o, retries = trial.Options{}, retries+1
 		case p == replaying && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFired():
 			o = trial.Options{WaitForFirstPoll: true}
@@ -99,8 +102,8 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p p
 	}
 }
 
-// checkServers is called after the servers have failed in every attempt of a trial. It returns an
-// error if they also fail without the trial's faults, because then no trial can work.
+// checkServers handles a trial in which the servers have failed in every attempt. It returns an error if the
+// servers also fail without the trial's faults, because then no trial can work.
 func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err error) {
 	if len(failed.Scenario.AllFaults()) > 0 {
 		if failed, err = w.executeWithRetries(ctx, failed.Scenario.Calm(), healthCheck, trial.Options{}); ctx.Err() != nil {
@@ -115,9 +118,9 @@ func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err erro
 		MaxTries, failed.InfraErr)
 }
 
-// needsFullAckWait reports whether a consumer's verdict is open only because the broker was told to
-// redeliver early. A chain is not retried for that: it has many such waits, and if it does not
-// pass, its cells get trials of their own.
+// needsFullAckWait reports whether a consumer's verdict is unknown only because the harness forced an early
+// redelivery. It returns false for a chain, because a chain would wait for many acknowledgement timeouts. The
+// cells of a chain that does not pass get separate trials anyway.
 func needsFullAckWait(t triage.Trial) bool {
 	open := slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool {
 		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult

@@ -1,11 +1,11 @@
 // Package sweep tests one target. It records the fault-free runs, gets the cells from package plan,
-// has package trial execute them, has package properties judge the histories, and passes the judged
-// trials to package triage.
+// and executes the cells with package trial. It then judges the histories with package properties, and passes the
+// judged trials to package triage.
 //
-// A [Run] goes through these phases. The scheduler takes cells from a queue and gives them to the
-// workers of a [Pool]. Every trial passes through retry.go, which has the only retry policy.
+// A [Run] goes through these phases. The scheduler takes cells from a queue and gives them to the workers of a
+// [Pool]. All retries of trials are decided in retry.go.
 //
-// The package starts no server. It gets its jobs from outside, so its tests use a fake [Job].
+// This package starts no server. The caller supplies the jobs, so the tests can use a fake [Job].
 package sweep
 
 import (
@@ -25,8 +25,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Options are the fields of harness.Options that concern one run, with all defaults filled in.
-// That type documents them.
+// Options holds the fields of harness.Options that concern one run, with all defaults filled in. See
+// harness.Options for the meaning of each field.
 type Options struct {
 	Orders, Depth, Chain, ExploreTrials, Replays int
 	Faults                                       []faults.Kind
@@ -51,13 +51,14 @@ func Invalid(format string, args ...any) error { return &InputError{fmt.Sprintf(
 type Servers struct {
 	// Postgres and Broker are the versions, as the result shows them.
 	Postgres, Broker string
-	// AutoCommitInterval is how often the broker's clients acknowledge by themselves; 0 if they never do.
+	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically. It is 0 if they
+	// never do.
 	AutoCommitInterval time.Duration
 	// TempDir is a folder that is deleted together with the servers.
 	TempDir string
 }
 
-// Run is one test of one target. It owns the parts that the phases share.
+// Run is one complete test of one target. It holds the state that all phases of the test share.
 type Run struct {
 	Target    targets.Target
 	Options   Options
@@ -67,20 +68,21 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// PassedFirstLook names the cells that passed in the first look.
+	// PassedFirstLook holds the names of the cells that passed in [Run.firstLook], the quick check before the
+	// sweep.
 	PassedFirstLook []string
 
 	start       time.Time
 	judge       func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
 	progress    *progressMeter
 	coverage    *coverage
-	hazards     int // how many hazards have got cells
+	hazards     int // the number of hazards for which [scheduler.queueHazard] has added cells
 	planDigest  string
 	explored    *report.Explored
 	interrupted bool
 }
 
-// New returns a run that has executed nothing yet. Its duration and its budget count from start.
+// New returns a run that has executed nothing yet. The run's duration and time budget are measured from start.
 func New(target targets.Target, o Options, servers Servers, pool *Pool, start time.Time) *Run {
 	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), start: start, judge: properties.Judge, coverage: newCoverage()}
 	r.Recorder = &Recorder{run: r, repeats: map[string][]plan.Recording{}}
@@ -88,8 +90,8 @@ func New(target targets.Target, o Options, servers Servers, pool *Pool, start ti
 	return r
 }
 
-// Execute goes through all phases that the options ask for. After an error, the result has what
-// was found until then.
+// Execute runs all phases that the options ask for. If an error occurs, the result contains what was found before
+// the error.
 func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 	r.Budget = NewBudget(r.Options.Budget, r.start)
 	err := cmp.Or(r.executePhases(ctx), r.Pool.StopAddedJobs())
@@ -108,7 +110,7 @@ func (r *Run) executePhases(ctx context.Context) error {
 			return err
 		}
 	}
-	// Faults show nothing about a target that fails without them, or whose ledgers are empty.
+	// Inject no faults if the target already fails without faults, or if its ledgers are empty.
 	if err := r.Recorder.RecordAll(ctx); err != nil || r.Stopped() || !r.Recorder.AllPassed {
 		return err
 	}
@@ -130,7 +132,8 @@ func (r *Run) executePhases(ctx context.Context) error {
 	return nil
 }
 
-// Stopped reports whether the run stops at its first violation, and the triage of that violation has finished.
+// Stopped reports whether the run is over because of the option StopAtFirst. That is the case once the first
+// confirmed violation has been replayed and shrunk.
 func (r *Run) Stopped() bool {
 	_, refined := r.Findings.FirstConfirmed()
 	return r.Options.StopAtFirst && refined

@@ -16,19 +16,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// scheduler gives the cells of a queue to the workers, and stores the status of each cell. It adds
-// the second faults that the trials show to the queue.
+// scheduler gives the cells of a queue to the workers, and stores the status of each cell. When a trial shows
+// where a second fault can be injected, the scheduler adds that fault to the queue.
 type scheduler struct {
 	run   *Run
 	queue *queue
 
-	mu      sync.Mutex // also guards the run's coverage and its count of hazards
+	mu      sync.Mutex // also protects Run.coverage and Run.hazardCount
 	seconds *SecondFaults
-	// unknownChains holds why a chain had an unknown verdict, under the name of each cell whose own
-	// trial has yet to settle that.
+	// unknownReasonByCell explains why a chain had an unknown verdict. A cell has an entry until a separate trial
+	// gives the cell a final status.
 	unknownChains map[string]string
-	counted       map[string]bool // the cells that the progress has counted
-	// firstProgress counts the first faults, and secondProgress the second ones.
+	counted       map[string]bool // true for each cell that is already counted as done
+	// First faults and second faults have separate progress counters.
 	firstProgress, secondProgress Progress
 }
 
@@ -39,7 +39,7 @@ func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults
 	}
 }
 
-// visitAll works through the queue on all jobs. The next work item is chosen only when a job is free.
+// runAll executes all cells of the queue, using all jobs. The next work item is chosen only when a job is free.
 func (s *scheduler) visitAll(ctx context.Context) error {
 	r := s.run
 	awaitWork := func(int) bool {
@@ -58,14 +58,14 @@ func (s *scheduler) visitAll(ctx context.Context) error {
 		return nil
 	})
 	for _, why := range s.unknownChains {
-		if r.Budget.spent() { // no time was left to settle it
+		if r.Budget.spent() { // no time was left to retest the cell in a separate trial
 			r.Findings.AddUnknownReason(why)
 		}
 	}
 	return err
 }
 
-// visitItem executes a work item, unless its first cell no longer needs a trial.
+// runItem executes a work item, unless the item's first cell no longer needs a trial.
 func (s *scheduler) visitItem(ctx context.Context, w Worker, item *workItem) (executed bool, err error) {
 	defer s.queue.finish(item)
 	switch {
@@ -83,7 +83,8 @@ func (s *scheduler) visitItem(ctx context.Context, w Worker, item *workItem) (ex
 	return true, err
 }
 
-// needsTrial reports whether a cell must still be executed. If not, it stores the reason.
+// needsTrial reports whether a cell must still be executed. If the cell is skipped, needsTrial stores the reason
+// in the crash matrix.
 func (s *scheduler) needsTrial(c plan.Cell) bool {
 	r := s.run
 	confirmed, _ := r.Findings.FirstConfirmed()
@@ -94,7 +95,7 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 		// The cell does not count as progress.
 		s.withLock(func() { r.coverage.set(c, report.NotTried, report.ReasonBudget) })
 	case r.Options.StopAtFirst && confirmed:
-		// The run ends as soon as that violation is shrunk.
+		// Skip the cell: the run ends as soon as the confirmed violation is shrunk.
 	case r.Findings.AlreadyFailsAt(c.Scenario):
 		s.setStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
 	default:
@@ -137,7 +138,7 @@ func (s *scheduler) visitCell(ctx context.Context, w Worker, c plan.Cell) error 
 	}
 	status, reason := statusOf(t)
 	s.setStatus(c, status, reason)
-	if !c.IsSecondFault || c.Fault.Later == 0 { // otherwise the kills of one scenario would pile up
+	if !c.IsSecondFault || c.Fault.Later == 0 { // skip a delayed second fault, or one scenario would get more and more kills
 		s.queueHazard(recordingOf(c, t), t.Judgement)
 	}
 	return r.errIfStopped()
@@ -165,8 +166,8 @@ func (s *scheduler) setStatus(c plan.Cell, status report.Status, reason string) 
 	s.countDone(c)
 }
 
-// countDone counts a cell as progress, once. A cell in a chain counts when its turn comes, although
-// the chain's verdict comes later.
+// countDone counts a cell as done, at most once. A cell in a chain counts as soon as its segment starts, before
+// the chain has a verdict.
 func (s *scheduler) countDone(c plan.Cell) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

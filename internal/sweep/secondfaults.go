@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The depths of a sweep. Package harness documents them.
+// These constants choose which second faults a sweep injects. Package harness documents them.
 const (
 	DepthLikely = 0
 	DepthSingle = 1
@@ -19,21 +19,25 @@ const (
 const (
 	// maxSecondFaults is how many second faults are tried after one first fault.
 	maxSecondFaults = 16
-	// maxHazards is how many hazards a run follows up. A relay that shows a hazard shows it in most trials.
+	// maxHazards is the maximum number of hazards that get extra cells in one run (see [scheduler.queueHazard]). A
+	// relay with this problem shows it in most trials, so a few are enough.
 	maxHazards = 3
 )
 
-// SecondFaults plans faults during the recovery from a first fault. Only the trial of the first
-// fault shows which exchanges that recovery has. The zero value plans nothing.
+// SecondFaults plans the faults that are injected while the target recovers from a first fault. They are planned
+// during the sweep, because the exchanges of a recovery are known only after the first fault's trial. The zero
+// value plans no faults.
 type SecondFaults struct {
-	firsts map[string]bool // the cells whose recovery gets second faults
-	// allPairs is true if a kill is followed by every second fault, and not only by the same kill.
+	firsts map[string]bool // true for each cell whose recovery gets second faults
+	// triesAllPairs is true if every kind of second fault is tried after a kill. If it is false, only the same
+	// kill is tried again.
 	allPairs bool
-	// onceRules are dropped after the first trial for which they return cells.
+	// oneTimeRules are functions that derive extra cells from a trial. Each function is removed as soon as it has
+	// returned cells once.
 	onceRules []func(plan.Recording) []plan.Cell
 }
 
-// NewSecondFaults chooses the cells whose recovery gets second faults, by the depth of the run.
+// NewSecondFaults chooses the cells whose recovery gets second faults. The choice depends on Options.Depth.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.ConsumerIsConcurrent)
 	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
@@ -53,8 +57,8 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 // IsFirst reports whether the recovery of the cell gets second faults.
 func (s *SecondFaults) IsFirst(c plan.Cell) bool { return s.firsts[c.String()] }
 
-// After returns the second faults that the trial of a cell shows. A trial that did not pass has
-// none, because a second fault would show nothing new.
+// After returns the cells of the second faults that can follow the given cell's fault. It returns none if the
+// cell's trial did not pass, because a second fault would show nothing new.
 func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
 	if len(s.firsts) == 0 || !t.AllFired() || t.Judgement.Verdict != properties.Pass {
 		return nil
@@ -73,7 +77,8 @@ func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
 	return cells
 }
 
-// unchainFirsts gives each first fault among the cells a trial of its own, and returns the cells.
+// unchainFirstFaults changes each cell whose recovery gets second faults so that the cell runs in a separate
+// trial. It returns all cells.
 func (s *SecondFaults) unchainFirsts(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.IsFirst(c) {
@@ -88,8 +93,8 @@ func recordingOf(c plan.Cell, t triage.Trial) plan.Recording {
 	return plan.Recording{Run: plan.Run{Name: c.Run, Scenario: c.Scenario}, History: t.History}
 }
 
-// queueSecondFaults adds cells of second faults to the coverage, and to the queue at a position.
-// The caller holds the lock.
+// queueSecondFaults adds cells of second faults to the crash matrix, and inserts them into the queue at the given
+// position. The caller holds the lock.
 func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 	cells = plan.WithoutChains(cells...)
 	for i := range cells {
@@ -100,9 +105,10 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 	s.queue.insert(position, cells...)
 }
 
-// queueHazard follows up a hazard: a replication slot's position has passed an event that was not
-// published yet. It puts the kills that would turn this into a loss at the front of the queue, and
-// reports whether there are any. Once a loss is proven, hazards are ignored.
+// queueHazard checks a trial for a hazard. A hazard means that a relay has advanced its replication slot past an
+// event that is not published yet. A kill at that moment would lose the event, so queueHazard puts such kills at
+// the front of the queue. It reports whether it added any kills. After the run has found a lost event, hazards are
+// ignored.
 func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool {
 	r, o := s.run, s.run.Options
 	hazard, found := triage.ViolationOf(j, properties.PositionNeverPassesDelivery, "")

@@ -15,8 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Sweep visits the cells of the recorded runs. Where a fault leaves something to recover from, it
-// also injects second faults.
+// Sweep tests the cells of the recorded runs. It also injects second faults while the target recovers from some of
+// the first faults.
 func (r *Run) Sweep(ctx context.Context) error {
 	all, err := r.Plan()
 	if err != nil {
@@ -35,12 +35,12 @@ func (r *Run) Sweep(ctx context.Context) error {
 	return s.visitAll(ctx)
 }
 
-// firstLook visits the likeliest cells of the first fault-free run before the other runs are
-// recorded. It serves a run that stops at its first violation: recording everything takes more
-// trials than finding most bugs.
+// firstLook is a quick check before the sweep, for a run that stops at its first violation. It records only the
+// first fault-free run, and tests the cells that are most likely to fail. Most bugs are found this way in fewer
+// trials than it takes to record all runs.
 //
-// If no cell fails, the sweep visits these cells again with what the other recordings have shown,
-// such as the number of events of an order. If the budget leaves no time for that, the first look counts.
+// If no cell fails, the sweep tests these cells again. The sweep knows more from the other recordings, such as the
+// number of events per order. If the time budget ends before that, the results of the quick check count.
 func (r *Run) firstLook(ctx context.Context) error {
 	if err := r.Recorder.RecordFirst(ctx, 1); err != nil || r.Stopped() || !r.Recorder.AllPassed {
 		return err
@@ -59,7 +59,7 @@ func (r *Run) firstLook(ctx context.Context) error {
 			r.PassedFirstLook = append(r.PassedFirstLook, c.String())
 		}
 	}
-	r.coverage = newCoverage() // the result shows these cells only if one failed, or after the sweep
+	r.coverage = newCoverage() // no cell has failed, so the sweep will report these cells
 	return nil
 }
 
@@ -69,8 +69,8 @@ func (r *Run) Visit(ctx context.Context, phase string, cells []plan.Cell) error 
 	return newScheduler(r, phase, cells, &SecondFaults{}).visitAll(ctx)
 }
 
-// Plan returns the cells of the recorded runs in the order of their visit. It starts a new coverage
-// matrix with these cells and with the omitted ones.
+// Plan returns the cells of the recorded runs, in the order in which the sweep tests them. It also starts a new
+// crash matrix that lists these cells and the omitted cells.
 func (r *Run) Plan() (cells []plan.Cell, err error) {
 	p := r.planCells()
 	r.coverage = newCoverage()
@@ -87,9 +87,9 @@ func (r *Run) Plan() (cells []plan.Cell, err error) {
 }
 
 func (r *Run) planCells() plan.Plan {
-	// A lease is how long an instance may keep its work from the other instances of its role. The
-	// target's own leases end within its delivery deadline. The broker's ack wait adds to that if a
-	// second consumer can take over.
+	// A lease is how long an instance may keep its work from the other instances of its role. The target's own
+	// leases expire within its delivery deadline. If a second consumer can take over, the consumer's lease also
+	// includes the broker's acknowledgement timeout.
 	deadline := r.Target.Drain.Time()
 	leases := map[string]time.Duration{targets.RoleApp: deadline, targets.RoleRelay: deadline, targets.RoleConsumer: deadline}
 	if c := r.Target.Consumer; c != nil && c.Replicas > 1 {
@@ -101,8 +101,8 @@ func (r *Run) planCells() plan.Plan {
 	})
 }
 
-// PlannedTrials returns the cells of each trial of a sweep in which no chain fails or is split.
-// Second faults are not included.
+// PlannedTrials returns the sweep's cells, grouped by the trial that will execute them. It assumes that no chain
+// fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := r.planCells().Cells
 	q := newQueue(r.NewSecondFaults(cells).unchainFirsts(cells), r.Options.Chain)
@@ -112,7 +112,8 @@ func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	return trials
 }
 
-// ownShard returns the cells of this run's shard. The coverage marks the rest as left to other shards.
+// selectShardCells returns the cells that belong to this run's shard. It marks the other cells in the crash matrix
+// as belonging to other shards.
 func (r *Run) ownShard(all []plan.Cell) []plan.Cell {
 	if r.Options.Shard.Of == 0 {
 		return all
@@ -127,8 +128,8 @@ func (r *Run) ownShard(all []plan.Cell) []plan.Cell {
 	return own
 }
 
-// planDigest identifies what is swept: the target's manifest and schema, and the options that
-// decide which cells exist. Shards with different digests do not belong to the same run.
+// planDigest returns a hash of the target's manifest, the target's schema, and the options that decide which cells
+// exist. Shards with different hashes do not belong to the same run.
 func planDigest(t targets.Target, o Options) (string, error) {
 	kinds := o.Faults
 	if kinds == nil {

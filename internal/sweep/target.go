@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Shape returns what decides the fault-free runs of a target.
+// Shape returns the facts about a target that decide which fault-free runs are recorded.
 func Shape(t targets.Target, orders int) plan.Shape {
 	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
 	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1

@@ -25,15 +25,16 @@ import (
 type Worker struct {
 	run   *Run
 	index int
-	// shouldGiveUp is set while the budget limits the worker's trials.
+	// shouldGiveUp reports whether a trial must be aborted. It is nil if the time budget does not apply to this
+	// worker.
 	shouldGiveUp func(overdue bool) bool
 }
 
 // Worker returns the worker with the given index in the pool.
 func (r *Run) Worker(index int) Worker { return Worker{run: r, index: index} }
 
-// Execute executes a scenario and judges it. If the target misbehaves in a trial with faults, that
-// is no error: the history shows what happened, and the verdict is unknown.
+// Execute executes a scenario and judges the trial. In a trial with faults, an error of the target is not
+// returned. The history then shows what happened, and the verdict is unknown.
 func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (triage.Trial, error) {
 	return w.executeWithRetries(ctx, s, plain, o)
 }
@@ -45,14 +46,16 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 
 // attempt executes a scenario once.
 func (w Worker) attempt(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
-	// The job asks only now and then, so a short trial would end before its first question.
+	// Check the time budget before the trial starts. The job checks only periodically, so a short trial would
+	// never be aborted.
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
 	return w.run.Pool.job(w.index).Execute(ctx, s, w.run.Baselines.For(s), o)
 }
 
-// judge counts an attempt, judges its history, and decides who is to blame for its error.
+// judgeAttempt counts an attempt and judges its history. If the attempt ended with an error, judgeAttempt decides
+// whether the target or the infrastructure caused the error.
 func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options, out trial.Outcome, err error) (triage.Trial, error) {
 	if errors.Is(err, trial.ErrGivenUp) {
 		return triage.Trial{}, err
@@ -77,7 +80,7 @@ func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options,
 		return triage.Trial{}, err
 	case isTargetErr:
 		t.TargetMisbehaved = true
-	case t.Judgement.Verdict != properties.Fail: // a failure that the ledgers prove counts even if the cleanup failed
+	case t.Judgement.Verdict != properties.Fail: // a violation counts even if the cleanup after the trial failed
 		why := fmt.Sprintf("the trial could not be carried out, in %d tries: %s", MaxTries, strings.ReplaceAll(err.Error(), "\n", "; "))
 		t.InfraErr, t.Judgement = err, properties.Judgement{Verdict: properties.UnknownResult, Why: []string{why}}
 	}
@@ -121,7 +124,7 @@ func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (propert
 	return t.Judgement, err
 }
 
-// Command implements [triage.Executor]. Only the workload of a recorded run has a command line.
+// Command implements [triage.Executor]. It returns "" unless the scenario has the workload of a recorded run.
 func (w Worker) Command(s scenario.Scenario) string {
 	placed, _ := s.Orders()
 	target, orders := TargetName(w.run.Target), strconv.Itoa(len(placed))

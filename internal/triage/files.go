@@ -16,15 +16,15 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The extensions of the files that are saved for a finding.
+// These are the extensions of the files that are saved for a finding.
 const (
 	scenarioExt = ".yaml"
 	historyExt  = ".jsonl"
 	logsExt     = ".logs"
 )
 
-// addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a
-// file cannot be written, the finding says so: a full disk must not hide a violation.
+// addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
+// written, the finding is still added and mentions the error. A full disk must not hide a violation.
 func (tr *Triager) addFinding(t Trial, property string, violation properties.Violation, record *report.Violation) *finding {
 	x := &finding{property: property, pointKind: kindOfPoint(t.Scenario), roles: faultedRoles(t.Scenario), random: t.Random, violation: record}
 	tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
@@ -32,8 +32,8 @@ func (tr *Triager) addFinding(t Trial, property string, violation properties.Vio
 	return x
 }
 
-// rewrite describes a finding by another trial. It replaces either all existing files of the
-// finding, or none of them and returns the error.
+// rewriteFinding replaces the saved trial of a finding with another trial. It replaces all existing files of the
+// finding. If that is not possible, it keeps the old files and returns the error.
 func (tr *Triager) rewrite(x *finding, t Trial, violation properties.Violation) error {
 	if x.basePath == "" {
 		tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
@@ -70,8 +70,8 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation
 	return saved
 }
 
-// reservePath returns a path under Out, without extension, that no finding has yet. It creates an
-// empty scenario file there, because other workers save findings at the same time.
+// reservePath returns an unused path for a finding's files, under the folder Out and without an extension. It
+// creates an empty scenario file at that path, so that no other worker can choose the same path.
 func (tr *Triager) reservePath(property string) (string, error) {
 	dir := filepath.Join(tr.Out, "failures")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -136,7 +136,8 @@ func removeFiles(base string) error {
 	return errors.Join(os.RemoveAll(base+scenarioExt), os.RemoveAll(base+historyExt), os.RemoveAll(base+logsExt))
 }
 
-// fillRecord describes a trial's violation and its saved files in the finding's record for the report.
+// updateReportEntry copies the details of a violation, and the paths of the saved files, into the finding's entry
+// in the report.
 func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violation, saved savedFiles) {
 	all, singleFault := t.Scenario.AllFaults(), ""
 	if len(all) == 1 {

@@ -10,10 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// noFault takes the place of the point in a violation that needs no fault.
+// noFault is the text that is shown instead of a fault's location when a violation happens without any fault.
 const noFault = "no fault"
 
-// Findings collects what the trials of a run showed. It is safe for concurrent use.
+// Findings collects the verdicts and violations of all trials of a run. It is safe for concurrent use.
 type Findings struct {
 	mu            sync.Mutex
 	unknownTrials int
@@ -21,34 +21,33 @@ type Findings struct {
 	list          []*finding
 	// firstConfirmed is the first finding of a claimed property that a replay reproduced.
 	firstConfirmed *finding
-	byKind         map[string]*report.Violation // by property and kind of point
+	byKind         map[string]*report.Violation // the key is the property's name and [faultSignature]
 
-	// The keys of these maps are the names of properties.
 	claimed   map[string]bool
 	verdicts  map[string]properties.Verdict
 	reasons   map[string]*Reasons
 	untriaged map[string][]untriagedViolation
 	sightings map[string][]report.Seen
 
-	generalReasons Reasons // reasons for unknown that belong to no property
-	allReasons     Reasons // reasons of every unknown trial, and of the run itself
-	debugCommand   string  // repeats the first unknown trial that fits on a command line
+	generalReasons Reasons // reasons for an unknown verdict that belong to no property
+	allReasons     Reasons // reasons for every unknown verdict, of the trials and of the run itself
+	debugCommand   string  // reruns the first trial with an unknown verdict that a command line can describe
 	wrongStep      *report.WrongStep
-	blame          string // from the first trial that blames a party other than the target
+	blame          string // from the first trial that names a cause outside the target
 	caveat         string // from the first trial that has a caveat
 }
 
-// finding is a violation that gets a full triage.
+// finding is a violation that is saved, replayed and shrunk.
 type finding struct {
 	property    string
-	pointKind   string        // see [kindOfPoint]
+	pointKind   string        // see [faultSignature]
 	roles       []faults.Role // the roles that the faults hit
-	random      bool          // a random scenario showed the violation
+	random      bool          // true if a random scenario showed the violation
 	singleFault string        // the [faultKey] of the saved scenario, if it has exactly one fault
 	basePath    string        // the path of the saved files without extension; empty if saving failed
 	violation   *report.Violation
-	replayed    bool // all replays have finished
-	refined     bool // the search for a better scenario has finished
+	replayed    bool // true if all replays have finished
+	refined     bool // true if the search for a smaller or more reliable scenario has finished
 }
 
 // alwaysFails reports whether every replay reproduced the violation. The caller holds the lock.
@@ -57,7 +56,8 @@ func (x *finding) alwaysFails() bool {
 	return x.replayed && r.Failed > 0 && r.Failed == r.Runs
 }
 
-// compare sorts a finding whose replays were cancelled after the findings that had all their replays.
+// compare orders findings for the report. A finding whose replays were cancelled comes after the findings whose
+// replays finished.
 func (x *finding) compare(other *finding) int {
 	switch {
 	case x.replayed == other.replayed:
@@ -103,8 +103,9 @@ func (f *Findings) AddUnknownReason(why string) {
 // CountUnknownTrial counts a trial with an unknown verdict whose reason is reported elsewhere.
 func (f *Findings) CountUnknownTrial() { f.withLock(func() { f.unknownTrials++ }) }
 
-// SetWrongStep records the first step that goes wrong without any fault, and the command that
-// helps to debug it. A property that had nothing to judge after that step has not passed.
+// SetWrongStep records the first step of the doctor's check that fails without any fault, and a command that helps
+// to debug that step. Every property that has passed so far becomes unknown, because the later steps were not
+// observed.
 func (f *Findings) SetWrongStep(step report.WrongStep, debugCommand string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -137,8 +138,8 @@ func (f *Findings) addVerdicts(j properties.Judgement, trialName string) {
 	}
 }
 
-// Result returns the part of a run's result that comes from the findings. A violation whose
-// shrinking has not finished gets endReason as the explanation.
+// Result returns the part of a run's result that comes from the findings. If a violation is not fully shrunk yet,
+// the result gives endReason as the reason.
 func (f *Findings) Result(endReason string) report.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -166,15 +167,17 @@ func (f *Findings) Result(endReason string) report.Result {
 	return out
 }
 
-// FirstConfirmed reports whether a replay has reproduced a violation of a claimed property, and
-// whether the search for a better scenario for the first such violation has finished.
+// FirstConfirmed returns the state of the run's first confirmed violation. Its first result is true if a replay
+// has reproduced a violation of a claimed property. Its second result is true if the search for a smaller or more
+// reliable scenario has also finished.
 func (f *Findings) FirstConfirmed() (confirmed, refined bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.firstConfirmed != nil, f.firstConfirmed != nil && f.firstConfirmed.refined
 }
 
-// noteIfFirst remembers the finding if it is the first confirmed one. The caller holds the lock.
+// setFirstConfirmed remembers the finding if it is the first confirmed finding of the run. The caller holds the
+// lock.
 func (f *Findings) noteIfFirst(x *finding) {
 	if f.firstConfirmed == nil && f.claimed[x.property] && x.replayed && x.violation.Reproduced.Failed > 0 {
 		f.firstConfirmed = x
@@ -187,7 +190,7 @@ func (f *Findings) isReliable(x *finding) (reliable bool) {
 	return reliable
 }
 
-// hasReliable reports whether some violation of the property comes back in every replay.
+// hasReliableFinding reports whether some violation of the property was reproduced in every replay.
 func (f *Findings) hasReliable(property string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

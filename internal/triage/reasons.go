@@ -8,15 +8,15 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// MaxReasons limits the reasons that are listed for one property. The first few already show
-// what a thousand trials have in common.
+// MaxReasons is the maximum number of reasons that are listed for one property's unknown verdict. A few are
+// enough, because most trials have the same reasons.
 const MaxReasons = 10
 
 // Reasons collects the reasons for an unknown verdict. Reasons that differ only in their numbers,
 // such as those of two orders, are listed once and counted.
 type Reasons struct {
 	list    []reason
-	omitted int // reasons that did not fit into the list
+	omitted int // the number of reasons that did not fit into the list
 }
 
 type reason struct {
@@ -43,7 +43,8 @@ func (r *Reasons) Add(source string, texts ...string) {
 	}
 }
 
-// AddJudgement adds why one trial is unknown. It ignores the properties that the target does not claim.
+// AddJudgement adds the reasons for one trial's unknown verdict. It ignores the properties that the target does
+// not claim.
 func (r *Reasons) AddJudgement(j properties.Judgement) {
 	for _, p := range j.Results {
 		if p.Claimed {

@@ -15,23 +15,27 @@ import (
 )
 
 const (
-	// pinnedReplays is how often in a row a smaller scenario must fail if it keeps all holds and drops.
+	// replaysWithSamePins is how many times in a row a smaller scenario must fail, if it keeps all holds and
+	// dropped messages of the original.
 	pinnedReplays = 3
-	// proofReplays is how often in a row a scenario must fail to count as reliable. A race that happens
-	// two times in three fails three replays in a row in one case of three, and ten in one case of sixty.
+	// replaysForReliability is how many times in a row a scenario must fail to count as reliable. Consider a race
+	// that happens in two of three trials. The chance that it happens three times in a row is about 30%, but for
+	// ten times it is below 2%.
 	proofReplays = 10
-	// proofTimeout limits the time for those replays, after the first few. A loss in an outage takes
-	// half a minute for each replay.
+	// reliabilityCheckTimeout is the time limit for the extra replays that check whether a scenario fails
+	// reliably. One replay can take half a minute if the scenario loses an event during an outage.
 	proofTimeout = 30 * time.Second
 	// maxHoldProposals is how many scenarios with holds are tried for a violation if another
 	// violation of the same property is already reliable.
 	maxHoldProposals = 6
-	// holdSearchTimeout limits the search for holds. No proposal is started after it.
+	// holdSearchTimeout is the time limit of the search for holds that make a race repeatable. A trial that is
+	// running at the limit may finish.
 	holdSearchTimeout = 30 * time.Second
 )
 
-// refine looks for a scenario that shows a violation better than the original one: first for one
-// that fails every time, then for the smallest. A better scenario replaces the saved one.
+// improveScenario looks for a scenario that shows a violation better than the original scenario does. It first
+// looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
+// replaces the saved one.
 func (tr *Triager) refine(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
 	reliable := f.isReliable(x)
@@ -48,8 +52,8 @@ func (tr *Triager) refine(ctx context.Context, x *finding, t Trial) (err error) 
 		reliable = f.isReliable(x)
 	}
 	originalSize := sizeOf(t.Scenario)
-	// A fault that fires by the clock hits another exchange each time. If no proposal replaces the
-	// time with a point that reproduces the violation, shrinking looks for such a point.
+	// A fault that fires at a fixed time hits a different exchange in each trial. Shrinking tries to move such a
+	// fault to a fixed exchange, even if the search for holds has failed.
 	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
 	if !reliable {
 		if t, reliable, err = tr.findHolds(ctx, x, t); err != nil {
@@ -62,10 +66,10 @@ func (tr *Triager) refine(ctx context.Context, x *finding, t Trial) (err error) 
 	return tr.shrinkFinding(ctx, x, t, originalSize)
 }
 
-// proveReliable replays a scenario that has always failed, until it passes or has failed
-// [proofReplays] times. A fault fixes a moment on only one connection, so the violation may be a
-// race that happened by luck. The proof is skipped if the user has chosen the number of replays,
-// or if the run stops at its first violation.
+// checkReliability replays a scenario that has always failed so far, until the scenario passes or has failed
+// [replaysForReliability] times. A fault controls the timing of only one connection, so the violation may be a
+// race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
+// stops at its first violation.
 func (tr *Triager) proveReliable(ctx context.Context, x *finding, s scenario.Scenario) error {
 	if tr.Replays > 0 || tr.StopAtFirst {
 		return nil
@@ -81,9 +85,9 @@ func (tr *Triager) proveReliable(ctx context.Context, x *finding, s scenario.Sce
 	return nil
 }
 
-// whyNotRefine returns the reason to stop working on a finding, or "". The work stops when the
-// budget is spent, when the run ends at another finding, or when it ends at this finding and the
-// finding is a race: the search for its holds takes minutes.
+// whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
+// budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. It stops too
+// if this finding is a race, because making a race repeatable takes minutes.
 func (tr *Triager) whyNotRefine(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmed })
@@ -96,15 +100,15 @@ func (tr *Triager) whyNotRefine(x *finding) string {
 	return ""
 }
 
-// keepsRecordedRun reports whether a fault-free violation keeps the whole workload of its recorded
-// run only because the run stops at its first violation.
+// skipsShrinkingFaultFreeRun reports whether a violation in a fault-free run stays unshrunk only because of the
+// option StopAtFirst.
 func (tr *Triager) keepsRecordedRun(t Trial) bool {
 	size := sizeOf(t.Scenario)
 	return tr.StopAtFirst && !t.Random && len(t.Scenario.Segments) == 0 && size.Faults == 0 && size.Orders > fewOrders
 }
 
-// findHolds looks for holds that force the order of exchanges which the violation needs. It saves
-// the first scenario that fails every time, and returns the trial that is saved in the end.
+// findHolds looks for hold faults that make a race happen every time. It saves the first scenario that fails in
+// every replay, and returns that scenario's trial. If there is none, it returns the original trial.
 func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
 	deadline := time.Now().Add(holdSearchTimeout)
@@ -180,9 +184,8 @@ func (tr *Triager) mergeDuplicate(x *finding, smallest scenario.Scenario) error 
 	return nil
 }
 
-// replayUntilPass executes a scenario up to the given number of times, and stops at the first
-// trial that does not violate the property. The last replay waits for a full proof, so that its
-// trial can be saved.
+// replayUntilPass executes a scenario up to the given number of times, and stops at the first trial that does not
+// violate the property. The last replay does not use shortened waits, so that its trial can be saved as evidence.
 func (tr *Triager) replayUntilPass(ctx context.Context, s scenario.Scenario, property string, times int) (last Trial, allFailed bool, err error) {
 	for i := range times {
 		if last, err = tr.Executor.Execute(ctx, s, trial.Options{Recheck: i < times-1}); err != nil || !Violates(last.Judgement, property) {
@@ -192,8 +195,8 @@ func (tr *Triager) replayUntilPass(ctx context.Context, s scenario.Scenario, pro
 	return last, true, nil
 }
 
-// replaceTrial saves another trial for a finding. The scenario of that trial has failed in all of
-// the given number of replays.
+// replaceTrial saves another trial for a finding. The argument replays is the number of times that the trial's
+// scenario was replayed. All those replays must have failed.
 func (tr *Triager) replaceTrial(x *finding, t Trial, replays int) error {
 	violation, ok := ViolationOf(t.Judgement, x.property, x.violation.Order)
 	if !ok {

@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/shrink"
 )
 
-// shortcuts returns much smaller scenarios to try before shrinking step by step. Each has one step
-// of the workload: the step of the violated order, or the first step. Most bugs need no more.
+// shrinkShortcuts returns much smaller scenarios to try before shrinking step by step. Each scenario keeps one
+// step of the workload: the step of the violated order, or the first step. One step is enough to show most bugs.
 //
-// With several faults, the first shortcuts have only one fault each. Step-by-step shrinking removes
-// either an order or a fault, so it can get stuck where both must go together.
+// If the original has several faults, the first scenarios keep only one fault each. Step-by-step shrinking removes
+// one order or one fault at a time, so it gets stuck if an order and a fault must be removed together.
 func shortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	if len(s.Segments) > 0 {
 		return lastSegments(s, order)
@@ -55,8 +55,9 @@ func shortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	return list
 }
 
-// withoutUnfiredFaults returns the trial's scenario without the faults that did not fire, or
-// nothing if all fired. To remove them one at a time would always leave a fault that does not fire.
+// withoutUnfiredFaults returns the trial's scenario without the faults that did not fire, or nil if all faults
+// fired. These faults must be removed together, because the shrinker rejects any scenario in which a fault does
+// not fire.
 func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	if len(t.Scenario.Segments) > 0 || t.AllFired() {
 		return nil
@@ -72,8 +73,9 @@ func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// lastSegments returns parts of a chain that end with the segment of the violated order: the last
-// two segments, the last four, and so on. The damage of a segment usually shows in the next one.
+// lastSegments returns parts of a chain that end with the segment of the violated order: the last two segments,
+// the last four, and so on. The shortest part has two segments, because a fault often causes a violation in the
+// next segment.
 func lastSegments(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	all := s.All()
 	end := 1 + SegmentOf(all, order)

@@ -12,11 +12,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// These limits bound the candidates and the time that shrinking may use. Without the manifest's
-// pending query, a candidate that loses an event takes ten times the delivery deadline.
+// These constants limit how many scenarios the shrinker tries, and how long it runs. A time limit is needed
+// because a lost event can take ten times the delivery deadline to confirm, if the manifest has no `pending`
+// query.
 //
-// In a cell of the sweep, only the orders can be reduced. Several faults, random scenarios and
-// chains get more, because nobody knows which of their parts matter.
+// A cell of the sweep gets the lower limits, because only its orders can be reduced. Random scenarios, chains and
+// scenarios with several faults get the higher limits, because any of their parts may be unnecessary.
 const (
 	maxCellCalls = 16
 	cellTimeout  = 10 * time.Second
@@ -25,8 +26,8 @@ const (
 	scenarioTimeout  = time.Minute
 )
 
-// A cell with no more than these numbers of orders and pins is not worth shrinking.
-// A pin is a hold or a dropped message: it fixes the order of exchanges in a race.
+// A cell is not shrunk if it has at most fewOrders orders and at most fewPins pins. A pin is a hold or a dropped
+// message that forces the order of exchanges in a race.
 const (
 	fewOrders = 2
 	fewPins   = 2
@@ -40,15 +41,16 @@ type shrinker struct {
 	isCandidate     func(scenario.Scenario) bool
 	calls, maxCalls int
 	deadline        time.Time
-	// isRace is true if the violation needs an order of exchanges that pins fix.
+	// isRace is true if the violation needs holds or dropped messages that force a certain order of exchanges.
 	isRace bool
-	// pins is the number of pins in the last scenario that failed.
+	// pinCount is the number of holds and dropped messages in the last scenario that failed.
 	pins int
-	// minFailures is how often a scenario must fail to be accepted, if the violation is no race.
+	// minFailures is how many times a smaller scenario must fail to be accepted, if the violation is not a race.
 	minFailures int
 }
 
-// errLimitReached ends a search for a smaller scenario that has used up its calls or its time.
+// errLimitReached ends the search for a smaller scenario when the search has tried too many scenarios or has run
+// out of time.
 var errLimitReached = errors.New("shrinking has reached its limit")
 
 // newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
@@ -58,9 +60,10 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	sh.isRace = countHolds(s) > 0 || t.Random && sh.pins > 0
 	sh.isCandidate = func(scenario.Scenario) bool { return true }
 	if realFaults := sizeOf(s).Faults - countHolds(s); !t.Random && len(s.Segments) == 0 && realFaults <= 1 && sh.pins <= fewPins {
-		// A smaller scenario needs a new proof, and one order less is not worth minutes.
+		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, only to save one order.
 		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioTimeout
-		// Without a fault, the recorded run itself fails. That is enough for a user who stops at the first violation.
+		// If the scenario has no fault, it is a recorded run. A user who stops at the first violation needs
+		// nothing smaller.
 		if sizeOf(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {
 			return nil
 		}
@@ -69,23 +72,24 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	return sh
 }
 
-// differsOnlyInOrders accepts the scenarios that are still the same cell of the sweep. They have
-// its pace, its number of relays, and its fault at any occurrence.
+// differsOnlyInOrders returns a filter for scenarios that still test the same cell. Such a scenario has the cell's
+// Pace, number of relays and fault. Only the orders and the fault's occurrence number may differ.
 func differsOnlyInOrders(cell scenario.Scenario) func(scenario.Scenario) bool {
 	return func(s scenario.Scenario) bool {
 		return kindOfPoint(s) == kindOfPoint(cell) && countDrops(s) == countDrops(cell) && s.Pace == cell.Pace && s.Replicas == cell.Replicas
 	}
 }
 
-// findSmallest returns the smallest scenario that violates the property as the trial does. It
-// also reports whether the search was complete before it reached its limits.
+// findSmallest returns the smallest scenario that violates the same property as the trial. It also reports whether
+// the search finished within its limits.
 func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (smallest scenario.Scenario, complete bool, err error) {
 	smallest, err = sh.firstFailing(ctx, t.withoutUnfiredFaults(), t.Scenario)
 	if err == nil {
 		smallest, err = sh.firstFailing(ctx, shortcuts(smallest, order), smallest)
 	}
 	if err == nil {
-		// sh.fails enforces the limits, so a candidate that it rejects without a trial costs nothing.
+		// The limits are checked in sh.failsRepeatedly, so a scenario that is rejected without a trial does not
+		// count against them.
 		smallest, err = shrink.Shrink(ctx, smallest, sh.fails, t.History)
 	}
 	if errors.Is(err, errLimitReached) {
@@ -106,8 +110,9 @@ func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scen
 	return fallback, nil
 }
 
-// fails reports whether a scenario violates the property several times in a row, so that a race is
-// not mistaken for a reliable failure. A scenario that the target cannot execute does not fail.
+// failsRepeatedly reports whether a scenario violates the property several times in a row. The repetition keeps a
+// race from being mistaken for a reliable failure. The result is false for a scenario that the target cannot
+// execute.
 func (sh *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool, err error) {
 	if !sh.isCandidate(s) || !sh.executor.Supports(s) {
 		return false, nil
@@ -134,8 +139,8 @@ func (sh *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool,
 	return true, nil
 }
 
-// failuresNeeded returns how often in a row a scenario must fail to be accepted. A scenario with
-// fewer pins needs a full proof, because the race may also happen by luck.
+// failuresNeeded returns how many times in a row a scenario must fail to be accepted. A scenario with fewer holds
+// or dropped messages must fail more often, because the race may also happen by chance.
 func (sh *shrinker) failuresNeeded(s scenario.Scenario) int {
 	switch {
 	case !sh.isRace:
@@ -163,7 +168,8 @@ func countDrops(s scenario.Scenario) (n int) {
 	return n
 }
 
-// countPins counts the holds and dropped messages that fix the order of exchanges.
+// countPins returns the number of holds and dropped messages in a scenario. Both force a certain order of
+// exchanges.
 func countPins(s scenario.Scenario) int { return countHolds(s) + countDrops(s) }
 
 func sizeOf(s scenario.Scenario) report.Size {

@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// maxTriaged is how many violations of one property, caused by faults on the same role, are
-// replayed and shrunk. They are usually one bug that shows at dozens of points, and each proof of
-// a loss takes ten times the delivery deadline.
+// maxTriagedPerRole is the maximum number of violations that are replayed and shrunk for one property and one
+// faulted role. More violations usually come from the same bug. Confirming each lost event would take ten times
+// the delivery deadline.
 const maxTriaged = 5
 
 // untriagedViolation is a violation that the report lists, but that was not replayed or shrunk.
@@ -24,9 +24,9 @@ type untriagedViolation struct {
 	entry     report.More
 }
 
-// AlreadyFailsAt reports whether a claimed property has failed at the same kind of point as the
-// scenario has. That violation was either reproduced or left untriaged. A second proof of a loss
-// takes long and shows nothing new.
+// AlreadyFailsAt reports whether the scenario's faults have already caused a violation of a claimed property,
+// ignoring their occurrence numbers. The earlier violation must have been reproduced, or listed without a replay.
+// Confirming the same loss again would take long and show nothing new.
 func (f *Findings) AlreadyFailsAt(s scenario.Scenario) bool {
 	kind := kindOfPoint(s)
 	f.mu.Lock()
@@ -38,12 +38,13 @@ func (f *Findings) AlreadyFailsAt(s scenario.Scenario) bool {
 	})
 }
 
-// kindOfPoint names a scenario's faults without their occurrence numbers, because the same
-// statement for another order shows the same bug.
+// faultSignature describes a scenario's faults without their occurrence numbers. A fault at the same statement of
+// another order shows the same bug, so it gets the same signature.
 func kindOfPoint(s scenario.Scenario) string {
 	var kinds []string
 	for _, f := range s.AllFaults() {
-		// A client that lacks one timeout usually lacks the others too, and each proof takes over a minute.
+		// All silence faults on one link share a signature. A client that lacks one timeout usually lacks the
+		// others too, and each such trial takes over a minute.
 		if f.Do == faults.Silence {
 			kinds = append(kinds, fmt.Sprintf("%s %s/%s", f.Do, f.Target().Role, f.Target().Server))
 			continue
@@ -54,8 +55,8 @@ func kindOfPoint(s scenario.Scenario) string {
 	return cmp.Or(strings.Join(kinds, " and "), noFault)
 }
 
-// findBySingleFault returns a violation of the property that one fault reproduces every time, if
-// the scenario has that fault too. The caller holds the lock.
+// findBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
+// own, in every replay. The caller holds the lock.
 func (f *Findings) findBySingleFault(property string, s scenario.Scenario) *report.Violation {
 	for _, fault := range s.AllFaults() {
 		key := faultKey(fault)
@@ -68,16 +69,17 @@ func (f *Findings) findBySingleFault(property string, s scenario.Scenario) *repo
 	return nil
 }
 
-// ExpectsViolation reports whether some property has enough violations from faults like those of
-// the scenario. One more such violation needs no full proof.
+// ExpectsViolation reports whether faults on the scenario's roles have already caused many confirmed violations of
+// one property. If so, the scenario's trial may use shortened waits.
 func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.hasEnough(property, s, random) })
 }
 
-// NeedsNoProof reports whether a trial with shortened waits may count. It may if it passed, or if
-// every property that it violates has enough proven violations from such faults.
+// NeedsNoProof reports whether the result of a trial with shortened waits can be accepted. A pass is always
+// accepted. A violation is accepted if similar faults have already caused enough confirmed violations of the same
+// property.
 func (f *Findings) NeedsNoProof(t Trial, random bool) bool {
 	violated := ViolatedProperties(t.Judgement)
 	f.mu.Lock()
@@ -86,9 +88,9 @@ func (f *Findings) NeedsNoProof(t Trial, random bool) bool {
 		!slices.ContainsFunc(violated, func(property string) bool { return !f.hasEnough(property, t.Scenario, random) })
 }
 
-// hasEnough reports whether faults on one of the scenario's roles have caused [maxTriaged]
-// reliable violations of the property. Cells and random scenarios are counted separately. Once the
-// answer is true, it stays true. The caller holds the lock.
+// hasEnoughFindings reports whether faults on one of the scenario's roles have caused [maxTriagedPerRole] reliable
+// violations of the property. Cells and random scenarios are counted separately. Once the answer is true, it stays
+// true. The caller holds the lock.
 func (f *Findings) hasEnough(property string, s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
@@ -101,7 +103,8 @@ func (f *Findings) hasEnough(property string, s scenario.Scenario, random bool) 
 	})
 }
 
-// addUntriaged lists a violation without triage, once for each kind of point. The caller holds the lock.
+// addUntriaged lists a violation that will not be replayed or shrunk. It lists only one violation per
+// [faultSignature]. The caller holds the lock.
 func (f *Findings) addUntriaged(property string, s scenario.Scenario, command string) {
 	if kind := kindOfPoint(s); !f.hasUntriaged(property, kind) {
 		f.untriaged[property] = append(f.untriaged[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})
@@ -112,8 +115,8 @@ func (f *Findings) hasUntriaged(property, pointKind string) bool {
 	return slices.ContainsFunc(f.untriaged[property], func(u untriagedViolation) bool { return u.pointKind == pointKind })
 }
 
-// faultedRoles returns the roles that a scenario's faults hit. With segments these include the
-// relay, which is killed before each segment that places its orders in a batch.
+// faultedRoles returns the roles that a scenario's faults hit. For a chain the result always includes the relay,
+// because a chain kills the relay before each segment that places a batch of orders.
 func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
 	if len(s.Segments) > 0 {
 		roles = append(roles, faults.Relay)
@@ -127,8 +130,8 @@ func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
 	return slices.Compact(roles)
 }
 
-// faultKey names a fault without its occurrence number, its replica and its restart. The key is
-// empty for a fault that fires by the clock or has a release point.
+// faultKey describes a fault without its occurrence number, its replica and its restart condition. The key is
+// empty for a fault that fires at a fixed time, or that has the field Until.
 func faultKey(f faults.Fault) string {
 	if f.At == nil || f.Until != nil {
 		return ""
@@ -136,9 +139,9 @@ func faultKey(f faults.Fault) string {
 	return fmt.Sprintf("%s at %s/%s %q %s", f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment)
 }
 
-// ExplainsChain reports whether the first violation of each property in a chain was seen before
-// with the same fault. That the property has failed is not enough: the earlier failure may be
-// another bug, which a list of known failures accepts.
+// ExplainsChain reports whether a chain's violations are already known. It checks that the same fault has caused
+// the first violation of each property before. An earlier violation with another fault is not enough, because it
+// may be a different bug that the user has accepted as a known failure.
 func (f *Findings) ExplainsChain(chain Trial) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,8 +154,8 @@ func (f *Findings) ExplainsChain(chain Trial) bool {
 	})
 }
 
-// merge counts a shrunk finding with an earlier one whose scenario is of the same kind, because
-// two random scenarios may show the same bug. It reports whether there was such a finding.
+// mergeIfDuplicate merges a shrunk finding into an earlier finding with the same property and [faultSignature].
+// Two random scenarios may show the same bug. The result is true if the finding was merged.
 func (f *Findings) merge(x *finding, smallest scenario.Scenario) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

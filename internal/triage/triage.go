@@ -18,12 +18,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Triager examines the trials of one worker. It adds what they show to the findings, which all
+// Triager examines the trials of one worker. It adds their verdicts and violations to the [Findings] that all
 // workers of a run share.
 type Triager struct {
 	Findings *Findings
 	Executor Executor
-	// FilePrefix starts the name of each saved file. The files go below the folder Out.
+	// FilePrefix is the start of each saved file's name. Out is the folder under which the files are saved.
 	FilePrefix, Out string
 	// Replays is how often a violation is replayed. With 0 the Triager decides.
 	Replays int
@@ -32,14 +32,15 @@ type Triager struct {
 	Log         *slog.Logger
 }
 
-// Executor is all that triage knows of the target, the servers and the run.
+// Executor executes trials for a [Triager]. It is the Triager's only access to the target, the servers and the
+// run.
 type Executor interface {
 	// Execute executes a scenario and judges it.
 	Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (Trial, error)
-	// Parallel calls do n times, on this executor and on idle ones.
+	// Parallel calls the function do n times in parallel, using this executor and any idle executors.
 	Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) error
-	// JudgeBaseline judges a fault-free scenario, and executes it at most once in a run. Later
-	// trials of the same workload are compared with that baseline.
+	// JudgeBaseline returns the judgement of a fault-free scenario. It executes each scenario at most once per
+	// run. Later trials of the same workload are compared with that fault-free trial.
 	JudgeBaseline(ctx context.Context, s scenario.Scenario) (properties.Judgement, error)
 	// Supports reports whether the target has every role and ability that the scenario needs.
 	Supports(s scenario.Scenario) bool
@@ -92,15 +93,15 @@ func newSighting(t Trial, property string, violation properties.Violation) repor
 	return report.NewSighting(t.faultsNear(violation.Order), cause)
 }
 
-// recordIfNew returns an empty record for a violation that needs triage. It counts any other
-// violation with the similar ones and returns nil.
+// newEntryIfUnseen returns an empty report entry for a violation that must be replayed and shrunk. If similar
+// violations are already known, it only counts the violation and returns nil.
 func (tr *Triager) recordIfNew(property string, t Trial) *report.Violation {
 	f, key := tr.Findings, property+" "+kindOfPoint(t.Scenario)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	known := f.byKind[key]
 	if faultFree := f.byKind[property+" "+noFault]; known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 {
-		known = faultFree // a violation that needs no fault is not new when it appears with one
+		known = faultFree // the property already fails without any fault, so this violation is not new
 	}
 	if known == nil && t.Random {
 		known = f.findBySingleFault(property, t.Scenario)
@@ -140,9 +141,9 @@ func (tr *Triager) confirm(ctx context.Context, t Trial, x *finding) error {
 	return nil
 }
 
-// countReplays replays a finding's scenario and counts how often the violation comes back. A
-// replay does not count if the servers failed, or if it ended early because a role misbehaved,
-// for example after its server died.
+// replayAndCount replays a finding's scenario and counts how often the violation happens again. A replay is not
+// counted if the servers failed. A replay is also not counted if an error of the target ended it early, for
+// example after a server crash.
 func (tr *Triager) countReplays(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
 	return tr.Executor.Parallel(ctx, times, func(ctx context.Context, e Executor) error {
 		t, err := e.Execute(ctx, s, trial.Options{Recheck: true})

@@ -43,8 +43,8 @@ func (t Trial) firedIndexes() map[int]bool {
 	return fired
 }
 
-// HoldsReleased reports whether every hold that fired was released as planned: by its release
-// point or by a lock.
+// HoldsReleased reports whether every hold that fired ended as planned. A hold ends as planned when the exchange
+// that it waits for happens, or when a lock releases the hold.
 func (t Trial) HoldsReleased() bool {
 	return !slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
 		return f.Kind == faults.Hold && f.Fired != nil && (f.Released == nil || f.Why != "")
@@ -84,7 +84,8 @@ func (t Trial) UnknownReasons() []string {
 	return why
 }
 
-// Describe names the trial in a message, by the given name of its run and by its last fault.
+// Describe returns the trial's name for messages. The name consists of the given run name and the trial's last
+// fault.
 func (t Trial) Describe(run string) string {
 	all := t.Scenario.AllFaults()
 	if len(all) == 0 {

@@ -24,15 +24,16 @@ func facts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
 	return diagnosis.Facts{Manifest: m, Published: seen.Published, Stored: seen.Stored, Subjects: seen.Subjects, Idle: seen.Idle, Resting: seen.Resting}
 }
 
-// FinalFacts returns what a finished fault-free trial has shown beside its history.
+// FinalFacts collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
+// and the ends of the logs.
 func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
 	f := facts(m, seen)
 	f.Logs, f.Ended = logTails(logDir), true
 	return f
 }
 
-// CertainlyWrong returns the check that a fault-free trial repeats while it waits. The check reports
-// whether some step is wrong and will stay wrong. See [trial.Config].
+// CertainlyWrong returns a check that a fault-free trial calls repeatedly while it waits. The check reports
+// whether a step has failed permanently, so that waiting longer is useless. See [trial.Config].
 func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
 	return func(events []properties.Event, seen trial.Observations) bool {
 		_, certain := diagnosis.CertainlyWrongStep(events, facts(m, seen))
@@ -40,7 +41,8 @@ func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observati
 	}
 }
 
-// Failure assigns an error of the target to a step, and adds advice if the error has none.
+// Failure converts an error of the target into the failure of one of the doctor's steps. It adds a suggested fix
+// if the error has none.
 func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure {
 	f := diagnosis.Failure{Step: string(e.Stage), What: e.What, Fix: e.Mend} // most stages have the name of their step
 	if e.Instance != "" {

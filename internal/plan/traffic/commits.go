@@ -9,15 +9,15 @@ import (
 
 // Commit is the exchange with which an app commits an order.
 type Commit struct {
-	// Before and After are its points. They may have different names, because the reply may change the label.
+	// Before and After are the points just before and just after the commit. Their labels may differ, because the
+	// reply can change the label of an exchange.
 	Before, After *faults.Point
 	// Index is the last index of the history before the server committed.
 	Index int
 }
 
-// Between returns the holds that put the commit between a read and an action of another instance,
-// so that the instance acts on an outdated read. The read is nil if the workload itself makes the
-// commit come late enough.
+// Between returns holds that make the commit happen between another instance's read and its next action. That
+// instance then acts on outdated data. Pass nil for read if the workload already makes the commit late enough.
 func (c *Commit) Between(read, action *faults.Point) (holds []faults.Fault) {
 	if read != nil {
 		holds = append(holds, Hold(c.Before, read))
@@ -25,9 +25,9 @@ func (c *Commit) Between(read, action *faults.Point) (holds []faults.Fault) {
 	return append(holds, Hold(action, c.After))
 }
 
-// NextCommit returns the first commit that an instance of the app requests at or after an index of
-// the history, or nil. An empty instance means any. If the server's log names no order at all,
-// every COMMIT counts as the commit of an order.
+// NextCommit returns the first commit that an app instance requests at or after a history index, or nil. An empty
+// instance means any instance. If the Postgres log shows no order at all, every COMMIT counts as the commit of an
+// order.
 func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	ofOrder := map[*history.Event]history.Transaction{} // by request
 	for _, tx := range t.View.Commits() {
@@ -60,9 +60,9 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	return nil
 }
 
-// committingExchanges returns the exchanges that committed work according to the server's log,
-// whatever their replies say. A poll that only writes a heartbeat does not count: it names no
-// order, and it occurs more often than orders do.
+// committingExchanges returns the exchanges that committed work according to the Postgres log, whatever their
+// replies say. A poll that only writes a heartbeat does not count. Such a poll is recognized because it mentions
+// no order and happens more often than orders do.
 func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
 	replies := map[[2]string]int{} // by link and label
 	for _, e := range v.Events {

@@ -8,40 +8,41 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Shape tells how an exchange goes over the wire. The shape decides which moments the exchange has.
+// Shape says which messages an exchange consists of. The shape decides which moments the exchange has.
 type Shape uint8
 
-// The shapes of an exchange.
+// These are the possible shapes of an exchange.
 const (
 	TwoWay Shape = iota // a request and its reply
 	OneWay              // a client's message that gets no reply
 	Push                // a message that the server sends without a request
 )
 
-// Exchange is one exchange of a history, with the name by which a point finds it in another trial.
+// Exchange is one exchange of a history. Its link, label and number identify the same exchange in another trial.
 type Exchange struct {
 	Link  faults.Link
 	Label label.Label
-	// N counts the exchanges with this label on the link. SharedN counts them over all replicas of the role.
+	// N is the exchange's occurrence number among the exchanges with this label on the link. SharedN is its
+	// occurrence number among those of all replicas of the role.
 	N, SharedN int
 	Shape      Shape
 	Conn       int
 
-	// Seen, Sent and Done are indexes into the history. At Seen the message came to the proxy, and
-	// at Sent it passed; the two differ only if the message was held. At Done the reply passed.
-	// Done equals Sent for a one-way message and for a push, and is -1 if no reply came.
+	// These three fields are indexes into the history. They say when the proxy received the message, when it
+	// forwarded the message, and when it forwarded the reply. The first two differ only if the message was held.
+	// For a one-way message or a push, the last two are equal. The last index is -1 if no reply came.
 	Seen, Sent, Done int
-	// LastDone is the Done of the last exchange with the same name. An idle transaction gives its
-	// number back, so a later exchange may have the same name.
+	// LastDone is the history index at which the last exchange with the same link, label and number finished.
+	// Several exchanges can have the same number, because the number of an idle transaction is used again.
 	LastDone int
 	// Reached is the last moment that the exchange reached: After if it completed, Unanswered if
 	// the proxy withheld the reply, and empty if the server did not reply.
 	Reached faults.Moment
 
-	// NamedByReply is true if only the reply tells the label. Such an exchange has no moment Before.
+	// NamedByReply is true if the label is known only after the reply. Such an exchange has no moment Before.
 	NamedByReply bool
-	// InTx is true if the connection has an open transaction after the exchange. InstanceInTx is
-	// true if any Postgres connection of the instance has one.
+	// InTx is true if the connection has an open transaction after the exchange. InstanceInTx is true if any
+	// Postgres connection of the instance has an open transaction.
 	InTx, InstanceInTx bool
 	Writes, EndsTx     bool
 	// Committed is true if the server's log shows that the exchange committed work, whatever its label is.
@@ -72,7 +73,8 @@ func (l List) Last(match func(Exchange) bool) *Exchange {
 // BySent compares two exchanges for a sort in the order in which they were sent.
 func BySent(a, b Exchange) int { return a.Sent - b.Sent }
 
-// Series identifies the exchanges that replicas count together: those with one label between one role and one server.
+// Series is a kind of exchange: one label between one role and one server. The replicas of a role share the
+// occurrence numbers of a series.
 type Series struct {
 	Role   faults.Role
 	Server faults.Server
@@ -147,8 +149,8 @@ func (e Exchange) Moments() (moments []faults.Moment) {
 	return append(moments, faults.After)
 }
 
-// ProcessedMoment returns the moment at which the server has processed the message and the client
-// does not know it yet. A kill at any moment from there to the instance's next request leaves the same state.
+// ProcessedMoment returns the moment at which the server has processed the message, but the client does not know
+// that yet. All kills between this moment and the instance's next request leave the same state.
 func (e Exchange) ProcessedMoment() faults.Moment {
 	if e.Shape == TwoWay {
 		return faults.Unanswered
@@ -156,8 +158,8 @@ func (e Exchange) ProcessedMoment() faults.Moment {
 	return faults.After
 }
 
-// Point returns the point for one moment of the exchange. If anyReplica is true, the point matches
-// whichever replica of the role gets there first.
+// Point returns the point for one moment of the exchange. If anyReplica is true, the point matches the first
+// replica of the role that makes the exchange.
 func (e Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
 	link, n := e.Link, e.N
 	if anyReplica {
@@ -166,8 +168,8 @@ func (e Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
 	return &faults.Point{Link: link, Label: string(e.Label), N: n, Moment: m}
 }
 
-// Hold returns the fault that delays the request at one point until another point has passed.
-// Every race that the planner or the shrinker forces is made of such faults.
+// Hold returns a fault that delays a request until the trial has reached the point until. The planner and the
+// shrinker force all races with such faults.
 func Hold(request, until *faults.Point) faults.Fault {
 	return faults.Fault{At: request, Do: faults.Hold, Until: until}
 }

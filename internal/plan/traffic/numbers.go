@@ -13,15 +13,15 @@ type sharedNumber struct {
 	n      int
 }
 
-// numbering computes [Exchange.SharedN]. A history numbers an exchange only on its own link, but a
+// occurrenceCounter computes [Exchange.SharedN]. A history numbers an exchange only on its own link, but a
 // point such as relay.* counts the exchanges of all replicas. The rules are those of the proxies:
 //   - A request takes the lowest free number.
-//   - A request that turns out to be idle frees its number and takes one of its idle label.
+//   - A request that turns out to be idle frees its number and takes a number of the label's idle variant.
 //   - A begin frees its number if its transaction did nothing.
 type numbering struct {
 	used    map[Series][]bool
 	numbers map[history.ExchangeKey]sharedNumber
-	emptyTx map[int]sharedNumber // by connection: the begin of a transaction that has done nothing yet
+	emptyTx map[int]sharedNumber // the number of each connection's BEGIN, while the transaction has done nothing
 }
 
 // sharedNumbers returns the final number of each exchange within its series.
@@ -35,7 +35,7 @@ func sharedNumbers(h []history.Event) map[history.ExchangeKey]sharedNumber {
 	return c.numbers
 }
 
-// add applies the rules to the next event of the wire.
+// addEvent updates the numbers for the next network event.
 func (c *numbering) add(w *history.Wire) {
 	key, l := history.KeyOf(w), label.Of(w.Label)
 	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
@@ -71,7 +71,7 @@ func (c *numbering) takeLowest(s Series) sharedNumber {
 
 func (c *numbering) free(number sharedNumber) { c.used[number.series][number.n-1] = false }
 
-// freeBegin frees the number of the connection's begin, if its transaction has done nothing.
+// freeBeginNumber frees the number of the connection's BEGIN, if that transaction has done nothing.
 func (c *numbering) freeBegin(conn int) {
 	if number, open := c.emptyTx[conn]; open {
 		c.free(number)

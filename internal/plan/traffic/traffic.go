@@ -1,6 +1,6 @@
-// Package traffic names the exchanges of a history as points name them, so that a fault can find
-// the same exchange in another trial. It builds on [history.View]. The planner and the shrinker
-// both choose their points from it.
+// Package traffic identifies each exchange of a history by link, label and number, so that a fault can find the
+// same exchange in another trial. The package builds on [history.View]. The planner and the shrinker both use it
+// to choose where faults fire.
 package traffic
 
 import (
@@ -11,19 +11,20 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Traffic is what went over the connections of the target's own roles in one trial.
+// Traffic holds the exchanges between the target's processes and the servers in one trial.
 type Traffic struct {
 	View *history.View
 	// All has every exchange, in the order in which they came to the proxies.
 	All List
-	// Completed has the exchanges that reached the moment After, in that order. It has each name once.
+	// Completed has the exchanges that reached the moment After, in the order in which they finished. If several
+	// exchanges have the same link, label and number, only the first is listed.
 	Completed List
 
 	indexes map[*history.Event]int
 }
 
-// Read returns the traffic of a history. It ignores what comes after the trial has begun to wait for
-// the replication slots, because no fault can fire then.
+// Read returns the traffic of a history. It ignores all events after the trial starts to wait for the replication
+// slots, because no fault can fire during that wait.
 func Read(h []history.Event) *Traffic {
 	t := &Traffic{View: history.NewView(h), indexes: make(map[*history.Event]int, len(h))}
 	for i := range h {
@@ -44,7 +45,8 @@ func (t *Traffic) Index(e *history.Event) int { return t.indexes[e] }
 // Wire returns the wire event at an index of the history.
 func (t *Traffic) Wire(index int) *history.Wire { return t.View.Events[index].Wire }
 
-// convert returns the exchanges of the target's own roles in the part of the history where faults are armed.
+// convertExchanges returns the exchanges of the target's processes. The argument armed is the part of the history
+// in which faults can fire.
 func (t *Traffic) convert(armed *history.View) (list List) {
 	shared, committed := sharedNumbers(armed.Events), committingExchanges(t.View)
 	for _, x := range armed.Exchanges() {
@@ -74,7 +76,7 @@ func (t *Traffic) convert(armed *history.View) (list List) {
 	return list
 }
 
-// completed builds [Traffic.Completed], and fills in the fields that depend on the exchanges before.
+// completedExchanges builds [Traffic.Completed], and sets the fields that depend on earlier exchanges.
 func completed(all List) (list List) {
 	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.Reached != faults.After })
 	slices.SortFunc(done, func(a, b Exchange) int { return a.Done - b.Done })
@@ -95,7 +97,8 @@ func completed(all List) (list List) {
 			open[e.Conn] = true
 		}
 		e.InstanceInTx, e.InTx, e.EndsTx = len(open) > 0, open[e.Conn], e.EndsTx || e.Committed
-		// The name of a begin is used again if its transaction was idle. A point fires at the first use.
+		// The number of a BEGIN is used again if its transaction was idle. A fault fires at the first BEGIN with
+		// that number.
 		name := *e.Point(faults.After, false)
 		if _, known := indexOfName[name]; !known {
 			indexOfName[name], list = len(list), append(list, e)
