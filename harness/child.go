@@ -32,10 +32,10 @@ func Child(list ...targets.Target) {
 // Main runs that role. Otherwise Main runs the tests.
 func Main(m *testing.M, list ...targets.Target) {
 	Child(list...)
-	os.Setenv(mainVariable, "1")
+	os.Setenv(mainCalledEnvVar, "1")
 	os.Exit(m.Run())
 }
 
 // mainCalledEnvVar is the environment variable that tells [Test] that [Main] was called. Without Main, every start
 // of a role would run the tests again.
-const mainVariable = "OUTBOXTEST_MAIN"
+const mainCalledEnvVar = "OUTBOXTEST_MAIN"

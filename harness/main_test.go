@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(roles.Variable) != "" {
 		Child(childTargets()...)
 	}
-	os.Setenv(mainVariable, "1")
+	os.Setenv(mainCalledEnvVar, "1")
 	code := 1
 	if err := errors.Join(doubleParallelLimit(), sessions.prepare()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -103,7 +103,7 @@ func openSession(ctx context.Context, o Options, adjust ...func(*session.Options
 	if err != nil {
 		return nil, err
 	}
-	forSession := o.forSession()
+	forSession := o.sessionOptions()
 	forSession.Exe = sessions.exe
 	for _, change := range adjust {
 		change(&forSession)
@@ -226,7 +226,7 @@ func newRun(t testing.TB, s *Session, o Options, target targets.Target) (*run, e
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.servers.NewRun(t.Context(), target, o.forRun(), time.Now())
+	r, err := s.servers.NewRun(t.Context(), target, o.sweepOptions(), time.Now())
 	return &run{r, s}, err
 }
 

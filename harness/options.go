@@ -32,7 +32,7 @@ const (
 	defaultOrders = 3
 	// defaultChainLength is the default number of cells in a chain. With this many cells, creating the database
 	// and starting the processes adds little time per cell.
-	defaultChain = 32
+	defaultChainLength = 32
 )
 
 // Options configures a run. The zero value runs a sweep with all defaults.
@@ -100,7 +100,7 @@ type Options struct {
 	// Log gets the harness's debug messages; nil discards them.
 	Log *slog.Logger
 
-	adaptive bool // if true, the run may start more jobs than Jobs
+	mayAddJobs bool // if true, the run may start more jobs than Jobs
 }
 
 // withSeed picks a seed if the options have none.
@@ -130,9 +130,9 @@ func (o Options) withDefaults() (Options, error) {
 	case byURL:
 		o.Jobs = 1
 	case o.Jobs == 0:
-		o.Jobs, o.adaptive = min(2*runtime.NumCPU(), 8), true
+		o.Jobs, o.mayAddJobs = min(2*runtime.NumCPU(), 8), true
 	}
-	o.Orders, o.Chain = cmp.Or(o.Orders, defaultOrders), cmp.Or(o.Chain, defaultChain)
+	o.Orders, o.Chain = cmp.Or(o.Orders, defaultOrders), cmp.Or(o.Chain, defaultChainLength)
 	o.Out, o.Log = cmp.Or(o.Out, DefaultOut), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	for _, k := range o.Faults {
 		if err := k.Validate(); err != nil {
@@ -142,16 +142,16 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// forSession returns the options that choose the servers.
-func (o Options) forSession() session.Options {
+// sessionOptions returns the options that choose the servers.
+func (o Options) sessionOptions() session.Options {
 	return session.Options{
-		Jobs: o.Jobs, Adaptive: o.adaptive, Broker: o.Broker, Registry: o.Registry, Pull: o.Pull,
+		Jobs: o.Jobs, Adaptive: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, Pull: o.Pull,
 		Stack: stack.Options{Postgres: o.Postgres, PostgresBin: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
 	}
 }
 
-// forRun returns the options that concern one run.
-func (o Options) forRun() sweep.Options {
+// sweepOptions returns the options that concern one run.
+func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
 		Orders: o.Orders, Faults: o.Faults, Points: o.Points, Depth: o.Depth, Budget: o.Budget, ProveOverdue: o.ProveOverdue,
 		Chain: o.Chain, Shard: o.Shard, Explore: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,

@@ -25,7 +25,7 @@ func Open(ctx context.Context, o Options) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	servers, err := session.Open(ctx, o.forSession())
+	servers, err := session.Open(ctx, o.sessionOptions())
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := s.servers.Build(ctx, target, o.Progress); err != nil {
 		return nil, err
 	}
-	return s.servers.NewRun(ctx, target, o.forRun(), start)
+	return s.servers.NewRun(ctx, target, o.sweepOptions(), start)
 }
 
 // Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free
@@ -109,7 +109,7 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 	if err != nil {
 		return Examination{}, err
 	}
-	return doctor.Examine(ctx, s.servers, target, o.forRun(), o.Jobs, onStep)
+	return doctor.Examine(ctx, s.servers, target, o.sweepOptions(), o.Jobs, onStep)
 }
 
 // SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of

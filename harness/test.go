@@ -24,7 +24,7 @@ import (
 //	func TestMain(m *testing.M) { harness.Main(m, target()) }
 func Test(t testing.TB, target targets.Target, o Options) {
 	t.Helper()
-	if os.Getenv(mainVariable) == "" {
+	if os.Getenv(mainCalledEnvVar) == "" {
 		t.Fatal("harness.Test starts this test binary again for the processes under test; add to the package:\n\n" +
 			"\tfunc TestMain(m *testing.M) { harness.Main(m, target) }\n")
 	}

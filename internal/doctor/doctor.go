@@ -64,27 +64,27 @@ func (e Examination) Verdict() properties.Verdict {
 // of the sweep's duration assumes the given number of jobs. If onStep is not nil, Examine calls it with the result
 // of each step as soon as that result is known.
 func Examine(ctx context.Context, s *session.Session, target targets.Target, o sweep.Options, jobs int, onStep func(diagnosis.Step)) (Examination, error) {
-	x := &examiner{target: target.WithDefaults(), jobs: jobs, onStep: onStep}
+	x := &examiner{target: target.WithDefaults(), jobCount: jobs, onStep: onStep}
 	if avg, err := load.AvgWithContext(ctx); err == nil {
-		x.out.Load = avg.Load1
+		x.examination.Load = avg.Load1
 	}
 	o.SkipSweep, o.Budget = true, 0
 	err := x.examine(ctx, s, o)
-	return x.out, err
+	return x.examination, err
 }
 
 // examiner runs the doctor's checks and collects their results in an [Examination].
 type examiner struct {
-	target targets.Target
-	jobs   int
-	onStep func(diagnosis.Step)
-	out    Examination
+	target      targets.Target
+	jobCount    int
+	onStep      func(diagnosis.Step)
+	examination Examination
 }
 
 func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
-	ok := func(step, what string) { x.add(diagnosis.Step{Name: step, State: diagnosis.OK, What: what}) }
+	ok := func(step, what string) { x.addSteps(diagnosis.Step{Name: step, State: diagnosis.OK, What: what}) }
 	if err := x.target.Validate(); err != nil {
-		x.endWith(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
+		x.endWithSteps(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
 		return nil
 	}
 	ok(diagnosis.Manifest, "the manifest can be read, and every key is valid")
@@ -106,37 +106,37 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	}
 	ok(diagnosis.Schema, describeSchema(x.target))
 
-	dry, err := DryRun(ctx, r, x.add)
+	dry, err := DryRun(ctx, r, x.addSteps)
 	// The app's own timeouts may have expired while the machine was busy for a moment, so a refused
 	// order gets a second chance.
 	if wrong := dry.Wrong(); wrong != nil && wrong.Name == diagnosis.Order {
-		dry, err = DryRun(ctx, r, x.add)
+		dry, err = DryRun(ctx, r, x.addSteps)
 	}
 	if err != nil {
 		return err
 	}
-	x.out.Pace, x.out.Transaction = dry.Pace, dry.Transaction
+	x.examination.Pace, x.examination.Transaction = dry.Pace, dry.Transaction
 	if dry.Wrong() == nil {
-		x.add(dry.Steps...)
-		return x.measure(ctx, r)
+		x.addSteps(dry.Steps...)
+		return x.measureFaultFreeRuns(ctx, r)
 	}
-	if x.endWith(dry.Steps...); x.out.Wrong() != nil && x.out.Wrong().Outbox {
-		return x.proveViolation(ctx, r)
+	if x.endWithSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
+		return x.confirmViolation(ctx, r)
 	}
 	return nil
 }
 
 // addSteps adds each step to the examination once. A step that looked fine is replaced if it turns out to be
 // wrong, for example because its process exits later.
-func (x *examiner) add(steps ...diagnosis.Step) {
+func (x *examiner) addSteps(steps ...diagnosis.Step) {
 	for _, step := range steps {
-		if i := slices.IndexFunc(x.out.Steps, func(s diagnosis.Step) bool { return s.Name == step.Name }); i >= 0 {
-			if step.State != diagnosis.Wrong || x.out.Steps[i].State == diagnosis.Wrong {
+		if i := slices.IndexFunc(x.examination.Steps, func(s diagnosis.Step) bool { return s.Name == step.Name }); i >= 0 {
+			if step.State != diagnosis.Wrong || x.examination.Steps[i].State == diagnosis.Wrong {
 				continue
 			}
-			x.out.Steps = x.out.Steps[:i]
+			x.examination.Steps = x.examination.Steps[:i]
 		}
-		x.out.Steps = append(x.out.Steps, step)
+		x.examination.Steps = append(x.examination.Steps, step)
 		if x.onStep != nil {
 			x.onStep(step)
 		}
@@ -144,10 +144,10 @@ func (x *examiner) add(steps ...diagnosis.Step) {
 }
 
 // endWithSteps adds the given steps to the examination, and marks all remaining steps as not tried.
-func (x *examiner) endWith(steps ...diagnosis.Step) {
-	x.add(steps...)
+func (x *examiner) endWithSteps(steps ...diagnosis.Step) {
+	x.addSteps(steps...)
 	for _, name := range diagnosis.StepNames(x.target.Manifest) {
-		x.add(diagnosis.Step{Name: name, State: diagnosis.NotTried})
+		x.addSteps(diagnosis.Step{Name: name, State: diagnosis.NotTried})
 	}
 }
 
@@ -158,7 +158,7 @@ func (x *examiner) endIfTargetError(err error) error {
 		return err
 	}
 	f := symptom.Failure(targetErr, nil)
-	x.endWith(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})
+	x.endWithSteps(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})
 	return nil
 }
 

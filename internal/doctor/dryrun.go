@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// oneOrder returns the doctor's scenario. It has one order and one relay, so that everything that
+// oneOrderScenario returns the doctor's scenario. It has one order and one relay, so that everything that
 // is observed comes from the same few processes.
-func oneOrder(t targets.Target) scenario.Scenario {
+func oneOrderScenario(t targets.Target) scenario.Scenario {
 	return scenario.Scenario{Target: t.Ref, Replicas: 1, Workload: []scenario.Step{{Place: &scenario.Order{Order: "o1", Customer: "c1"}}}}
 }
 
@@ -27,7 +27,7 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 		return Examination{}, errors.New("a dry run needs a job with real servers")
 	}
 	m := r.Target.Manifest
-	out, seen, err := job.DryRun(ctx, oneOrder(r.Target), func(events []properties.Event) {
+	out, seen, err := job.DryRun(ctx, oneOrderScenario(r.Target), func(events []properties.Event) {
 		for _, step := range diagnosis.Steps(events, diagnosis.Facts{Manifest: m}) {
 			if step.State != diagnosis.OK {
 				break
@@ -54,13 +54,13 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 // confirmViolation places the same order again in a normal trial, which waits long enough to confirm a violation.
 // It is used when the outbox itself may have a bug. A confirmed violation helps the user more than a guess about
 // the manifest.
-func (x *examiner) proveViolation(ctx context.Context, r *sweep.Run) error {
-	t, err := r.Worker(0).Execute(ctx, oneOrder(r.Target), trial.Options{})
+func (x *examiner) confirmViolation(ctx context.Context, r *sweep.Run) error {
+	t, err := r.Worker(0).Execute(ctx, oneOrderScenario(r.Target), trial.Options{})
 	if err == nil {
 		err = r.Worker(0).Triage(ctx, t, "one-order")
 	}
 	if err == nil {
-		x.out.Result = new(r.Result())
+		x.examination.Result = new(r.Result())
 	}
 	return err
 }

@@ -29,8 +29,8 @@ type Estimate struct {
 	Most  time.Duration `json:"most_ns"`
 }
 
-// measure executes the fault-free runs and times them.
-func (x *examiner) measure(ctx context.Context, r *sweep.Run) error {
+// measureFaultFreeRuns executes the fault-free runs and times them.
+func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error {
 	start := time.Now()
 	result, err := r.Execute(ctx)
 	took := time.Since(start)
@@ -42,23 +42,23 @@ func (x *examiner) measure(ctx context.Context, r *sweep.Run) error {
 		histories = append(histories, rec.History)
 	}
 	pace := diagnosis.MeasurePace(histories)
-	pace.AckWait = x.out.Pace.AckWait
+	pace.AckWait = x.examination.Pace.AckWait
 	if result.Trials > 0 {
 		pace.Trial = took * time.Duration(len(r.Pool.Jobs)) / time.Duration(result.Trials)
 	}
-	x.out.Result, x.out.Pace = &result, &pace
+	x.examination.Result, x.examination.Pace = &result, &pace
 	if result.Verdict == properties.Pass {
-		x.out.Estimate = estimate(r.PlannedTrials(), pace, x.jobs)
+		x.examination.Estimate = estimateSweep(r.PlannedTrials(), pace, x.jobCount)
 		err = measureLease(ctx, r, &pace)
 	}
-	x.out.Advice = pace.Advice(x.target.Manifest)
+	x.examination.Advice = pace.Advice(x.target.Manifest)
 	return err
 }
 
 // estimateSweep adds up the durations of a sweep's trials. It assumes that each trial takes as long as a recorded
 // run. For a trial with one cell, it adds the time to restart a killed process. For a chain, it adds the time for
 // an order and a restart per cell.
-func estimate(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
+func estimateSweep(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
 	e := &Estimate{Trials: len(trials), Jobs: jobs}
 	var restart, total time.Duration
 	for _, d := range pace.Starts {
@@ -83,7 +83,7 @@ func measureLease(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error
 	if r.Target.Relay.InApp {
 		publisher = faults.App
 	}
-	s := oneOrder(r.Target)
+	s := oneOrderScenario(r.Target)
 	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
 	r.ReportProgress("killing a relay", 0, 1)
 	t, err := r.Worker(0).Execute(ctx, s, trial.Options{})

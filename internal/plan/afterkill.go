@@ -16,9 +16,9 @@ import (
 // LISTEN. A relay that reads first and listens afterwards misses that order. The argument rec is a trial in which
 // the relay was killed while it had no work. The result is empty if the relay listens first, or never listens.
 func ListenRaceCells(rec Recording) []Cell {
-	run := parse(rec)
+	run := parseRecording(rec)
 	s := run.Scenario
-	on, firedAt, fired := run.firstFault()
+	on, firedAt, fired := run.firstFiredFault()
 	if !fired || len(s.Faults) != 1 || s.Faults[0].Do != faults.Kill || !on.Is(faults.Relay) || s.Replicas > 1 {
 		return nil
 	}
@@ -105,7 +105,7 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 			until.N++
 		}
 	}
-	return []Cell{rec.Run.cell(list[0], traffic.Hold(effect.Point(faults.Before, true), until))}
+	return []Cell{rec.Run.cellWithFaults(list[0], traffic.Hold(effect.Point(faults.Before, true), until))}
 }
 
 // firstDuplicate returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.

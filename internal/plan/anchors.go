@@ -40,85 +40,85 @@ const (
 
 const (
 	// maxClaimCommits is the maximum number of points per role for [ClaimCommit].
-	maxClaims = 3
+	maxClaimCommits = 3
 	// maxCalls is the maximum number of points per link for [EachCall]. It is also the maximum number of consumer
-	// writes for [EventInHand].
+	// writes for [EventInProgress].
 	maxCalls = 16
 )
 
 // anchorSite is one place in a recorded run that matches an anchor.
-type site struct {
-	at *faults.Point
+type anchorSite struct {
+	faultPoint *faults.Point
 	// releasePoint is the point at which a hold ends. It is set only for [LateCommit].
-	until *faults.Point
+	releasePoint *faults.Point
 	// link is the link of the recorded exchange. It names one instance, even if the point matches any replica.
 	link faults.Link
 }
 
 // anchorLocator finds the places in one recorded run that match an anchor.
-type locator struct {
+type anchorLocator struct {
 	run     *parsedRun
 	options Options
 	// exchangesBySendTime holds the run's exchanges in the order of their requests, not of their replies.
-	bySent traffic.List
+	exchangesBySendTime traffic.List
 }
 
-func newLocator(run *parsedRun, o Options) *locator {
-	return &locator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.BySent)}
+func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
+	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.BySent)}
 }
 
 // findSites returns the places that match an anchor, in the order in which they occur in the run.
-func (l *locator) sites(a Anchor) []site {
+func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:
-		return l.firstPublish(func(e traffic.Exchange) bool { return !e.NamedByReply })
+		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.NamedByReply })
 	case FirstAckedPublish:
-		return l.firstPublish(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
+		return l.firstPublishSites(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
 	case FirstEffect:
-		sites := l.firstEffects()
+		sites := l.firstEffectSites()
 		return sites[:min(1, len(sites))]
 	case FirstEffects:
-		return l.firstEffects()
+		return l.firstEffectSites()
 	case ClaimCommit:
-		return l.claimCommits()
+		return l.claimCommitSites()
 	case LateCommit:
-		return l.lateCommit()
+		return l.lateCommitSites()
 	case EventInHand:
-		return l.eventInHand()
+		return l.eventInProgressSites()
 	case EachCall:
-		return l.eachCall()
+		return l.eachCallSites()
 	}
 	return nil
 }
 
 // siteBefore returns the site just before an exchange. The site names the instance that made the exchange.
-func siteBefore(e traffic.Exchange) site {
-	return site{at: e.Point(faults.Before, false), link: e.Link}
+func siteBefore(e traffic.Exchange) anchorSite {
+	return anchorSite{faultPoint: e.Point(faults.Before, false), link: e.Link}
 }
 
 // siteOnAnyReplica returns the site for a moment of an exchange. If the role has several replicas, the site
 // matches the first replica that reaches the exchange.
-func (l *locator) sharedSite(e traffic.Exchange, m faults.Moment) site {
-	return site{at: e.Point(m, l.run.replicated[e.Role()]), link: e.Link}
+func (l *anchorLocator) siteOnAnyReplica(e traffic.Exchange, m faults.Moment) anchorSite {
+	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Role()]), link: e.Link}
 }
 
-func (l *locator) isPublish(e traffic.Exchange) bool {
-	return e.Link.Is(l.run.publisher) && e.Label == label.Publish
+func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
+	return e.Link.Is(l.run.publisherRole) && e.Label == label.Publish
 }
 
 // carriesEvent reports whether the request or the reply contains an event.
-func (l *locator) carriesEvent(e traffic.Exchange) bool {
+func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
 	return len(l.run.traffic.Wire(e.Sent).Carried())+len(l.run.traffic.Wire(e.Done).Carried()) > 0
 }
 
-func (l *locator) firstPublish(match func(traffic.Exchange) bool) []site {
+func (l *anchorLocator) firstPublishSites(match func(traffic.Exchange) bool) []anchorSite {
 	if e := l.run.exchanges.First(func(e traffic.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
-		return []site{siteBefore(*e)}
+		return []anchorSite{siteBefore(*e)}
 	}
 	return nil
 }
 
-func (l *locator) firstEffects() (sites []site) {
+func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	delivered, firstConn := false, 0
 	for _, e := range l.run.exchanges {
 		switch {
@@ -135,55 +135,55 @@ func (l *locator) firstEffects() (sites []site) {
 	return sites
 }
 
-// claimCommits returns the publisher's last commits before its first publish, and a consumer's first
+// claimCommitSites returns the publisher's last commits before its first publish, and a consumer's first
 // commits after a delivery. Each kind of commit counts once.
-func (l *locator) claimCommits() []site {
+func (l *anchorLocator) claimCommitSites() []anchorSite {
 	all := l.run.exchanges
-	starts, seen := l.workStarts(all), map[traffic.Series]bool{}
+	starts, seen := l.workStartsByRole(all), map[traffic.Series]bool{}
 	firstPublish := slices.IndexFunc(all, func(e traffic.Exchange) bool { return e.Label == label.Publish })
 	delivery, consumes := starts[faults.Consumer]
-	var ofPublisher, ofConsumer []site
+	var ofPublisher, ofConsumer []anchorSite
 	for i, e := range all {
-		kind := traffic.Series{Role: e.Role(), Label: l.run.kindOf(i)}
+		kind := traffic.Series{Role: e.Role(), Label: l.run.exchangeKindAt(i)}
 		commits := e.Committed || e.EndsTx && (e.Writes || e.Label == label.Commit)
 		switch {
 		case !commits || seen[kind] || e.Link.Server != faults.Postgres:
-		case e.Link.Is(l.run.publisher) && i < firstPublish && e.Done >= starts[l.run.publisher]:
-			seen[kind], ofPublisher = true, append(ofPublisher, l.sharedSite(e, faults.Unanswered))
+		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.Done >= starts[l.run.publisherRole]:
+			seen[kind], ofPublisher = true, append(ofPublisher, l.siteOnAnyReplica(e, faults.Unanswered))
 		case e.Link.Is(faults.Consumer) && consumes && e.Sent > delivery:
-			seen[kind], ofConsumer = true, append(ofConsumer, l.sharedSite(e, faults.Unanswered))
+			seen[kind], ofConsumer = true, append(ofConsumer, l.siteOnAnyReplica(e, faults.Unanswered))
 		}
 	}
-	return append(ofPublisher[max(0, len(ofPublisher)-maxClaims):], ofConsumer[:min(len(ofConsumer), maxClaims)]...)
+	return append(ofPublisher[max(0, len(ofPublisher)-maxClaimCommits):], ofConsumer[:min(len(ofConsumer), maxClaimCommits)]...)
 }
 
-func (l *locator) lateCommit() []site {
+func (l *anchorLocator) lateCommitSites() []anchorSite {
 	late, early := l.run.overlapCommits()
 	switch {
 	case late == nil || early == nil:
 		return nil
 	case history.OnlyCommits(late.Before.Label):
-		return []site{{late.Before, early.After, late.Before.Link}}
+		return []anchorSite{{late.Before, early.After, late.Before.Link}}
 	}
 	// The late transaction commits with a request that also writes. That request must reach the server, where the
 	// overlap blocks it. So the hold delays the other commit until that request is sent.
-	return []site{{early.Before, late.Before, early.Before.Link}}
+	return []anchorSite{{early.Before, late.Before, early.Before.Link}}
 }
 
-func (l *locator) eventInHand() (sites []site) {
+func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 	var published, delivered bool
 	var writes []label.Label
-	for _, e := range l.bySent {
+	for _, e := range l.exchangesBySendTime {
 		switch {
 		case l.isPublish(e) && !published:
 			published = true
-			sites = append(sites, l.sharedSite(e, e.Moments()[0]), l.sharedSite(e, e.ProcessedMoment()))
+			sites = append(sites, l.siteOnAnyReplica(e, e.Moments()[0]), l.siteOnAnyReplica(e, e.ProcessedMoment()))
 		case !e.Link.Is(faults.Consumer):
 		case l.carriesEvent(e):
 			delivered = true
 		case delivered && e.Link.Server == faults.Postgres && e.HasEffect() && len(writes) < maxCalls && !slices.Contains(writes, e.Label):
 			writes = append(writes, e.Label)
-			sites = append(sites, l.sharedSite(e, e.Moments()[0]))
+			sites = append(sites, l.siteOnAnyReplica(e, e.Moments()[0]))
 		}
 	}
 	return sites
@@ -191,14 +191,14 @@ func (l *locator) eventInHand() (sites []site) {
 
 // eachCallSites returns a site for the first exchange of each kind. For the first order it also includes the
 // second Postgres request of each kind, because claiming a row and marking it may have the same label.
-func (l *locator) eachCall() (sites []site) {
-	starts, steps := l.workStarts(l.bySent), l.run.steps
+func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
+	starts, steps := l.workStartsByRole(l.exchangesBySendTime), l.run.steps
 	ofLink, ofSeries := map[traffic.Series]int{}, map[traffic.Series]int{}
-	for _, e := range l.bySent {
+	for _, e := range l.exchangesBySendTime {
 		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Label == label.Ack && e.Shape == traffic.TwoWay, 1
 		if e.Link.Server == faults.Postgres {
 			worksOnOrder = e.Done >= starts[e.Role()] && e.IsWork()
-			if len(steps) > 0 && e.Sent < steps[0].until {
+			if len(steps) > 0 && e.Sent < steps[0].endIndex {
 				maxOfSeries = 2
 			}
 		}
@@ -206,20 +206,20 @@ func (l *locator) eachCall() (sites []site) {
 		if worksOnOrder && ofLink[link] < l.maxCallsOf(e.Role()) && ofSeries[e.Series()] < maxOfSeries {
 			ofLink[link]++
 			ofSeries[e.Series()]++
-			sites = append(sites, l.sharedSite(e, e.ProcessedMoment()))
+			sites = append(sites, l.siteOnAnyReplica(e, e.ProcessedMoment()))
 		}
 	}
 	return sites
 }
 
 // maxCallsOf returns how many points [EachCall] may have on one link of the role.
-func (l *locator) maxCallsOf(role faults.Role) int {
+func (l *anchorLocator) maxCallsOf(role faults.Role) int {
 	switch {
 	case role == faults.App && l.options.HarnessPlaysApp:
 		return 0
 	case l.options.Points != "": // the user may name any call
-		return len(l.bySent)
-	case role == faults.App && l.run.publisher != faults.App: // the app only places orders
+		return len(l.exchangesBySendTime)
+	case role == faults.App && l.run.publisherRole != faults.App: // the app only places orders
 		return 1
 	}
 	return maxCalls
@@ -228,7 +228,7 @@ func (l *locator) maxCallsOf(role faults.Role) int {
 // workStartsByRole returns, for each role, the history index at which the role begins to work on the first order.
 // The app begins when the harness places the order. A consumer begins at the delivery. A relay begins with its
 // last two Postgres requests before it publishes, because these may be a claim and its commit.
-func (l *locator) workStarts(exchanges traffic.List) map[faults.Role]int {
+func (l *anchorLocator) workStartsByRole(exchanges traffic.List) map[faults.Role]int {
 	firstCall := -1
 	if calls := l.run.traffic.View.Calls; len(calls) > 0 {
 		firstCall = l.run.traffic.Index(calls[0])
@@ -251,7 +251,7 @@ func (l *locator) workStarts(exchanges traffic.List) map[faults.Role]int {
 
 // idlePoint returns the point at which the second order commits. Relays and consumers are idle at that moment. The
 // result is nil if no order commits, or if the link keeps no connection open while idle.
-func (l *locator) restingPoint(link faults.Link) *faults.Point {
+func (l *anchorLocator) idlePoint(link faults.Link) *faults.Point {
 	commit, later := l.run.secondCommit(), 0
 	if commit == nil { // the run has one order, and the second will commit in the same way
 		commit, later = l.run.traffic.NextCommit(0, ""), 1

@@ -11,18 +11,18 @@ import (
 const (
 	// outageDuration is long enough to use up five retries that are one second apart. A client with exponential
 	// backoff may need the same time again after the outage before it retries.
-	outage = 8 * time.Second
+	outageDuration = 8 * time.Second
 	// streamingOutageDuration is longer than ten seconds. By default, a replication client confirms its WAL
 	// position to Postgres every ten seconds.
-	streamingOutage = 11 * time.Second
+	streamingOutageDuration = 11 * time.Second
 	// longerThanCommonTimeout is just over five seconds. Five seconds is a common timeout for a call, a flush or a
 	// lock. Many relays also look back five seconds for late commits.
-	pastTimeout = 5500 * time.Millisecond
+	longerThanCommonTimeout = 5500 * time.Millisecond
 	// slowEffectDelay is how long one effect is delayed, so that the consumer can finish other messages first.
-	slowEffect = 1500 * time.Millisecond
+	slowEffectDelay = 1500 * time.Millisecond
 	// takeoverTime is how long a pause continues after the paused instance's lease has expired. Another instance
 	// takes over the work in this time.
-	takeover = 2 * time.Second
+	takeoverTime = 2 * time.Second
 )
 
 // ordersToShowStall is the minimum number of orders for faults that may make a role stop working permanently, or
@@ -44,25 +44,25 @@ func Catalogue() []Row {
 	return []Row{{
 		Name:     RunOverlap,
 		Reason:   "Two transactions overlap, and the one with the lower id commits later. A relay that remembers the last id never reads that row.",
-		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), order(3)}}),
+		Workload: withTwoApps(placeOrderStep(1), scenario.Step{Overlap: []scenario.Order{numberedOrder(2), numberedOrder(3)}}),
 		Cells:    AtEachExchange,
 		Mutant:   "last-id-cursor", Twin: "polling",
 	}, {
 		Name: RunCrossed,
 		Reason: "Two transactions get their transaction numbers in one order and their outbox ids in the other, and the lower id commits later. " +
 			"A relay that remembers the last id loses that event, even if it stays below the oldest running transaction.",
-		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), order(3)}, Crossed: true}),
+		Workload: withTwoApps(placeOrderStep(1), scenario.Step{Overlap: []scenario.Order{numberedOrder(2), numberedOrder(3)}, Crossed: true}),
 		Mutant:   "relay-remembers-an-id-below-the-horizon", Twin: "polling",
 	}, {
 		Name: RunRivals,
 		Reason: "Two orders of one customer overlap. An app that numbers a customer's events, or reads a row and writes it back, may use one value twice. " +
 			"An order that waits for the other's lock is kept waiting: an app that then gives up on the event must not commit the order.",
-		Workload: withTwoApps(place(1), scenario.Step{Overlap: []scenario.Order{order(2), {Order: order(3).Order, Customer: order(1).Customer}}, Blocked: pastTimeout}),
+		Workload: withTwoApps(placeOrderStep(1), scenario.Step{Overlap: []scenario.Order{numberedOrder(2), {Order: numberedOrder(3).Order, Customer: numberedOrder(1).Customer}}, Blocked: longerThanCommonTimeout}),
 		Mutant:   "app-gives-up-on-its-event", Twin: "polling",
 	}, {
 		Name:     RunFirsts,
 		Reason:   "The first two orders of one customer overlap on empty tables. Both may have to create the same row, such as a counter.",
-		Workload: withTwoApps(scenario.Step{Overlap: []scenario.Order{order(1), order(2)}}),
+		Workload: withTwoApps(scenario.Step{Overlap: []scenario.Order{numberedOrder(1), numberedOrder(2)}}),
 		Mutant:   "app-skips-a-locked-counter", Twin: "app-creates-its-counter",
 	}, {
 		Name: RunTogether,
@@ -76,8 +76,8 @@ func Catalogue() []Row {
 		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
 		Anchor: FirstPublish,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, For: outage, If: NotStreaming},
-			{Run: RunStepwise, Do: faults.Cut, For: streamingOutage, If: Streaming},
+			{Run: RunStepwise, Do: faults.Cut, For: outageDuration, If: NotStreaming},
+			{Run: RunStepwise, Do: faults.Cut, For: streamingOutageDuration, If: Streaming},
 		},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses",
 	}, {
@@ -88,8 +88,8 @@ func Catalogue() []Row {
 			"If the publish fails too, the event needs the loop that schedules retries, and that loop may have ended.",
 		Anchor: FirstPublish,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outage, If: IsRelay},
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outage, If: IsRelay, AlsoAtAnchor: faults.Cut},
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outageDuration, If: IsRelay},
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outageDuration, If: IsRelay, AlsoAtAnchor: faults.Cut},
 		},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
@@ -98,34 +98,34 @@ func Catalogue() []Row {
 			"Without the broker, a client that counts its attempts to connect stops, and reports nothing.",
 		Anchor: FirstEffect,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, For: outage},
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Broker, For: outage},
+			{Run: RunStepwise, Do: faults.Cut, For: outageDuration},
+			{Run: RunStepwise, Do: faults.Cut, Server: faults.Broker, For: outageDuration},
 		},
 		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each",
 	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",
 		Anchor: ClaimCommit,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Cut, For: outage}},
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Cut, For: outageDuration}},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
 		Name:   "slow-publish",
 		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",
 		Anchor: FirstAckedPublish,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Later: pastTimeout}},
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Later: longerThanCommonTimeout}},
 		Mutant: "flush-cut-short", Twin: "polling",
 	}, {
 		Name:   "slow-effect",
 		Reason: "A consumer that works on several messages at once, and acknowledges all up to a later one or commits its offset, loses the delayed message.",
 		Anchor: FirstEffects,
-		Faults: []Injection{{Run: RunBatch, Do: faults.Kill, Later: slowEffect, PlusAutoCommit: true}},
+		Faults: []Injection{{Run: RunBatch, Do: faults.Kill, Later: slowEffectDelay, PlusAutoCommit: true}},
 		Mutant: "consumer-acknowledges-all-before", Twin: "consumer-acknowledges-each",
 	}, {
 		Name: "long-transaction",
 		Reason: "The first order's transaction has been open for long when the second order comes, and it commits last. " +
 			"A relay that looks back a few seconds for late commits, or stays that far behind the clock, skips the first order.",
 		Anchor: LateCommit,
-		Faults: []Injection{{Run: RunOverlap, Do: faults.Hold, Open: pastTimeout}},
+		Faults: []Injection{{Run: RunOverlap, Do: faults.Hold, Open: longerThanCommonTimeout}},
 		Mutant: "relay-looks-back", Twin: "polling",
 	}, {
 		Name:   "lingering-session",
@@ -137,13 +137,13 @@ func Catalogue() []Row {
 		Name:   "pause",
 		Reason: "The instance's lease expires, and another instance takes the work. An instance without a fence then does the work a second time.",
 		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Pause, For: takeover, PlusLease: true}},
+		Faults: []Injection{{Run: RunStepwise, Do: faults.Pause, For: takeoverTime, PlusLease: true}},
 		Mutant: "consumer-has-no-fence", Twin: "consumer-has-a-fence",
 	}, {
 		Name:   "pause-one-relay",
 		Reason: "Another relay takes the row meanwhile, or publishes the customer's next event first.",
 		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
-		Faults: []Injection{{Run: RunReplicas, Do: faults.Pause, For: takeover, PlusLease: true, If: IsRelay}},
+		Faults: []Injection{{Run: RunReplicas, Do: faults.Pause, For: takeoverTime, PlusLease: true, If: IsRelay}},
 		Mutant: "relay-leases", Twin: "relay-takes-turns",
 	}, {
 		Name: "stop",
@@ -185,13 +185,13 @@ func concurrentRequests(s Shape) []scenario.Step {
 	if !s.TakesConcurrentOrders {
 		return nil
 	}
-	steps, first := []scenario.Step{place(1)}, place
+	steps, first := []scenario.Step{placeOrderStep(1)}, placeOrderStep
 	if s.CanAbort { // if two orders share a transaction, one order's rollback also undoes the other order
-		steps, first = append(steps, abort(1)), abort
+		steps, first = append(steps, abortOrderStep(1)), abortOrderStep
 	}
 	for after := range 4 {
 		i := 2 + 2*after
-		steps = append(steps, scenario.Step{Together: []scenario.Step{first(i), place(i + 1)}, After: after})
+		steps = append(steps, scenario.Step{Together: []scenario.Step{first(i), placeOrderStep(i + 1)}, After: after})
 	}
 	return steps
 }

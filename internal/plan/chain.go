@@ -106,5 +106,5 @@ func firstPlacement(s scenario.Scenario) scenario.Step {
 			}
 		}
 	}
-	return place(1)
+	return placeOrderStep(1)
 }

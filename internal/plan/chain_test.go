@@ -29,7 +29,7 @@ func stepByStep(orders int) Recording {
 	t.exchange("app.0/postgres", 3, 2, "insert outbox", 1, "commit", true)
 	relay(1, 1)
 	for n := 2; n <= orders; n++ {
-		call(order(n).Order)
+		call(numberedOrder(n).Order)
 		t.exchange("app.0/postgres", 3, n+1, "insert outbox", n, "commit", true)
 		relay(10*(n-1), n)
 	}

@@ -15,34 +15,36 @@ const maxOccurrences = 16
 
 // cellBuilder decides which faults at the exchanges of one run become cells. It collects the cells and the omitted
 // faults.
-type deriver struct {
+type cellBuilder struct {
 	run     *parsedRun
 	options Options
 
-	cells   []Cell
-	omitted []Omitted
+	cells        []Cell
+	omittedCells []Omitted
 	// isCell and isOmitted say whether a fault is in cells or in omitted. The key is the fault's text.
 	isCell, isOmitted map[string]bool
 	// coveredBecause is the reason why another cell covers the current exchange. It is empty if none does.
 	coveredBecause string
 }
 
-func newDeriver(run *parsedRun, o Options) *deriver {
-	return &deriver{run: run, options: o, isCell: map[string]bool{}, isOmitted: map[string]bool{}}
+func newCellBuilder(run *parsedRun, o Options) *cellBuilder {
+	return &cellBuilder{run: run, options: o, isCell: map[string]bool{}, isOmitted: map[string]bool{}}
 }
 
 // ExchangeCells returns the cells for the exchanges of one recording, sorted by rank, and the omitted cells. It is
 // one step of [New], exported for the tests.
-func ExchangeCells(rec Recording, o Options) ([]Cell, []Omitted) { return exchangeCells(parse(rec), o) }
+func ExchangeCells(rec Recording, o Options) ([]Cell, []Omitted) {
+	return exchangeCells(parseRecording(rec), o)
+}
 
 func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
-	d, which := newDeriver(run, o), cellsOfRun(run.Name)
+	d, which := newCellBuilder(run, o), cellsOfRun(run.Name)
 	switch which {
 	case AtEachExchange:
-		d.addEachExchange()
-		d.addRaces()
+		d.addCellsForEachExchange()
+		d.addCommitRaces()
 	case InSharedTransactions:
-		d.addSharedTransactions()
+		d.addKillsInSharedTransactions()
 	}
 	d.assignSegments()
 	SortByRank(d.cells)
@@ -51,12 +53,12 @@ func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
 	}
 	// Two exchanges may have the same label and number. If one of them has a cell, do not list the other as
 	// omitted.
-	return d.cells, slices.DeleteFunc(d.omitted, func(o Omitted) bool { return d.isCell[o.Fault.String()] })
+	return d.cells, slices.DeleteFunc(d.omittedCells, func(o Omitted) bool { return d.isCell[o.Fault.String()] })
 }
 
-// addEachExchange adds the kills and the broken connections at each exchange.
-func (d *deriver) addEachExchange() {
-	overlapStart, sameState, linkFaults := d.run.overlapStart(), d.sameStates(), faults.KindsWhere(breaksLink)
+// addCellsForEachExchange adds the kills and the broken connections at each exchange.
+func (d *cellBuilder) addCellsForEachExchange() {
+	overlapStart, sameState, linkFaults := d.run.overlapStartIndex(), d.findSameStateExchanges(), faults.KindsWhere(breaksLink)
 	for i, e := range d.run.exchanges {
 		switch {
 		case sameSetupAsStepwise(d.run.Name, e):
@@ -68,15 +70,15 @@ func (d *deriver) addEachExchange() {
 		case sameState[i]:
 			d.coveredBecause = ReasonSameState
 		}
-		if d.options.wantsKind(faults.Kill) {
+		if d.options.wantsFaultKind(faults.Kill) {
 			d.addKills(i, e)
 		}
 		if d.options.SingleOrder && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
 			d.coveredBecause = ""
 		}
 		for _, kind := range linkFaults {
-			if d.options.wantsKind(kind) {
-				d.addBreaks(kind, i, e)
+			if d.options.wantsFaultKind(kind) {
+				d.addConnectionBreaks(kind, i, e)
 			}
 		}
 		d.coveredBecause = ""
@@ -84,14 +86,14 @@ func (d *deriver) addEachExchange() {
 }
 
 // addCell adds a cell for a fault. The argument holds lists extra faults that the cell's scenario needs.
-func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
+func (d *cellBuilder) addCell(f faults.Fault, rank int, holds ...faults.Fault) {
 	// Keep the first kill with lingering backends. No other cell restarts a relay while the dead process's
 	// transaction is still open.
 	firstLingeringKill := d.coveredBecause == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
 	switch key := f.String(); {
 	case !d.options.wantsPoint(f):
 	case d.coveredBecause != "" && !firstLingeringKill && !d.options.IncludeOmitted:
-		d.omit(f, d.coveredBecause)
+		d.omitFault(f, d.coveredBecause)
 	case !d.isCell[key]: // add only one cell if several replicas have the same point
 		d.isCell[key] = true
 		s := d.run.Scenario
@@ -102,19 +104,19 @@ func (d *deriver) add(f faults.Fault, rank int, holds ...faults.Fault) {
 
 // omitFault records that a fault gets no cell, and why. With [Options.IncludeOmitted], the fault becomes a cell
 // with the lowest priority instead.
-func (d *deriver) omit(f faults.Fault, reason string) {
+func (d *cellBuilder) omitFault(f faults.Fault, reason string) {
 	switch key := f.String(); {
 	case d.options.IncludeOmitted:
-		d.add(f, rankOmitted)
+		d.addCell(f, rankOmitted)
 	case d.options.wantsPoint(f) && !d.isOmitted[key]:
 		d.isOmitted[key] = true
-		d.omitted = append(d.omitted, Omitted{d.run.Name, f, reason})
+		d.omittedCells = append(d.omittedCells, Omitted{d.run.Name, f, reason})
 	}
 }
 
-// wantsProcessed reports whether the options select the fault that fires when the server has processed the exchange.
-func (d *deriver) wantsProcessed(e traffic.Exchange, kind faults.Kind) bool {
-	return d.options.wantsPoint(faults.Fault{At: d.run.point(e, e.ProcessedMoment()), Do: kind})
+// wantsFaultAfterProcessing reports whether the options select the fault that fires when the server has processed the exchange.
+func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.Kind) bool {
+	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: kind})
 }
 
 // sameSetupAsStepwise reports whether the exchange is a session setup that the stepwise run also makes, on empty
@@ -125,8 +127,8 @@ func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
 }
 
 // findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
-// process are in the same state as at another exchange. It returns none if [Options.Points] is set.
-func (d *deriver) sameStates() map[int]bool {
+// process are in the same state as at another exchange. It returns none if [Options.PointFilter] is set.
+func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 	same := map[int]bool{}
 	if d.options.Points != "" {
 		return same
@@ -147,7 +149,7 @@ func (d *deriver) sameStates() map[int]bool {
 		// Before its second order, the batch run is identical to the stepwise run. Only the relays differ, because
 		// they start later.
 		if d.run.Name == RunBatch && !e.Link.Is(faults.Relay) {
-			same[i] = len(placements) < 2 || e.Done < placements[1] && d.run.publisher != faults.App
+			same[i] = len(placements) < 2 || e.Done < placements[1] && d.run.publisherRole != faults.App
 		}
 		call, _ := slices.BinarySearch(calls, e.Sent)
 		key := seriesOfCall{e.Series(), call}
@@ -164,29 +166,29 @@ func breaksLink(t faults.Traits) bool { return t.ActsOn == faults.ALink && !t.On
 
 // addConnectionBreaks adds the cells in which the connection of exchange i breaks. The client process survives, so
 // each moment of the exchange tests a different part of the client's error handling.
-func (d *deriver) addBreaks(kind faults.Kind, i int, e traffic.Exchange) {
+func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exchange) {
 	for _, m := range e.Moments() {
-		f := faults.Fault{At: d.run.point(e, m), Do: kind}
+		f := faults.Fault{At: d.run.faultPoint(e, m), Do: kind}
 		switch {
 		case e.IsRepeatedPoll():
-			d.omit(f, ReasonIdle)
+			d.omitFault(f, ReasonIdle)
 		case e.Label != label.Begin && e.Label.IsSetup() && e.N > 1:
-			d.omit(f, ReasonSetup)
-		case m == faults.After && e.InTx && d.wantsNextRequest(kind, i):
-			d.omit(f, ReasonNextRequest)
-		case m == faults.Before && kind == faults.Cut && e.Transient() && d.wantsProcessed(e, kind):
-			d.omit(f, ReasonTransient)
+			d.omitFault(f, ReasonSetup)
+		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
+			d.omitFault(f, ReasonNextRequest)
+		case m == faults.Before && kind == faults.Cut && e.Transient() && d.wantsFaultAfterProcessing(e, kind):
+			d.omitFault(f, ReasonTransient)
 		default:
-			d.add(f, rankOfBreak(e, m))
+			d.addCell(f, rankOfBreak(e, m))
 		}
 	}
 }
 
-// wantsNextRequest reports whether the options select the fault before the next exchange on the connection of exchange i.
-func (d *deriver) wantsNextRequest(kind faults.Kind, i int) bool {
+// wantsFaultAtNextRequest reports whether the options select the fault before the next exchange on the connection of exchange i.
+func (d *cellBuilder) wantsFaultAtNextRequest(kind faults.Kind, i int) bool {
 	next := d.run.exchanges[i+1:].First(func(e traffic.Exchange) bool { return e.Conn == d.run.exchanges[i].Conn })
 	if next == nil {
 		return d.options.Points == ""
 	}
-	return d.options.wantsPoint(faults.Fault{At: d.run.point(*next, next.Moments()[0]), Do: kind})
+	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(*next, next.Moments()[0]), Do: kind})
 }

@@ -6,5 +6,5 @@
 // connection at one exchange. The [Catalogue] defines extra runs, and cells with long faults such as outages.
 //
 // During the sweep, the package joins cells into chains. It also derives second faults from the history of a trial
-// with one fault. A [Space] generates random scenarios.
+// with one fault. A [ScenarioSpace] generates random scenarios.
 package plan

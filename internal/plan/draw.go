@@ -12,13 +12,13 @@ import (
 
 // scenarioGenerator returns a generator of random scenarios. If first is not nil, it decides the first fault of
 // each scenario.
-func (s Space) generator(first *goal) *rapid.Generator[scenario.Scenario] {
+func (s Space) scenarioGenerator(first *faultTemplate) *rapid.Generator[scenario.Scenario] {
 	minRelays := 1
-	if s.shape.Partitioned {
+	if s.targetShape.Partitioned {
 		minRelays = s.maxRelays
 	}
 	return rapid.Custom(func(t *rapid.T) scenario.Scenario {
-		out := scenario.Scenario{Target: s.shape.Target, Replicas: rapid.IntRange(minRelays, s.maxRelays).Draw(t, "replicas")}
+		out := scenario.Scenario{Target: s.targetShape.Target, Replicas: rapid.IntRange(minRelays, s.maxRelays).Draw(t, "replicas")}
 		if rapid.Bool().Draw(t, "batch") {
 			out.Pace = scenario.Batch
 		}
@@ -44,9 +44,9 @@ func (s Space) generator(first *goal) *rapid.Generator[scenario.Scenario] {
 func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
 	choice, o := rapid.IntRange(0, 5).Draw(t, "step"), newOrder()
 	switch {
-	case choice == 0 && s.shape.CanAbort:
+	case choice == 0 && s.targetShape.CanAbort:
 		return scenario.Step{Abort: &o}
-	case choice == 1 && s.shape.CanRunTwoApps:
+	case choice == 1 && s.targetShape.CanRunTwoApps:
 		return scenario.Step{Overlap: []scenario.Order{o, newOrder()}, Crossed: rapid.Bool().Draw(t, "crossed")}
 	}
 	return scenario.Step{Place: &o}
@@ -54,13 +54,13 @@ func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Ste
 
 // drawFault returns a random fault, which fires either at a random exchange or at a random time.
 func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
-	do := rapid.SampledFrom(s.kinds).Draw(t, "do")
+	do := rapid.SampledFrom(s.faultKinds).Draw(t, "do")
 	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
 	if rapid.IntRange(0, 3).Draw(t, "trigger") > 0 {
-		return drawFaultAt(t, goal{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), do: do}, of)
+		return drawFaultAt(t, faultTemplate{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), faultKind: do}, of)
 	}
 	f := faults.Fault{Do: do, On: e.link}
-	f.Clock = time.Duration(rapid.Int64Range(0, int64(s.duration)).Draw(t, "clock")).Round(time.Microsecond)
+	f.Clock = time.Duration(rapid.Int64Range(0, int64(s.workloadDuration)).Draw(t, "clock")).Round(time.Microsecond)
 	if e.link.Is(faults.Relay) {
 		f.On.Index = rapid.IntRange(0, of.Replicas-1).Draw(t, "instance")
 	}
@@ -72,14 +72,14 @@ func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 
 // drawFaultAt returns a random fault that matches the template g. It chooses an occurrence number that the
 // scenario's orders are likely to reach.
-func drawFaultAt(t *rapid.T, g goal, of scenario.Scenario) faults.Fault {
+func drawFaultAt(t *rapid.T, g faultTemplate, of scenario.Scenario) faults.Fault {
 	placed, _ := of.Orders()
-	n := rapid.IntRange(1, max(1, g.exchange.perOrder*len(placed))).Draw(t, "occurrence")
-	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.do}
+	n := rapid.IntRange(1, max(1, g.exchange.occurrencesPerOrder*len(placed))).Draw(t, "occurrence")
+	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.faultKind}
 	if f.At.Link.Is(faults.Relay) && of.Replicas > 1 {
 		f.At.Link.Index = faults.Any
 	}
-	if g.do == faults.Kill {
+	if g.faultKind == faults.Kill {
 		f.Then.Restart = rapid.SampledFrom([]faults.Restart{"", faults.BackendsGone, faults.BackendsLinger}).Draw(t, "restart")
 	}
 	return f

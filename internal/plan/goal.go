@@ -10,28 +10,28 @@ import (
 
 // faultTemplate describes the first fault of a random scenario by its kind of exchange, its moment and its kind of
 // fault. The occurrence number, the replica and the restart condition are chosen at random.
-type goal struct {
-	exchange exchangeKind
-	moment   faults.Moment
-	do       faults.Kind
-	name     string
+type faultTemplate struct {
+	exchange  exchangeKind
+	moment    faults.Moment
+	faultKind faults.Kind
+	name      string
 }
 
 // templateName returns the name of the [faultTemplate] that matches a fault at a point. The hash of this name
 // decides the order in which the templates are used.
-func goalName(p faults.Point, do faults.Kind) string {
+func templateName(p faults.Point, do faults.Kind) string {
 	s := traffic.SeriesOf(p)
 	return fmt.Sprintf("%s at %s/%s %q %s", do, s.Role, s.Server, s.Label, p.Moment)
 }
 
-func (s Space) listGoals() (list []goal) {
+func (s Space) listTemplates() (list []faultTemplate) {
 	seen := map[string]bool{}
 	for _, e := range s.exchanges {
 		for _, m := range e.moments {
-			for _, do := range s.kinds {
-				if name := goalName(faults.Point{Link: e.link, Label: string(e.label), Moment: m}, do); !seen[name] {
+			for _, do := range s.faultKinds {
+				if name := templateName(faults.Point{Link: e.link, Label: string(e.label), Moment: m}, do); !seen[name] {
 					seen[name] = true
-					list = append(list, goal{e, m, do, name})
+					list = append(list, faultTemplate{e, m, do, name})
 				}
 			}
 		}
@@ -45,32 +45,32 @@ func (s Space) PreferUnvisited(list []faults.Fault) Space {
 	visited := map[string]bool{}
 	for _, f := range list {
 		if f.At != nil {
-			visited[goalName(*f.At, f.Do)] = true
+			visited[templateName(*f.At, f.Do)] = true
 		}
 	}
-	s.unvisited = slices.DeleteFunc(slices.Clone(s.goals), func(g goal) bool { return visited[g.name] })
+	s.untestedTemplates = slices.DeleteFunc(slices.Clone(s.templates), func(g faultTemplate) bool { return visited[g.name] })
 	return s
 }
 
 // templateForDraw returns the template for the first fault of random scenario i. One in four scenarios has no
 // template. The other scenarios first use the templates that the sweep has not tested, and then cycle through all
 // templates. The result depends only on the seed and on i, so it does not depend on the timing of other trials.
-func (s Space) goalOfDraw(seed uint64, i int) *goal {
+func (s Space) templateForDraw(seed uint64, i int) *faultTemplate {
 	// Vary which of the four scenarios has no template. Otherwise a shard that takes every n-th scenario might get
 	// none of these.
 	group, position := i/4, i%4
 	free := int(hashName(seed, fmt.Sprint("four ", group)) % 4)
-	if len(s.goals) == 0 || position == free {
+	if len(s.templates) == 0 || position == free {
 		return nil
 	}
 	if position > free {
 		position--
 	}
-	step, goals, lap := 3*group+position, s.unvisited, 0
+	step, goals, lap := 3*group+position, s.untestedTemplates, 0
 	if step >= len(goals) {
 		step -= len(goals)
-		goals, lap = s.goals, 1+step/len(s.goals)
-		step %= len(s.goals)
+		goals, lap = s.templates, 1+step/len(s.templates)
+		step %= len(s.templates)
 	}
-	return &sortByHash(goals, seed, func(g goal) string { return fmt.Sprint("lap ", lap, g.name) })[step]
+	return &sortByHash(goals, seed, func(g faultTemplate) string { return fmt.Sprint("lap ", lap, g.name) })[step]
 }

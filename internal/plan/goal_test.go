@@ -17,7 +17,7 @@ func firstFaultKinds(space Space, draws int) map[string]bool {
 	found := map[string]bool{}
 	for i := range draws {
 		if f := space.Draw(5, i).Faults[0]; f.At != nil {
-			found[goalName(*f.At, f.Do)] = true
+			found[templateName(*f.At, f.Do)] = true
 		}
 	}
 	return found
@@ -25,7 +25,7 @@ func firstFaultKinds(space Space, draws int) map[string]bool {
 
 func TestDrawsVisitEveryMomentBeforeTheyComeBack(t *testing.T) {
 	aimed := space(faults.Kill, faults.Cut, faults.Hang)
-	all := len(aimed.goals)
+	all := len(aimed.templates)
 	if all < 50 {
 		t.Fatalf("the recording gives only %d goals", all)
 	}
@@ -34,7 +34,7 @@ func TestDrawsVisitEveryMomentBeforeTheyComeBack(t *testing.T) {
 	}
 	// What the draws would be without a goal.
 	blind := aimed
-	blind.goals, blind.unvisited = nil, nil
+	blind.templates, blind.untestedTemplates = nil, nil
 	if one, two := firstFaultKinds(aimed, all), firstFaultKinds(blind, all); len(one)*10 < len(two)*13 {
 		t.Errorf("%d draws begin with %d kinds of faults when they aim, and with %d when not", all, len(one), len(two))
 	}
@@ -47,24 +47,24 @@ func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
 		visited = append(visited, c.Fault)
 	}
 	s := space().PreferUnvisited(visited)
-	if len(s.unvisited) == 0 || len(s.unvisited) >= len(s.goals) {
-		t.Fatalf("of %d goals %d are not visited", len(s.goals), len(s.unvisited))
+	if len(s.untestedTemplates) == 0 || len(s.untestedTemplates) >= len(s.templates) {
+		t.Fatalf("of %d goals %d are not visited", len(s.templates), len(s.untestedTemplates))
 	}
 	unvisited := map[string]bool{}
-	for _, a := range s.unvisited {
+	for _, a := range s.untestedTemplates {
 		unvisited[a.name] = true
 	}
-	draws, first := len(s.unvisited)*4/3, 0
+	draws, first := len(s.untestedTemplates)*4/3, 0
 	for i := range draws {
 		f := s.Draw(9, i).Faults[0]
-		if f.At != nil && unvisited[goalName(*f.At, f.Do)] {
+		if f.At != nil && unvisited[templateName(*f.At, f.Do)] {
 			first++
 		}
 	}
 	if first*4 < draws*3-4 {
 		t.Errorf("of %d draws only %d begin with what was not visited", draws, first)
 	}
-	found := firstFaultKinds(s, 4*len(s.unvisited)/3+4)
+	found := firstFaultKinds(s, 4*len(s.untestedTemplates)/3+4)
 	for name := range unvisited {
 		if !found[name] {
 			t.Errorf("never hit: %s", name)
@@ -79,7 +79,7 @@ func TestEveryShardOfTheDrawsHasGoals(t *testing.T) {
 			aims, draws := 0, 0
 			for i := shard; i < 400; i += n {
 				draws++
-				if s.goalOfDraw(1, i) != nil {
+				if s.templateForDraw(1, i) != nil {
 					aims++
 				}
 			}
@@ -101,7 +101,7 @@ func TestAimedDrawsAreTheSameForTheSameSeed(t *testing.T) {
 			t.Errorf("draw %d: %v", i, err)
 		}
 	}
-	if len(s.goals)-len(s.unvisited) != 1 {
-		t.Errorf("one fault was visited, and %d goals of %d are left", len(s.unvisited), len(s.goals))
+	if len(s.templates)-len(s.untestedTemplates) != 1 {
+		t.Errorf("one fault was visited, and %d goals of %d are left", len(s.untestedTemplates), len(s.templates))
 	}
 }

@@ -17,7 +17,7 @@ import (
 // recording needed to publish the event, so any timer that releases the event expires during the outage. In the
 // second cell, the recording's own faults fire again, and the publish that succeeded in the recording is lost.
 func HazardCells(rec Recording, eventID string) []Cell {
-	run := parse(rec)
+	run := parseRecording(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {
 		request := run.traffic.Wire(e.Sent)
 		hasEvent := slices.ContainsFunc(request.Carried(), func(c history.Carried) bool { return c.EventID == eventID })
@@ -30,15 +30,15 @@ func HazardCells(rec Recording, eventID string) []Cell {
 		return min(d.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
 	sent, done := rec.History[publish.Sent].At, rec.History[publish.Done].At
-	first := run.point(*publish, faults.Before)
+	first := run.faultPoint(*publish, faults.Before)
 	first.N = 1
-	cells := []Cell{run.cell(
+	cells := []Cell{run.cellWithFaults(
 		faults.Fault{At: first, Do: faults.Cut, For: longerThan(done) + time.Second},
 		faults.Fault{At: first, Do: faults.Kill, Later: longerThan(done)},
 	)}
 	if own := run.Scenario.Faults; len(own) > 0 {
-		kill := faults.Fault{At: run.point(*publish, faults.Before), Do: faults.Kill, Later: longerThan(done - sent)}
-		cells = append(cells, run.cell(append(slices.Clone(own), kill)...))
+		kill := faults.Fault{At: run.faultPoint(*publish, faults.Before), Do: faults.Kill, Later: longerThan(done - sent)}
+		cells = append(cells, run.cellWithFaults(append(slices.Clone(own), kill)...))
 	}
 	return cells
 }

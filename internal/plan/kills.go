@@ -9,21 +9,21 @@ import (
 )
 
 // maxInFlightMessages is the maximum number of in-flight messages that get a cell for one kill.
-const maxInFlight = 8
+const maxInFlightMessages = 8
 
 // addKills adds the kills at exchange i. After a kill, only the state of the servers remains. So all kills between
 // two messages that change a server are equivalent, and only one of these kills gets a cell.
-func (d *deriver) addKills(i int, e traffic.Exchange) {
+func (d *cellBuilder) addKills(i int, e traffic.Exchange) {
 	for _, m := range e.Moments() {
-		f := faults.Fault{At: d.run.point(e, m), Do: faults.Kill}
+		f := faults.Fault{At: d.run.faultPoint(e, m), Do: faults.Kill}
 		processed := m == e.ProcessedMoment()
 		switch {
 		case e.IsRepeatedPoll():
-			d.omit(f, ReasonIdle)
+			d.omitFault(f, ReasonIdle)
 		case processed && e.N == 1, e.MayChangeServer() && (processed || m == faults.Before && !d.wantsPreviousKill(i)):
 			d.addKillVariants(i, e, f)
 		default:
-			d.omit(f, ReasonEquivalent)
+			d.omitFault(f, ReasonEquivalent)
 		}
 	}
 }
@@ -31,58 +31,58 @@ func (d *deriver) addKills(i int, e traffic.Exchange) {
 // addKillVariants adds a kill and its two variants. In the first variant, the dead process's Postgres backends
 // stay alive with an open transaction. In the second variant, the messages in flight on the instance's other
 // connections are lost.
-func (d *deriver) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
-	covered := d.coveredByNext(i, faults.Kill)
+func (d *cellBuilder) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
+	covered := d.isCoveredByNextExchange(i, faults.Kill)
 	// A backend that stays alive keeps its locks. Each statement may take new locks, so a kill at the next
 	// statement is not equivalent.
 	if e.InstanceInTx && f.At.Moment != faults.Before && !(covered && e.TakesNoLock()) {
 		lingering := f
 		lingering.Then.Restart = faults.BackendsLinger
-		d.add(lingering, rankLingeringKill)
+		d.addCell(lingering, rankLingeringKill)
 	}
 	if covered {
-		d.omit(f, ReasonTransient)
+		d.omitFault(f, ReasonTransient)
 		return
 	}
-	d.add(f, rankOfKill(e, d.run.exchanges[i+1:]))
-	for _, lost := range d.run.inFlight(e, f.At.Moment) {
+	d.addCell(f, rankOfKill(e, d.run.exchanges[i+1:]))
+	for _, lost := range d.run.messagesInFlight(e, f.At.Moment) {
 		dropping := f
-		dropping.Drop = []faults.Point{*d.run.point(lost, faults.Before)}
+		dropping.Drop = []faults.Point{*d.run.faultPoint(lost, faults.Before)}
 		if lost.Link == e.Link {
-			d.omit(dropping, ReasonSecondConnection)
+			d.omitFault(dropping, ReasonSecondConnection)
 		} else {
-			d.add(dropping, rankOfDrop(e, lost))
+			d.addCell(dropping, rankOfDrop(e, lost))
 		}
 	}
 }
 
 // wantsPreviousKill reports whether the options select a kill at the instance's previous exchange that may change
 // a server. That kill leaves the same state as a kill just before exchange i.
-func (d *deriver) wantsPreviousKill(i int) bool {
+func (d *cellBuilder) wantsPreviousKill(i int) bool {
 	previous := d.run.exchanges[:i].Last(func(e traffic.Exchange) bool {
 		return e.Link.Instance == d.run.exchanges[i].Link.Instance && e.MayChangeServer()
 	})
-	return previous != nil && d.wantsProcessed(*previous, faults.Kill)
+	return previous != nil && d.wantsFaultAfterProcessing(*previous, faults.Kill)
 }
 
 // isCoveredByNextExchange reports whether the fault at exchange i can be omitted, because the same fault at the
 // instance's next exchange leaves the same state. If Postgres would roll back several statements in a row, only
 // the last statement gets a cell. At the last statement, the process has used the most sequence numbers and has
 // done the most internal work.
-func (d *deriver) coveredByNext(i int, kind faults.Kind) bool {
+func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 	e := d.run.exchanges[i]
 	next := d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance })
 	if !e.Transient() || next == nil {
 		return false
 	}
 	newOrder := slices.ContainsFunc(d.run.traffic.View.Events[e.Done:next.Done], func(x history.Event) bool { return x.Call != nil })
-	return !newOrder && next.Transient() && (next.MayChangeServer() || next.N == 1) && d.wantsProcessed(*next, kind)
+	return !newOrder && next.Transient() && (next.MayChangeServer() || next.N == 1) && d.wantsFaultAfterProcessing(*next, kind)
 }
 
 // messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. These
 // are the messages that the instance sent on its other connections after the last message from the server on each
 // connection. Dropping one of these messages also drops all later messages on its connection.
-func (r *parsedRun) inFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
+func (r *parsedRun) messagesInFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
 	now := e.Done
 	if m == faults.Before {
 		now = e.Sent
@@ -95,7 +95,7 @@ func (r *parsedRun) inFlight(e traffic.Exchange, m faults.Moment) (list traffic.
 	}
 	for _, x := range r.exchanges {
 		droppable := x.Link.Instance == e.Link.Instance && x.Conn != e.Conn && x.Holdable() && !x.Label.IsSetup()
-		if droppable && x.Sent < now && x.Sent > lastHeard[x.Conn] && len(list) < maxInFlight {
+		if droppable && x.Sent < now && x.Sent > lastHeard[x.Conn] && len(list) < maxInFlightMessages {
 			list = append(list, x)
 		}
 	}

@@ -17,7 +17,7 @@ type Options struct {
 	// selects the points that all replicas share.
 	Points string
 	// SingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
-	// app's memory, which only the next order reveals. With SingleOrder, only the other runs have such a next
+	// app's memory, which only the next order reveals. With this option, only the other runs have such a next
 	// order.
 	SingleOrder bool
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
@@ -38,11 +38,11 @@ func DefaultFaults() []faults.Kind {
 	return faults.KindsWhere(func(t faults.Traits) bool { return t.Default })
 }
 
-func (o Options) wantsKind(k faults.Kind) bool {
+func (o Options) wantsFaultKind(k faults.Kind) bool {
 	return slices.Contains(o.Faults, k) || o.Faults == nil && k.Traits().Default
 }
 
-// wantsPoint reports whether [Options.Points] selects the fault.
+// wantsPoint reports whether [Options.PointFilter] selects the fault.
 func (o Options) wantsPoint(f faults.Fault) bool {
 	text := f.At.String()
 	if f.On.Role != "" { // the fault hits the link f.On, and f.At only says when the fault fires

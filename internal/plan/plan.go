@@ -35,12 +35,12 @@ type RunPlan struct {
 }
 
 // New derives the cells of the recorded runs and puts them in order. The quick cells are sorted by rank. The slow
-// cells of the catalogue are inserted after the first [CellsBeforeSlow] cells. The postponed cells are inserted in
+// cells of the catalogue are inserted after the first [CellsBeforeSlowCells] cells. The postponed cells are inserted in
 // the middle of the list.
 func New(recordings []Recording, o Options) (p Plan) {
 	var quick, slow, postponed []Cell
 	for _, rec := range recordings {
-		run := parse(rec)
+		run := parseRecording(rec)
 		timed, extended := catalogueCells(run, o)
 		cells, omitted := exchangeCells(run, o)
 		p.Runs = append(p.Runs, RunPlan{rec, slices.Concat(timed, cells), omitted, extended})

@@ -11,18 +11,18 @@ import (
 // addCommitRaces adds the cells in which an order commits just before a statement of a relay. It covers three
 // cases. The later of two overlapping orders commits. A customer's second order commits while the relay works on
 // the first. The first order commits while the relay starts.
-func (d *deriver) addRaces() {
-	if !d.options.wantsKind(faults.Hold) {
+func (d *cellBuilder) addCommitRaces() {
+	if !d.options.wantsFaultKind(faults.Hold) {
 		return
 	}
 	if late, _ := d.run.overlapCommits(); late != nil {
-		d.addRacesBetween(late, d.run.overlapStart(), late.Index)
+		d.addCommitRacesBetween(late, d.run.overlapStartIndex(), late.Index)
 	}
 	if first := d.run.traffic.NextCommit(0, ""); first != nil && d.run.Name == RunStepwise {
 		if second := d.run.secondCommit(); second != nil {
-			d.addRacesBetween(second, d.run.steps[0].from, d.run.steps[0].until)
+			d.addCommitRacesBetween(second, d.run.steps[0].startIndex, d.run.steps[0].endIndex)
 		}
-		d.addRacesBetween(first, 0, first.Index-1)
+		d.addCommitRacesBetween(first, 0, first.Index-1)
 	}
 }
 
@@ -30,7 +30,7 @@ func (d *deriver) addRaces() {
 // commit happens just before that statement. If from is 0, the relay is still starting, and only statements that
 // can remove rows get a cell. The others are skipped because a relay creates its cursor or replication slot before
 // any order exists.
-func (d *deriver) addRacesBetween(commit *traffic.Commit, from, until int) {
+func (d *cellBuilder) addCommitRacesBetween(commit *traffic.Commit, from, until int) {
 	starting := from == 0
 	var lastRead *faults.Point
 	for _, e := range d.run.exchanges {
@@ -40,11 +40,11 @@ func (d *deriver) addRacesBetween(commit *traffic.Commit, from, until int) {
 		}
 		removesRows := e.HasEffect() && slices.Contains([]label.Label{label.Truncate, label.Delete, label.Update}, e.Label.Verb())
 		if !starting && e.IsWork() && !e.NamedByReply || starting && removesRows {
-			holds := commit.Between(lastRead, d.run.point(e, faults.Before))
-			d.add(holds[len(holds)-1], rankLateCommit, holds[:len(holds)-1]...)
+			holds := commit.Between(lastRead, d.run.faultPoint(e, faults.Before))
+			d.addCell(holds[len(holds)-1], rankLateCommit, holds[:len(holds)-1]...)
 		}
 		if starting && e.Label.Verb() == label.Select {
-			lastRead = d.run.point(e, faults.After)
+			lastRead = d.run.faultPoint(e, faults.After)
 		}
 	}
 }

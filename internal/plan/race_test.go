@@ -102,7 +102,7 @@ func TestATransactionIsOpenForLong(t *testing.T) {
 			cells := cellsOfRows(c.rec, c.o, "long-transaction")
 			wantCells(t, cells, c.want)
 			for _, cell := range cells {
-				if open, recorded := cell.Scenario.Workload[1].Open, c.rec.Run.Scenario.Workload[1].Open; open != pastTimeout || recorded != 0 {
+				if open, recorded := cell.Scenario.Workload[1].Open, c.rec.Run.Scenario.Workload[1].Open; open != longerThanCommonTimeout || recorded != 0 {
 					t.Errorf("open for %v, and %v in the recorded run", open, recorded)
 				}
 			}

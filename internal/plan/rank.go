@@ -10,11 +10,11 @@ import (
 // These are the ranks of cells, starting with the rank that is most likely to show a bug. A rank depends only on
 // the network traffic, and not on the target's code. The first rank finds dual-write bugs.
 const (
-	rankBetweenEffects = iota // a kill between an effect on one server and the next effect on the other
-	rankTxEnd                 // a kill at the end of a transaction
-	rankLateCommit            // a late commit between two statements of a relay
-	rankDrop                  // a kill that loses messages in flight
-	rankUnknownOutcome        // a connection that breaks at an effect, so the client cannot know the outcome
+	rankKillBetweenEffects   = iota // a kill between an effect on one server and the next effect on the other
+	rankKillAtTxEnd                 // a kill at the end of a transaction
+	rankLateCommit                  // a late commit between two statements of a relay
+	rankKillWithLostMessages        // a kill that loses messages in flight
+	rankUnknownOutcome              // a connection that breaks at an effect, so the client cannot know the outcome
 	rankOtherKill
 	rankOtherBreak
 	rankLingeringKill // a kill after which the process's Postgres backends stay alive
@@ -32,11 +32,11 @@ func rankOfKill(e traffic.Exchange, later traffic.List) int {
 	if e.HasEffect() {
 		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasEffect() })
 		if next != nil && next.Link.Server != e.Link.Server {
-			return rankBetweenEffects
+			return rankKillBetweenEffects
 		}
 	}
 	if e.IsWork() && e.EndsTx {
-		return rankTxEnd
+		return rankKillAtTxEnd
 	}
 	return rankOtherKill
 }
@@ -53,7 +53,7 @@ func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
 // lost message change different servers, the kill gets the first rank.
 func rankOfDrop(e, lost traffic.Exchange) int {
 	if e.HasEffect() && lost.HasEffect() && e.Link.Server != lost.Link.Server {
-		return rankBetweenEffects
+		return rankKillBetweenEffects
 	}
-	return rankDrop
+	return rankKillWithLostMessages
 }

@@ -29,15 +29,15 @@ func TestAnEffectThatIsNotAnsweredIsAnEffect(t *testing.T) {
 		rank  int
 	}{
 		{"a mark, the publish before it lost", relay(properties.WireOneWay),
-			`kill at relay.0/postgres "update outbox" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
+			`kill at relay.0/postgres "update outbox" #1 unanswered, dropping relay.0/broker "publish" #1`, rankKillBetweenEffects},
 		{"a commit, the publish before it lost", relay(properties.WireOneWay),
-			`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
+			`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1`, rankKillBetweenEffects},
 		{"a position confirmed, the publish lost", slotReader(),
-			`kill at relay.0/postgres "status" #1 after, dropping relay.0/broker "publish" #1`, rankBetweenEffects},
+			`kill at relay.0/postgres "status" #1 after, dropping relay.0/broker "publish" #1`, rankKillBetweenEffects},
 		{"a publish, the position confirmed lost", slotReader(),
-			`kill at relay.0/broker "publish" #1 unanswered, dropping relay.0/postgres "status" #1`, rankBetweenEffects},
+			`kill at relay.0/broker "publish" #1 unanswered, dropping relay.0/postgres "status" #1`, rankKillBetweenEffects},
 		{"nothing confirmed, the publish lost", slotReader(),
-			`kill at relay.0/postgres "status idle" #1 after, dropping relay.0/broker "publish" #1`, rankDrop},
+			`kill at relay.0/postgres "status idle" #1 after, dropping relay.0/broker "publish" #1`, rankKillWithLostMessages},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cells, _ := ExchangeCells(c.tape.recording(), Options{Faults: []faults.Kind{faults.Kill}})

@@ -20,9 +20,9 @@ type Recording struct {
 // HasPointsOf reports whether the run has an exchange for each point of the fault. A point at the moment
 // Unanswered needs an exchange with a reply.
 func (rec Recording) HasPointsOf(f faults.Fault) bool {
-	run := parse(rec)
+	run := parseRecording(rec)
 	return !slices.ContainsFunc(append([]faults.Point{*f.At}, f.Drop...), func(p faults.Point) bool {
-		i := run.indexOf(p)
+		i := run.exchangeIndexOf(p)
 		return i < 0 || p.Moment == faults.Unanswered && run.exchanges[i].Shape != traffic.TwoWay
 	})
 }
@@ -58,12 +58,12 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 
 // cellWithFaults returns a cell that injects exactly the given faults into the run. The cell is named after the
 // last fault.
-func (r Run) cell(list ...faults.Fault) Cell {
+func (r Run) cellWithFaults(list ...faults.Fault) Cell {
 	r.Scenario.Faults = list
 	if len(list) > 1 {
 		r.Name = r.nameAfterFirstFault()
 	}
-	return Cell{Run: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankBetweenEffects}
+	return Cell{Run: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
 }
 
 // nameAfterFirstFault returns the name of the run for the cells of second faults.
@@ -75,31 +75,31 @@ func (r Run) nameAfterFirstFault() string {
 // and do not choose cells.
 type parsedRun struct {
 	Run
-	traffic   *traffic.Traffic
-	exchanges traffic.List // only the completed exchanges
-	steps     []stepSpan
-	publisher faults.Role
+	traffic       *traffic.Traffic
+	exchanges     traffic.List // only the completed exchanges
+	steps         []stepSpan
+	publisherRole faults.Role
 	// hasReplicas is true for each role that ran with more than one instance.
-	replicated map[faults.Role]bool
+	hasReplicas map[faults.Role]bool
 	// usesReplicationStream is true if a role reads a replication stream.
-	streams bool
+	usesReplicationStream bool
 }
 
 // stepSpan is the part of a history that belongs to one step of the workload. It lasts from the step's call to the
 // app until the next step's call. A batch has one span for all its steps.
 type stepSpan struct {
-	from, until int // indexes into the history
-	workload    []scenario.Step
+	startIndex, endIndex int // indexes into the history
+	workload             []scenario.Step
 	// startsFresh is true if the step begins with new processes and empty tables.
-	fresh bool
+	startsFresh bool
 }
 
-func parse(rec Recording) *parsedRun {
+func parseRecording(rec Recording) *parsedRun {
 	t := traffic.Read(rec.History)
-	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisher: t.View.Publisher(), replicated: map[faults.Role]bool{}}
+	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: t.View.Publisher(), hasReplicas: map[faults.Role]bool{}}
 	for _, e := range r.exchanges {
-		r.replicated[e.Role()] = r.replicated[e.Role()] || e.Link.Index > 0
-		r.streams = r.streams || e.Label == label.XLogData
+		r.hasReplicas[e.Role()] = r.hasReplicas[e.Role()] || e.Link.Index > 0
+		r.usesReplicationStream = r.usesReplicationStream || e.Label == label.XLogData
 	}
 	return r
 }
@@ -113,17 +113,17 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 		}
 		from := t.Index(t.View.Calls[i])
 		if len(spans) > 0 {
-			spans[len(spans)-1].until = from
+			spans[len(spans)-1].endIndex = from
 		}
-		spans = append(spans, stepSpan{from: from, until: len(t.View.Events), workload: []scenario.Step{step}})
+		spans = append(spans, stepSpan{startIndex: from, endIndex: len(t.View.Events), workload: []scenario.Step{step}})
 	}
 	if len(spans) > 0 && s.Pace == scenario.Batch {
-		return []stepSpan{{from: spans[0].from, until: len(t.View.Events), workload: s.Workload}}
+		return []stepSpan{{startIndex: spans[0].startIndex, endIndex: len(t.View.Events), workload: s.Workload}}
 	}
 	if len(spans) > 0 {
 		// The cells of the first step keep all later orders in their workload. If a fault hits a relay, these
 		// orders are placed immediately.
-		spans[0].fresh, spans[0].workload = true, s.Workload
+		spans[0].startsFresh, spans[0].workload = true, s.Workload
 	}
 	return spans
 }
@@ -140,24 +140,24 @@ func firstOrder(step scenario.Step) string {
 
 // isOfReplicatedRelay reports whether the exchange belongs to a relay that has several replicas. A fault at such
 // an exchange matches any replica (relay.*).
-func (r *parsedRun) sharesPoints(e traffic.Exchange) bool {
-	return e.Link.Is(faults.Relay) && r.replicated[faults.Relay]
+func (r *parsedRun) isOfReplicatedRelay(e traffic.Exchange) bool {
+	return e.Link.Is(faults.Relay) && r.hasReplicas[faults.Relay]
 }
 
 // faultPoint returns the point for a moment of the exchange. If the exchange belongs to one of several relays, the
 // point matches any relay.
-func (r *parsedRun) point(e traffic.Exchange, m faults.Moment) *faults.Point {
-	return e.Point(m, r.sharesPoints(e))
+func (r *parsedRun) faultPoint(e traffic.Exchange, m faults.Moment) *faults.Point {
+	return e.Point(m, r.isOfReplicatedRelay(e))
 }
 
-// indexOf returns the index of the exchange that a point names, or -1.
-func (r *parsedRun) indexOf(p faults.Point) int {
+// exchangeIndexOf returns the index of the exchange that a point names, or -1.
+func (r *parsedRun) exchangeIndexOf(p faults.Point) int {
 	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
 }
 
 // exchangeKindAt returns the label of exchange i. For a commit it appends the label of the previous statement, to
 // tell the commits of different transactions apart.
-func (r *parsedRun) kindOf(i int) label.Label {
+func (r *parsedRun) exchangeKindAt(i int) label.Label {
 	e := r.exchanges[i]
 	if e.Label != label.Commit {
 		return e.Label
@@ -168,21 +168,21 @@ func (r *parsedRun) kindOf(i int) label.Label {
 	return "commit "
 }
 
-// overlapStart returns the index of the history at which the transactions of the overlap run begin
+// overlapStartIndex returns the index of the history at which the transactions of the overlap run begin
 // to overlap. It returns 0 for any other run.
-func (r *parsedRun) overlapStart() int {
+func (r *parsedRun) overlapStartIndex() int {
 	i := slices.IndexFunc(r.Scenario.Workload, func(s scenario.Step) bool { return len(s.Overlap) > 0 })
 	if r.Name != RunOverlap || i < 0 || i >= len(r.steps) {
 		return 0
 	}
-	return r.steps[i].from
+	return r.steps[i].startIndex
 }
 
 // overlapCommits returns the commits of the two orders of the overlap run. The late commit belongs to the order
 // that began first. Both results are nil for any other run. A result is also nil if the app does not commit that
 // transaction itself.
 func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
-	start, view := r.overlapStart(), r.traffic.View
+	start, view := r.overlapStartIndex(), r.traffic.View
 	if start == 0 {
 		return nil, nil
 	}
@@ -201,12 +201,12 @@ func (r *parsedRun) secondCommit() *traffic.Commit {
 	if len(r.steps) < 2 {
 		return nil
 	}
-	return r.traffic.NextCommit(r.steps[1].from, "")
+	return r.traffic.NextCommit(r.steps[1].startIndex, "")
 }
 
 // firstFiredFault returns the link on which the first fault fired, and the fault's index in the history. For a
 // fault on a process, the link has no server.
-func (r *parsedRun) firstFault() (on faults.Link, index int, fired bool) {
+func (r *parsedRun) firstFiredFault() (on faults.Link, index int, fired bool) {
 	if len(r.traffic.View.Fired) == 0 {
 		return on, 0, false
 	}

@@ -29,7 +29,7 @@ type Row struct {
 	// MinOrders is the minimum number of orders that the cells place, even if the run has fewer.
 	MinOrders int
 	// Broad is true if the row has many cells for each role. The sweep tests only one of these cells early. If
-	// [Options.Points] is set, it filters the cells of such rows, and all other rows get no cells.
+	// [Options.PointFilter] is set, it filters the cells of such rows, and all other rows get no cells.
 	Broad bool
 }
 
@@ -49,12 +49,12 @@ type Injection struct {
 	// If restricts the fault to some points of the anchor. It is empty for all points.
 	If Condition
 
-	// Do, For, Later and Restart are copied into the [faults.Fault].
+	// These fields are copied into the fields Do, For, Later and Restart of the [faults.Fault].
 	Do         faults.Kind
 	For, Later time.Duration
 	Restart    faults.Restart
-	// PlusLease adds the role's lease time to the field For. PlusAutoCommit adds [Options.AutoCommitInterval] to
-	// the field Later.
+	// PlusLease adds the role's lease time to Duration. AddsAutoCommitInterval adds [Options.AutoCommitInterval] to
+	// Delay.
 	PlusLease, PlusAutoCommit bool
 
 	// Server, if set, makes the fault hit the instance's link to this server. Otherwise the fault hits the link on
@@ -72,7 +72,7 @@ type Injection struct {
 // Condition restricts an injection to some points of an anchor. The docs print the value.
 type Condition string
 
-// These are the possible values of [Injection.If].
+// These are the possible values of [Injection.OnlyIf].
 const (
 	IsRelay      Condition = "only for a relay with a process of its own"
 	FirstOfRole  Condition = "only at the first point of each role"
@@ -82,14 +82,14 @@ const (
 
 // isTrueAt reports whether the condition is true at site s. The argument earlier holds the anchor's sites that
 // come before s.
-func (c Condition) allows(run *parsedRun, s site, earlier []site) bool {
+func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) bool {
 	switch c {
 	case IsRelay:
 		return s.link.Is(faults.Relay)
 	case FirstOfRole:
-		return !slices.ContainsFunc(earlier, func(other site) bool { return other.link.Role == s.link.Role })
+		return !slices.ContainsFunc(earlier, func(other anchorSite) bool { return other.link.Role == s.link.Role })
 	case Streaming, NotStreaming:
-		return (run.streams && s.link.Server == faults.Broker) == (c == Streaming)
+		return (run.usesReplicationStream && s.link.Server == faults.Broker) == (c == Streaming)
 	}
 	return true
 }
@@ -104,17 +104,17 @@ func cellsOfRun(name string) RunCells {
 	return AtEachExchange
 }
 
-// catalogueCells returns the cells that the [Catalogue] adds to a run, and the value for [RunPlan.Extended]. The
+// catalogueCells returns the cells that the [Catalogue] adds to a run, and the value for [RunPlan.ExtendedScenario]. The
 // cells are ordered by anchor and then by point, so the cells of rows with the same anchor alternate.
 func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario.Scenario) {
-	rows, locator := Catalogue(), newLocator(run, o)
+	rows, locator := Catalogue(), newAnchorLocator(run, o)
 	var anchors []Anchor
 	for _, row := range rows {
 		anchors = appendUnique(anchors, row.Anchor)
 	}
-	seen, early := map[string]bool{}, earlyCells{}
+	seen, early := map[string]bool{}, earlyCellSet{}
 	for _, anchor := range anchors {
-		sites := locator.sites(anchor)
+		sites := locator.findSites(anchor)
 		for i := range sites {
 			for _, row := range rows {
 				if row.Anchor != anchor {
@@ -125,10 +125,10 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 						continue
 					}
 					seen[c.String()] = true
-					c.Postponed = row.Broad && !early.admit(c.Fault, run.publisher)
+					c.Postponed = row.Broad && !early.tryAdd(c.Fault, run.publisherRole)
 					cells = append(cells, c)
 					if row.MinOrders > 0 && extended == nil {
-						workload := row.extend(run.Run).Scenario
+						workload := row.withMinOrders(run.Run).Scenario
 						extended = &workload
 					}
 				}
@@ -140,25 +140,25 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 
 // cellsAt returns the row's cells at one site of its anchor. It leaves out the cells that the options do not
 // select.
-func (row Row) cellsAt(l *locator, s site, earlier []site) (cells []Cell) {
+func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (cells []Cell) {
 	for _, in := range row.Faults {
-		if in.Run != l.run.Name || !l.options.wantsKind(in.Do) || !in.If.allows(l.run, s, earlier) {
+		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.Do) || !in.If.isTrueAt(l.run, s, earlier) {
 			continue
 		}
-		f := in.fault(l, s)
+		f := in.faultAt(l, s)
 		if f.At == nil || l.options.Points != "" && !(row.Broad && l.options.wantsPoint(f)) {
 			continue
 		}
-		run := row.extend(l.run.Run)
+		run := row.withMinOrders(l.run.Run)
 		run.Scenario.Workload = slices.Clone(run.Scenario.Workload)
 		for i, step := range run.Scenario.Workload {
 			if len(step.Overlap) > 0 && in.Open > 0 {
 				run.Scenario.Workload[i].Open = in.Open
 			}
 		}
-		c := run.cell(f)
+		c := run.cellWithFaults(f)
 		if in.AlsoAtAnchor != "" {
-			c = run.cell(f, faults.Fault{At: s.at, Do: in.AlsoAtAnchor})
+			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.AlsoAtAnchor})
 		}
 		if c.Row = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
@@ -168,8 +168,8 @@ func (row Row) cellsAt(l *locator, s site, earlier []site) (cells []Cell) {
 	return cells
 }
 
-// extend returns the run with at least [Row.MinOrders] orders.
-func (row Row) extend(run Run) Run {
+// withMinOrders returns the run with at least [Row.MinOrders] orders.
+func (row Row) withMinOrders(run Run) Run {
 	if placed, aborted := run.Scenario.Orders(); len(placed) < row.MinOrders {
 		run.Scenario.Workload = basicWorkload(row.MinOrders, len(aborted) > 0)
 	}
@@ -178,8 +178,8 @@ func (row Row) extend(run Run) Run {
 
 // faultAt returns the fault for this injection at a site. The fault's field At is nil if the run has no suitable
 // point.
-func (in Injection) fault(l *locator, s site) faults.Fault {
-	f := faults.Fault{At: s.at, Until: s.until, Do: in.Do, For: in.For, Later: in.Later, Then: faults.Then{Restart: in.Restart}}
+func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
+	f := faults.Fault{At: s.faultPoint, Until: s.releasePoint, Do: in.Do, For: in.For, Later: in.Later, Then: faults.Then{Restart: in.Restart}}
 	if in.PlusLease {
 		f.For = min(f.For+l.options.Leases[s.link.Role], faults.ForMost)
 	}
@@ -190,19 +190,19 @@ func (in Injection) fault(l *locator, s site) faults.Fault {
 		f.On = s.link.To(in.Server)
 	}
 	if in.AtRest {
-		f.At, f.On = l.restingPoint(s.link), s.link
+		f.At, f.On = l.idlePoint(s.link), s.link
 	}
 	return f
 }
 
 // earlyCellSet records which pairs of fault kind and role already have a slow cell early in the sweep. One such
 // cell per pair is the limit. With more, most jobs would be waiting while more promising cells are still untested.
-type earlyCells map[[2]string]bool
+type earlyCellSet map[[2]string]bool
 
 // tryAdd reports whether the fault should be tested early, and records the fault if so. Only one fault per kind
 // and role is tested early, and none for an app that only places orders. A silence fault is tested early only on
 // Postgres, because Postgres clients have no heartbeats.
-func (e earlyCells) admit(f faults.Fault, publisher faults.Role) bool {
+func (e earlyCellSet) tryAdd(f faults.Fault, publisher faults.Role) bool {
 	on := f.Target()
 	key := [2]string{string(f.Do), on.Role}
 	if e[key] || on.Is(faults.App) && publisher != faults.App || f.Do == faults.Silence && on.Server != faults.Postgres {

@@ -61,23 +61,23 @@ func Runs(s Shape) []Run {
 // erased.
 func basicWorkload(orders int, aborts bool) (steps []scenario.Step) {
 	for i := 1; i <= orders; i++ {
-		steps = append(steps, place(i))
+		steps = append(steps, placeOrderStep(i))
 		if i == max(1, orders-1) && aborts {
-			steps = append(steps, abort(1))
+			steps = append(steps, abortOrderStep(1))
 		}
 	}
 	return steps
 }
 
-func place(i int) scenario.Step {
-	o := order(i)
+func placeOrderStep(i int) scenario.Step {
+	o := numberedOrder(i)
 	return scenario.Step{Place: &o}
 }
 
-func abort(i int) scenario.Step {
+func abortOrderStep(i int) scenario.Step {
 	return scenario.Step{Abort: &scenario.Order{Order: fmt.Sprintf("x%d", i), Customer: "c1"}}
 }
 
-func order(i int) scenario.Order {
+func numberedOrder(i int) scenario.Order {
 	return scenario.Order{Order: fmt.Sprintf("o%d", i), Customer: fmt.Sprintf("c%d", (i+1)/2)}
 }

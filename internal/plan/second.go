@@ -42,7 +42,7 @@ func AllFirstFaults(cells []Cell) (list []Cell) {
 		k := kind{f.Do, traffic.SeriesOf(*f.At), f.At.Moment, f.Then.Restart}
 		if i, known := indexOfKind[k]; !known {
 			indexOfKind[k], list = len(list), append(list, c)
-		} else if isSimpler(c, list[i]) {
+		} else if isSimplerCell(c, list[i]) {
 			list[i] = c
 		}
 	}
@@ -52,7 +52,7 @@ func AllFirstFaults(cells []Cell) (list []Cell) {
 
 // isSimplerCell reports whether cell a is a simpler example of its kind of fault than cell b. It prefers the
 // stepwise run, then fewer dropped messages, then a lower occurrence number.
-func isSimpler(a, b Cell) bool {
+func isSimplerCell(a, b Cell) bool {
 	if (a.Run == RunStepwise) != (b.Run == RunStepwise) {
 		return a.Run == RunStepwise
 	}
@@ -81,12 +81,12 @@ func SameKillAgain(seconds []Cell, first faults.Fault) []Cell {
 //   - After a cut publish, a cut hits each write to Postgres before the retry. Code that records a
 //     failure seldom expects to fail itself.
 func RecoveryCells(rec Recording, limit int) []Cell {
-	run := parse(rec)
-	on, firedAt, fired := run.firstFault()
+	run := parseRecording(rec)
+	on, firedAt, fired := run.firstFiredFault()
 	if !fired || len(run.Scenario.Faults) == 0 {
 		return nil
 	}
-	d, first := newDeriver(run, Options{}), run.Scenario.Faults[0]
+	d, first := newCellBuilder(run, Options{}), run.Scenario.Faults[0]
 	if breaksLink(first.Do.Traits()) {
 		d.addSameBreak(first, on, firedAt)
 	}
@@ -95,13 +95,13 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 		if e.Link.Role != on.Role || e.Sent <= firedAt || !e.IsWork() || len(d.cells) >= limit {
 			continue
 		}
-		at, writeBeforeRetry := run.point(e, e.ProcessedMoment()), i < retry && e.HasEffect()
-		if kind := run.kindOf(i); !seen[kind] || writeBeforeRetry {
+		at, writeBeforeRetry := run.faultPoint(e, e.ProcessedMoment()), i < retry && e.HasEffect()
+		if kind := run.exchangeKindAt(i); !seen[kind] || writeBeforeRetry {
 			seen[kind] = true
-			d.add(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
+			d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
 		}
 		if first.Do == faults.Cut && on.Server == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Label != label.Rollback {
-			d.add(faults.Fault{At: at, Do: faults.Cut}, rankOfBreak(e, at.Moment))
+			d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankOfBreak(e, at.Moment))
 		}
 	}
 	d.cells = d.cells[:min(len(d.cells), limit)]
@@ -113,7 +113,7 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 
 // addSameBreak adds cells that break the same link again: once when the client reconnects, and once when it
 // retries the exchange.
-func (d *deriver) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
+func (d *cellBuilder) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
 	retried, reconnected := false, false
 	for _, e := range d.run.exchanges {
 		if e.Sent < firedAt || e.Link != on {
@@ -121,11 +121,11 @@ func (d *deriver) addSameBreak(first faults.Fault, on faults.Link, firedAt int) 
 		}
 		if !reconnected && e.Label == label.Connect {
 			reconnected = true
-			d.add(faults.Fault{At: d.run.point(e, e.ProcessedMoment()), Do: first.Do}, rankOtherBreak)
+			d.addCell(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: first.Do}, rankOtherBreak)
 		}
 		if first.At != nil && !retried && e.Label == label.Of(first.At.Label) && slices.Contains(e.Moments(), first.At.Moment) {
 			retried = true
-			d.add(faults.Fault{At: d.run.point(e, first.At.Moment), Do: first.Do}, rankOfBreak(e, first.At.Moment))
+			d.addCell(faults.Fault{At: d.run.faultPoint(e, first.At.Moment), Do: first.Do}, rankOfBreak(e, first.At.Moment))
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // assignSegments gives a segment to each cell that can run in a chain. Cells that differ only in their order of
 // the recorded run get identical segments. Only one of these cells is kept.
-func (d *deriver) assignSegments() {
+func (d *cellBuilder) assignSegments() {
 	seen := map[string]bool{}
 	var cells []Cell
 	for _, c := range d.cells {
@@ -21,7 +21,7 @@ func (d *deriver) assignSegments() {
 			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
 			if seen[state] {
 				delete(d.isCell, c.Fault.String())
-				d.omit(c.Fault, ReasonSameState)
+				d.omitFault(c.Fault, ReasonSameState)
 				continue
 			}
 			seen[state] = true
@@ -38,30 +38,30 @@ func (d *deriver) assignSegments() {
 // The first order is special, because the tables are empty and the customer is new. The network traffic does not
 // show whether the recovery code depends on that. So for each server state during the first order, one kill and
 // one cut get separate trials.
-func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
+func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
 	if f.Until != nil {
 		return nil
 	}
 	steps, points := d.run.steps, append([]faults.Point{*f.At}, f.Drop...)
 	step := -1
 	for i := range points {
-		at := d.run.indexOf(points[i])
+		at := d.run.exchangeIndexOf(points[i])
 		if at < 0 {
 			return nil
 		}
 		e := d.run.exchanges[at]
-		if len(steps) > 0 && e.Idle() && e.Done < steps[0].from && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
+		if len(steps) > 0 && e.Idle() && e.Done < steps[0].startIndex && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
 			step = 0 // a poll before the first order happens again whenever the relay is idle
 			break
 		}
-		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.Sent >= s.from && e.Done < s.until })
+		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.Sent >= s.startIndex && e.Done < s.endIndex })
 		// A relay without a checkpoint may publish the existing rows as a snapshot, using a different code path.
 		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
-		if s < 0 || (steps[s].fresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
+		if s < 0 || (steps[s].startsFresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
 			return nil
 		}
 		step = s
-		before, certain := d.run.countBefore(e, steps[s].from)
+		before, certain := d.run.countEarlierOccurrences(e, steps[s].startIndex)
 		if points[i].N -= before; !certain || points[i].N < 1 {
 			return nil
 		}
@@ -73,32 +73,32 @@ func (d *deriver) segmentOf(f faults.Fault) *scenario.Segment {
 // otherCellLeavesSameState reports whether another cell leaves the servers in the same state as the fault at
 // exchange i. For example, the other cell can be the same fault at an earlier idle poll, or the same kill without
 // lingering backends. It can also be a cut before the reply, or a cut at the transaction's next statement.
-func (d *deriver) otherCellLeavesSameState(i int, f faults.Fault) bool {
+func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	e := d.run.exchanges[i]
 	for j := 0; j < i && e.Idle(); j++ {
-		if x := d.run.exchanges[j]; x.Idle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsProcessed(x, f.Do) && !d.coveredByNext(j, f.Do) {
+		if x := d.run.exchanges[j]; x.Idle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsFaultAfterProcessing(x, f.Do) && !d.isCoveredByNextExchange(j, f.Do) {
 			return true
 		}
 	}
 	if f.Do == faults.Kill {
 		return f.Then.Restart != ""
 	}
-	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsProcessed(e, f.Do) || d.coveredByNext(i, f.Do)
+	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsFaultAfterProcessing(e, f.Do) || d.isCoveredByNextExchange(i, f.Do)
 }
 
 // recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
 // In a batch run the relays restart for each segment, but only their first start creates a replication slot.
 func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
-	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.streams
+	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
 	return restarts || e.Label == label.Begin || !e.Label.IsSetup()
 }
 
 // countEarlierOccurrences returns how many exchanges of the same kind as e finished before a history index. The
 // count is not certain if such an exchange was in progress at that index.
-func (r *parsedRun) countBefore(e traffic.Exchange, index int) (n int, certain bool) {
+func (r *parsedRun) countEarlierOccurrences(e traffic.Exchange, index int) (n int, certain bool) {
 	for _, x := range r.exchanges {
 		switch {
-		case x.Series() != e.Series() || x.Link != e.Link && !r.sharesPoints(e):
+		case x.Series() != e.Series() || x.Link != e.Link && !r.isOfReplicatedRelay(e):
 		case x.LastDone < index:
 			n++
 		case x.Sent < index && x.Done >= index:

@@ -14,15 +14,15 @@ import (
 
 // Space generates random scenarios. It knows the exchanges of the recorded runs, and how long those runs took.
 type Space struct {
-	shape     Shape
-	maxRelays int
-	exchanges []exchangeKind
-	duration  time.Duration // from the first order to the last network message
-	kinds     []faults.Kind
+	targetShape      Shape
+	maxRelays        int
+	exchanges        []exchangeKind
+	workloadDuration time.Duration // from the first order to the last network message
+	faultKinds       []faults.Kind
 	// templates lists every fault template once. untestedTemplates lists the templates that the sweep has not
 	// tested.
-	goals, unvisited []goal
-	uniform          uniformSpace
+	templates, untestedTemplates []faultTemplate
+	uniform                      uniformSpace
 }
 
 // exchangeKind describes an exchange of the recorded runs, without its occurrence number.
@@ -32,7 +32,7 @@ type exchangeKind struct {
 	moments []faults.Moment
 	// occurrencesPerOrder is how often the exchange happens per placed order, rounded up. It is the maximum over
 	// all recorded runs.
-	perOrder int
+	occurrencesPerOrder int
 }
 
 // NewSpace learns from the recorded runs where a fault can fire. A random scenario starts at most maxRelays
@@ -44,7 +44,7 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 		kinds = DefaultFaults()
 	}
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return !k.Traits().Random })
-	s := Space{shape: shape, maxRelays: max(1, maxRelays), kinds: kinds, uniform: newUniformSpace(recordings)}
+	s := Space{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, uniform: newUniformSpace(recordings)}
 	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
 		t := traffic.Read(rec.History)
@@ -52,7 +52,7 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 		orders := max(1, len(placed))
 		for _, e := range rec.History {
 			if e.Wire != nil {
-				s.duration = max(s.duration, e.At-workloadStart(t.View))
+				s.workloadDuration = max(s.workloadDuration, e.At-workloadStart(t.View))
 			}
 		}
 		for _, e := range t.Completed {
@@ -69,11 +69,11 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 				s.exchanges = append(s.exchanges, exchangeKind{link: e.Link, label: e.Label, moments: e.Moments()})
 			}
 			kind := &s.exchanges[indexOfKind[key]]
-			kind.perOrder = max(kind.perOrder, (occurrence+orders-1)/orders)
+			kind.occurrencesPerOrder = max(kind.occurrencesPerOrder, (occurrence+orders-1)/orders)
 		}
 	}
-	s.goals = s.listGoals()
-	s.unvisited = s.goals
+	s.templates = s.listTemplates()
+	s.untestedTemplates = s.templates
 	return s
 }
 
@@ -87,9 +87,9 @@ func workloadStart(v *history.View) time.Duration {
 }
 
 // Empty reports whether the space has no exchanges or no kinds of fault, and so cannot generate a scenario.
-func (s Space) Empty() bool { return len(s.exchanges) == 0 || len(s.kinds) == 0 }
+func (s Space) Empty() bool { return len(s.exchanges) == 0 || len(s.faultKinds) == 0 }
 
 // Draw returns the i-th random scenario of a seed. The same space always gives the same scenario.
 func (s Space) Draw(seed uint64, i int) scenario.Scenario {
-	return s.generator(s.goalOfDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
+	return s.scenarioGenerator(s.templateForDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
 }

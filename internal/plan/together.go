@@ -7,16 +7,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// addSharedTransactions adds a kill at each of the app's exchanges with Postgres while the app has
+// addKillsInSharedTransactions adds a kill at each of the app's exchanges with Postgres while the app has
 // two orders at once. It adds none if each order had its own transaction, because the overlap run covers that.
-func (d *deriver) addSharedTransactions() {
+func (d *cellBuilder) addKillsInSharedTransactions() {
 	i := slices.IndexFunc(d.run.steps, func(s stepSpan) bool { return len(s.workload[0].Together) > 0 })
-	if i < 1 || !d.options.wantsKind(faults.Kill) || !d.run.mixesWrites(d.run.steps[i]) {
+	if i < 1 || !d.options.wantsFaultKind(faults.Kill) || !d.run.mixesOrdersInOneTx(d.run.steps[i]) {
 		return
 	}
 	both := d.run.steps[i]
 	for i, e := range d.run.exchanges {
-		if e.Sent >= both.from && e.Sent < both.until && e.WithPostgres(faults.App) {
+		if e.Sent >= both.startIndex && e.Sent < both.endIndex && e.WithPostgres(faults.App) {
 			d.addKills(i, e)
 		}
 	}
@@ -24,7 +24,7 @@ func (d *deriver) addSharedTransactions() {
 
 // mixesOrdersInOneTx reports whether the app wrote two orders in one transaction during the step. It detects this
 // by a sequence of writes that no transaction before the step had.
-func (r *parsedRun) mixesWrites(step stepSpan) bool {
+func (r *parsedRun) mixesOrdersInOneTx(step stepSpan) bool {
 	type transaction struct {
 		start  int // the index of its first write in the history
 		writes label.Label
@@ -42,9 +42,9 @@ func (r *parsedRun) mixesWrites(step stepSpan) bool {
 		}
 		if tx := open[e.Conn]; tx != nil && !e.InTx {
 			delete(open, e.Conn)
-			if tx.start < step.from {
+			if tx.start < step.startIndex {
 				usual[tx.writes] = true
-			} else if tx.start < step.until && !usual[tx.writes] {
+			} else if tx.start < step.endIndex && !usual[tx.writes] {
 				return true
 			}
 		}

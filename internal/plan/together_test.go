@@ -30,7 +30,7 @@ func asked(lines ...string) Recording {
 		t.exchange("app.0/postgres", conns[where], id+1, what, counts[what], ended, strings.HasPrefix(what, "insert"))
 	}
 	rec := recordingOf(t, RunTogether)
-	rec.Run.Scenario.Workload = []scenario.Step{place(1), {Together: []scenario.Step{place(2), place(3)}}}
+	rec.Run.Scenario.Workload = []scenario.Step{placeOrderStep(1), {Together: []scenario.Step{placeOrderStep(2), placeOrderStep(3)}}}
 	return rec
 }
 

@@ -12,11 +12,11 @@ import (
 // uniformSpace lists all places for a fault in the stepwise run, without any ranking. The benchmarks pick from
 // these places at random, to compare a random search with a sweep.
 type uniformSpace struct {
-	scenario    scenario.Scenario
-	points      []faults.Point
-	instances   []faults.Instance
-	links       []faults.Link
-	first, last time.Duration // measured from the start of the workload
+	scenario                            scenario.Scenario
+	points                              []faults.Point
+	instances                           []faults.Instance
+	links                               []faults.Link
+	firstExchangeTime, lastExchangeTime time.Duration // measured from the start of the workload
 }
 
 func newUniformSpace(recordings []Recording) (u uniformSpace) {
@@ -24,20 +24,20 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 		return u
 	}
 	rec := recordings[max(0, slices.IndexFunc(recordings, func(r Recording) bool { return r.Run.Name == RunStepwise }))]
-	run := parse(rec)
+	run := parseRecording(rec)
 	u.scenario = run.Scenario
 	start := workloadStart(run.traffic.View)
 	for i, e := range run.exchanges {
 		if i == 0 {
-			u.first = max(0, rec.History[e.Sent].At-start)
+			u.firstExchangeTime = max(0, rec.History[e.Sent].At-start)
 		}
-		u.last = max(u.last, rec.History[e.Done].At-start)
+		u.lastExchangeTime = max(u.lastExchangeTime, rec.History[e.Done].At-start)
 		u.links, u.instances = appendUnique(u.links, e.Link), appendUnique(u.instances, e.Link.Instance)
 		if e.IsRepeatedPoll() { // a relay polls a different number of times in every run
 			continue
 		}
 		for _, m := range e.Moments() {
-			u.points = appendUnique(u.points, *run.point(e, m))
+			u.points = appendUnique(u.points, *run.faultPoint(e, m))
 		}
 	}
 	return u
@@ -47,12 +47,12 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 // stepwise run. All occurrences, moments and kinds of fault are equally likely.
 func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
 	out := s.uniform.scenario
-	if len(s.uniform.points) == 0 || len(s.kinds) == 0 {
+	if len(s.uniform.points) == 0 || len(s.faultKinds) == 0 {
 		return out
 	}
 	r := randOfDraw(seed, i)
-	p := pick(r, s.uniform.points)
-	out.Faults = []faults.Fault{{At: &p, Do: pick(r, s.kinds)}}
+	p := pickRandom(r, s.uniform.points)
+	out.Faults = []faults.Fault{{At: &p, Do: pickRandom(r, s.faultKinds)}}
 	return out
 }
 
@@ -61,17 +61,17 @@ func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
 // the last exchange of the stepwise run.
 func (s Space) RandomClock(seed uint64, i int) scenario.Scenario {
 	u, out := s.uniform, s.uniform.scenario
-	if len(u.links) == 0 || len(s.kinds) == 0 {
+	if len(u.links) == 0 || len(s.faultKinds) == 0 {
 		return out
 	}
 	r := randOfDraw(seed, i)
-	f := faults.Fault{Do: pick(r, s.kinds)}
+	f := faults.Fault{Do: pickRandom(r, s.faultKinds)}
 	if f.Do.Traits().ActsOn == faults.AProcess {
-		f.On.Instance = pick(r, u.instances)
+		f.On.Instance = pickRandom(r, u.instances)
 	} else {
-		f.On = pick(r, u.links)
+		f.On = pickRandom(r, u.links)
 	}
-	f.Clock = (u.first + time.Duration(r.Int64N(int64(u.last-u.first)+1))).Round(time.Microsecond)
+	f.Clock = (u.firstExchangeTime + time.Duration(r.Int64N(int64(u.lastExchangeTime-u.firstExchangeTime)+1))).Round(time.Microsecond)
 	out.Faults = []faults.Fault{f}
 	return out
 }
@@ -81,4 +81,4 @@ func randOfDraw(seed uint64, i int) *rand.Rand {
 	return rand.New(rand.NewPCG(splitMix64(seed), splitMix64(uint64(i))))
 }
 
-func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
+func pickRandom[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }

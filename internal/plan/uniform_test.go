@@ -26,7 +26,7 @@ func timed() Recording {
 	}
 	h.events[len(h.events)-1].At = time.Second
 	rec := h.recording()
-	rec.Run = Run{Name: RunStepwise, Scenario: scenario.Scenario{Target: "polling", Workload: []scenario.Step{place(1)}}}
+	rec.Run = Run{Name: RunStepwise, Scenario: scenario.Scenario{Target: "polling", Workload: []scenario.Step{placeOrderStep(1)}}}
 	return rec
 }
 
@@ -64,8 +64,8 @@ func TestRandomMomentsAreAllMomentsOfTheStepwiseRun(t *testing.T) {
 
 func TestRandomTimesLieBetweenTheExchanges(t *testing.T) {
 	s := NewSpace(Shape{Target: "polling", Orders: 1}, []Recording{timed()}, 2, []faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Hold})
-	if s.duration != 30*time.Millisecond {
-		t.Errorf("the workload took %v", s.duration)
+	if s.workloadDuration != 30*time.Millisecond {
+		t.Errorf("the workload took %v", s.workloadDuration)
 	}
 	on := map[string]int{}
 	early, late := time.Hour, time.Duration(0)

@@ -15,12 +15,12 @@ const (
 	// maxProposals is the largest number of scenarios that [ProposeHolds] returns.
 	maxProposals = 32
 	// maxPinnedProposals is the maximum number of proposals that come from [pinnedScenarios].
-	maxPinned = 18
+	maxPinnedProposals = 18
 	// leadingPinnedProposals is how many proposals of [pinnedScenarios] come before the proposals of
 	// [proposeLateReplies].
-	pinnedFirst = 2
+	leadingPinnedProposals = 2
 	// maxSearchedExchanges is the number of exchanges near the violation that [ProposeHolds] searches for races.
-	maxExchanges = 1000
+	maxSearchedExchanges = 1000
 )
 
 // ProposeHolds proposes scenarios that repeat the timing of a failing trial. Each proposal is the trial's scenario
@@ -37,10 +37,10 @@ func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 	work := workExchanges(t)
 	focus := violationIndexes(h, work)
 	pinned := pinnedScenarios(t, s)
-	first := min(len(pinned), pinnedFirst)
-	list := slices.Concat(lateRelayStarts(t, s), pinned[:first], lateReplies(t, s, focus), pinned[first:min(len(pinned), maxPinned)])
-	if !slices.ContainsFunc(s.Faults, isOnClock) {
-		list = append(list, forceOrderings(s, orderings(nearestExchanges(work, focus, maxExchanges), focus))...)
+	first := min(len(pinned), leadingPinnedProposals)
+	list := slices.Concat(proposeLateRelayStarts(t, s), pinned[:first], proposeLateReplies(t, s, focus), pinned[first:min(len(pinned), maxPinnedProposals)])
+	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
+		list = append(list, forceOrderings(s, findOrderings(nearestExchanges(work, focus, maxSearchedExchanges), focus))...)
 	}
 	return validProposals(list, s)
 }
@@ -113,13 +113,13 @@ func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 // they were sent.
 func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
 	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
-		return cmp.Compare(distance(focus, a.Sent), distance(focus, b.Sent))
+		return cmp.Compare(distanceToNearest(focus, a.Sent), distanceToNearest(focus, b.Sent))
 	})
 	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.BySent)
 }
 
 // distanceToNearest returns the distance from index to the nearest element of focus, or -1 if focus is empty.
-func distance(focus []int, index int) int {
+func distanceToNearest(focus []int, index int) int {
 	nearest := -1
 	for _, i := range focus {
 		if d := max(i-index, index-i); nearest < 0 || d < nearest {
@@ -129,8 +129,8 @@ func distance(focus []int, index int) int {
 	return nearest
 }
 
-// trueFirst compares two booleans for a sort in which true comes before false.
-func trueFirst(a, b bool) int {
+// compareTrueFirst compares two booleans for a sort in which true comes before false.
+func compareTrueFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

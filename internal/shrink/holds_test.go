@@ -132,15 +132,15 @@ func TestHoldsBeginNearTheViolation(t *testing.T) {
 	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o2"}})
 	all := workExchanges(traffic.Read(h.events))
 	places := []int{len(h.events) - 1}
-	before := orderings(all, places)
-	if got := before[0].then.Label; got != "update outbox" {
+	before := findOrderings(all, places)
+	if got := before[0].later.Label; got != "update outbox" {
 		t.Errorf("nearest to the end is %q", got)
 	}
 	if got := violationIndexes(h.events, all); !slices.Equal(got, []int{all[len(all)-1].Done}) {
 		t.Errorf("a history without a violation is about %v", got)
 	}
-	early := orderings(all, []int{0})
-	if a, b := early[0].then.Sent, before[0].then.Sent; a > b {
+	early := findOrderings(all, []int{0})
+	if a, b := early[0].later.Sent, before[0].later.Sent; a > b {
 		t.Errorf("near the beginning is place %d, near the end place %d", a, b)
 	}
 }

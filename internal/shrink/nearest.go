@@ -10,7 +10,7 @@ import (
 
 // moveClockFaultsToPoints proposes scenarios in which a fault fires at a nearby exchange instead of at a fixed
 // time.
-func pointsForClocks(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
+func moveClockFaultsToPoints(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		for _, near := range atNearestPoints(v, f) {
 			list = append(list, replaceFault(s, i, near))
@@ -19,15 +19,15 @@ func pointsForClocks(s scenario.Scenario, v *history.View) (list []scenario.Scen
 	return list
 }
 
-func isOnClock(f faults.Fault) bool { return f.At == nil }
+func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 
 // atNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
 // It uses only the connections that the fault hit. The result alternates between two points before the fault and
 // one point after the fault, nearest first.
 func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
-	fired := firedAt(v, f)
-	if !isOnClock(f) || fired < 0 {
+	fired := indexWhereFired(v, f)
+	if !firesAtFixedTime(f) || fired < 0 {
 		return nil
 	}
 	before, after := passedPoints(v.Events[:fired], f.On), passedPoints(v.Events[fired:], f.On)
@@ -46,8 +46,8 @@ func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	return list
 }
 
-// firedAt returns the index of the history at which the fault fired, or -1.
-func firedAt(v *history.View, f faults.Fault) int {
+// indexWhereFired returns the index of the history at which the fault fired, or -1.
+func indexWhereFired(v *history.View, f faults.Fault) int {
 	text := f.String()
 	return slices.IndexFunc(v.Events, func(e history.Event) bool {
 		return e.Fault != nil && e.Fault.What == history.FaultFired && e.Fault.Text == text

@@ -13,8 +13,8 @@ import (
 // ordering records that one instance finished an exchange before another instance sent a request. A hold can force
 // the same order in another trial.
 type ordering struct {
-	first, then traffic.Exchange
-	distance    int // the number of history events between this ordering and the violation
+	earlier, later      traffic.Exchange
+	distanceToViolation int // the number of history events between this ordering and the violation
 	// mirror is the same ordering with the two instances swapped, if the history shows that too.
 	mirror *ordering
 }
@@ -29,12 +29,12 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 	var ofReplicas, ofInstances []scenario.Scenario
 	for _, o := range all {
 		if o.mirror != nil {
-			ofReplicas = append(ofReplicas, addFaults(s, o.hold(false), o.mirror.hold(false)))
+			ofReplicas = append(ofReplicas, addFaults(s, o.holdFault(false), o.mirror.holdFault(false)))
 		}
-		if o.sameRole() {
-			ofReplicas = append(ofReplicas, addFaults(s, o.hold(true)))
+		if o.isSameRole() {
+			ofReplicas = append(ofReplicas, addFaults(s, o.holdFault(true)))
 		}
-		ofInstances = append(ofInstances, addFaults(s, o.hold(false)))
+		ofInstances = append(ofInstances, addFaults(s, o.holdFault(false)))
 	}
 	return append(ofReplicas, ofInstances...)
 }
@@ -42,64 +42,64 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 // findOrderings lists the orderings between the exchanges of different instances. The orderings that are most
 // likely to be races come first. Each request is paired with the latest exchange of every other instance, and with
 // that instance's latest exchange on the same table.
-func orderings(all traffic.List, focus []int) (list []ordering) {
+func findOrderings(all traffic.List, focus []int) (list []ordering) {
 	for i, then := range all {
 		if !then.Holdable() || then.Reached != faults.After {
 			continue
 		}
 		paired, pairedAtTable := map[faults.Instance]bool{}, map[faults.Instance]bool{}
 		for _, first := range slices.Backward(all[:i]) {
-			o, other := ordering{first: first, then: then}, first.Link.Instance
-			if first.Done > then.Sent || other == then.Link.Instance || paired[other] && (!o.sameTable() || pairedAtTable[other]) {
+			o, other := ordering{earlier: first, later: then}, first.Link.Instance
+			if first.Done > then.Sent || other == then.Link.Instance || paired[other] && (!o.isSameTable() || pairedAtTable[other]) {
 				continue
 			}
-			paired[other], pairedAtTable[other] = true, pairedAtTable[other] || o.sameTable()
-			o.distance, o.mirror = distance(focus, then.Sent), o.findMirror(all)
+			paired[other], pairedAtTable[other] = true, pairedAtTable[other] || o.isSameTable()
+			o.distanceToViolation, o.mirror = distanceToNearest(focus, then.Sent), o.findMirror(all)
 			list = append(list, o)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ordering) int {
 		return cmp.Or(
-			trueFirst(a.sameRole(), b.sameRole()), trueFirst(a.sameTable(), b.sameTable()), trueFirst(a.sameServer(), b.sameServer()),
-			trueFirst(a.mirror != nil, b.mirror != nil), a.distance-b.distance, a.gap()-b.gap(),
+			compareTrueFirst(a.isSameRole(), b.isSameRole()), compareTrueFirst(a.isSameTable(), b.isSameTable()), compareTrueFirst(a.isSameServer(), b.isSameServer()),
+			compareTrueFirst(a.mirror != nil, b.mirror != nil), a.distanceToViolation-b.distanceToViolation, a.eventsBetween()-b.eventsBetween(),
 		)
 	})
 	return list
 }
 
-func (o ordering) sameRole() bool   { return o.first.Role() == o.then.Role() }
-func (o ordering) sameServer() bool { return o.first.Link.Server == o.then.Link.Server }
+func (o ordering) isSameRole() bool   { return o.earlier.Role() == o.later.Role() }
+func (o ordering) isSameServer() bool { return o.earlier.Link.Server == o.later.Link.Server }
 
 // isSameTable reports whether the two exchanges go to the same server and their labels end in the same word. The
 // last word of a label is the table's name, or the verb if there is no table.
-func (o ordering) sameTable() bool {
-	a, b := string(o.first.Label), string(o.then.Label)
-	return o.sameServer() && a[strings.LastIndexByte(a, ' ')+1:] == b[strings.LastIndexByte(b, ' ')+1:]
+func (o ordering) isSameTable() bool {
+	a, b := string(o.earlier.Label), string(o.later.Label)
+	return o.isSameServer() && a[strings.LastIndexByte(a, ' ')+1:] == b[strings.LastIndexByte(b, ' ')+1:]
 }
 
 // eventsBetween returns the number of history events from the first exchange to the second.
-func (o ordering) gap() int { return o.then.Sent - o.first.Done }
+func (o ordering) eventsBetween() int { return o.later.Sent - o.earlier.Done }
 
 // findMirror returns the same ordering with the two replicas swapped, or nil if the history does not show that
 // ordering.
 func (o ordering) findMirror(all traffic.List) *ordering {
-	if !o.sameRole() {
+	if !o.isSameRole() {
 		return nil
 	}
 	then := all.First(func(e traffic.Exchange) bool {
-		return e.Link.Instance == o.first.Link.Instance && e.Sent > o.first.Sent && e.Series() == o.then.Series()
+		return e.Link.Instance == o.earlier.Link.Instance && e.Sent > o.earlier.Sent && e.Series() == o.later.Series()
 	})
 	first := all.Last(func(e traffic.Exchange) bool {
-		return e.Link.Instance == o.then.Link.Instance && e.Sent < o.then.Sent && e.Series() == o.first.Series()
+		return e.Link.Instance == o.later.Link.Instance && e.Sent < o.later.Sent && e.Series() == o.earlier.Series()
 	})
 	if first == nil || then == nil || then.NamedByReply || then.Reached != faults.After || first.Done >= then.Sent {
 		return nil
 	}
-	return &ordering{first: *first, then: *then}
+	return &ordering{earlier: *first, later: *then}
 }
 
 // holdFault returns the hold that forces the ordering. If anyReplica is true, the hold matches the first replica
 // that reaches the exchange. Otherwise the hold names the same instances as the history.
-func (o ordering) hold(anyReplica bool) faults.Fault {
-	return traffic.Hold(o.then.Point(faults.Before, anyReplica), o.first.Point(o.first.Reached, anyReplica))
+func (o ordering) holdFault(anyReplica bool) faults.Fault {
+	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.Reached, anyReplica))
 }

@@ -17,30 +17,30 @@ const maxHoldsPerPin = 6
 // had when the fault fired. A fault controls the timing of only one connection, so the state of the other
 // connections varies between trials. This is true even for two connections from one process to one server.
 type pin struct {
-	fault int // the index into the scenario's faults
+	faultIndex int // the index into the scenario's faults
 	// holds force the original order. The fault waits for the exchanges that came before it, and the later
 	// exchanges wait for the fault.
 	holds []faults.Fault
 	// droppedRequests lists the requests of the faulted instance that were unfinished or not yet sent. The fault
 	// drops these requests.
-	drop []faults.Point
+	droppedRequests []faults.Point
 }
 
 // pinScope says which connections a [pin] controls.
-type scope uint8
+type pinScope uint8
 
 const (
-	sameServer   scope = iota // the instance's other connections to the same server
-	sameInstance              // all other connections of the instance
-	allInstances              // the connections of the other instances too
+	scopeSameServer   pinScope = iota // the instance's other connections to the same server
+	scopeSameInstance                 // all other connections of the instance
+	scopeAllInstances                 // the connections of the other instances too
 )
 
 // pinnedScenarios proposes scenarios that add a [pin] to the faults, to repeat the timing of a failing trial. The
 // pins that control the fewest connections come first. For each scope, the first proposal pins all faults, and the
 // next proposals pin one fault each.
 func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
-	for _, base := range withoutClocks(t, s) {
-		for _, within := range []scope{sameServer, sameInstance, allInstances} {
+	for _, base := range withoutClockFaults(t, s) {
+		for _, within := range []pinScope{scopeSameServer, scopeSameInstance, scopeAllInstances} {
 			for _, inFlightArrived := range []bool{false, true} {
 				var pins []pin
 				for i, f := range base.Faults {
@@ -48,8 +48,8 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 					if own == nil {
 						continue
 					}
-					if p := (firing{t.All, f, *own, index}).pin(within, inFlightArrived); len(p.holds)+len(p.drop) > 0 {
-						p.fault = i
+					if p := (firedFault{t.All, f, *own, index}).buildPin(within, inFlightArrived); len(p.holds)+len(p.droppedRequests) > 0 {
+						p.faultIndex = i
 						pins = append(pins, p)
 					}
 				}
@@ -66,12 +66,12 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 // withoutClockFaults gets rid of the faults that fire at a fixed time, because they hit a different exchange in
 // each trial. It returns one scenario without those faults, and one scenario with each such fault moved to its
 // nearest point.
-func withoutClocks(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
-	if !slices.ContainsFunc(s.Faults, isOnClock) {
+func withoutClockFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
+	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
 		return []scenario.Scenario{s}
 	}
 	removed, moved := s, s
-	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), isOnClock)
+	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), firesAtFixedTime)
 	for i, f := range s.Faults {
 		if near := atNearestPoints(t.View, f); len(near) > 0 {
 			moved = replaceFault(moved, i, near[0])
@@ -84,8 +84,8 @@ func withoutClocks(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario 
 func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	s.Faults = slices.Clone(s.Faults)
 	for _, p := range pins {
-		f := &s.Faults[p.fault]
-		f.Drop = appendUnique(slices.Clone(f.Drop), p.drop...)
+		f := &s.Faults[p.faultIndex]
+		f.Drop = appendUnique(slices.Clone(f.Drop), p.droppedRequests...)
 		s.Faults = append(s.Faults, p.holds...)
 	}
 	return s
@@ -95,14 +95,14 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 // exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
 // fixed-time fault. For such a fault, locateFault returns the moment when the trial reached the fault's point.
 func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
-	if isOnClock(f) || f.Do.Traits().OnlyReorders {
+	if firesAtFixedTime(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
 	}
 	own = t.All.First(func(e traffic.Exchange) bool {
 		p := e.Point(f.At.Moment, f.At.Link.Index == faults.Any)
 		return f.At.Link.Matches(e.Link) && p.Label == f.At.Label && p.N == max(1, f.At.N)
 	})
-	switch index = firedAt(t.View, f); {
+	switch index = indexWhereFired(t.View, f); {
 	case own == nil || index >= 0:
 		return own, index
 	case slices.ContainsFunc(ofTrial.Faults, func(g faults.Fault) bool { return g.String() == f.String() }):
@@ -114,28 +114,28 @@ func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) 
 }
 
 // firedFault is a fault at the moment when it fired, together with all exchanges of its trial.
-type firing struct {
-	all   traffic.List
-	fault faults.Fault
-	own   traffic.Exchange // the exchange at which the fault fired
-	index int              // the index of the history event at which the fault fired
+type firedFault struct {
+	allExchanges    traffic.List
+	fault           faults.Fault
+	faultedExchange traffic.Exchange // the exchange at which the fault fired
+	historyIndex    int              // the index of the history event at which the fault fired
 }
 
 // buildPin returns the [pin] for the fault. If inFlightArrived is true, it assumes that the server received the
 // requests that were in flight on the instance's other connections.
-func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
+func (f firedFault) buildPin(within pinScope, inFlightArrived bool) (p pin) {
 	// To delay the fault, hold the request at which the fault fires, or the previous request on the same
 	// connection.
-	delayed := f.all.Last(func(e traffic.Exchange) bool {
-		return e.Conn == f.own.Conn && e.Holdable() && (e.Seen < f.own.Seen || e.Seen == f.own.Seen && f.fault.At.Moment != faults.Before)
+	delayed := f.allExchanges.Last(func(e traffic.Exchange) bool {
+		return e.Conn == f.faultedExchange.Conn && e.Holdable() && (e.Seen < f.faultedExchange.Seen || e.Seen == f.faultedExchange.Seen && f.fault.At.Moment != faults.Before)
 	})
 	anyReplica := f.fault.At.Link.Index == faults.Any
-	for _, last := range f.lastOfOthers(within) {
-		ownInstance := last.Link.Instance == f.own.Link.Instance
-		shared := anyReplica && last.Role() == f.own.Role()
-		passed, next := last.Done < f.index, f.nextAfter(last)
-		if ownInstance && next != nil && inFlightArrived && next.Seen < f.index {
-			last, passed, next = *next, true, f.predictNext(*next)
+	for _, last := range f.lastOfOtherConns(within) {
+		ownInstance := last.Link.Instance == f.faultedExchange.Link.Instance
+		shared := anyReplica && last.Role() == f.faultedExchange.Role()
+		passed, next := last.Done < f.historyIndex, f.nextRequestAfter(last)
+		if ownInstance && next != nil && inFlightArrived && next.Seen < f.historyIndex {
+			last, passed, next = *next, true, f.predictNextRequest(*next)
 			last.Reached = faults.Unanswered
 		}
 		if passed && delayed != nil && !last.Label.IsSetup() && len(p.holds) < maxHoldsPerPin {
@@ -144,7 +144,7 @@ func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
 		switch {
 		case next == nil || !next.Holdable():
 		case ownInstance && f.fault.Do.Traits().BreaksConnections:
-			p.drop = append(p.drop, *next.Point(faults.Before, shared))
+			p.droppedRequests = append(p.droppedRequests, *next.Point(faults.Before, shared))
 		case !ownInstance && len(p.holds) < maxHoldsPerPin:
 			p.holds = append(p.holds, traffic.Hold(next.Point(faults.Before, shared), f.fault.At))
 		}
@@ -155,17 +155,17 @@ func (f firing) pin(within scope, inFlightArrived bool) (p pin) {
 // lastOfOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
 // For any instance that the fault did not hit, it returns only one exchange. The exchanges of the faulted instance
 // come first, and newer exchanges come before older ones.
-func (f firing) lastOfOthers(within scope) traffic.List {
+func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 	type party struct {
 		instance faults.Instance
 		conn     int
 	}
-	isOwn := func(e traffic.Exchange) bool { return e.Link.Instance == f.own.Link.Instance }
+	isOwn := func(e traffic.Exchange) bool { return e.Link.Instance == f.faultedExchange.Link.Instance }
 	last := map[party]traffic.Exchange{}
-	for _, e := range f.all {
-		inScope := within == allInstances || isOwn(e) && (within == sameInstance || e.Link.Server == f.own.Link.Server)
-		finished := e.Seen < f.index && e.Done >= 0 && e.Done <= f.index
-		if !inScope || !finished || e.Conn == f.own.Conn || e.NamedByReply && e.Idle() {
+	for _, e := range f.allExchanges {
+		inScope := within == scopeAllInstances || isOwn(e) && (within == scopeSameInstance || e.Link.Server == f.faultedExchange.Link.Server)
+		finished := e.Seen < f.historyIndex && e.Done >= 0 && e.Done <= f.historyIndex
+		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.NamedByReply && e.Idle() {
 			continue
 		}
 		key := party{instance: e.Link.Instance}
@@ -177,17 +177,19 @@ func (f firing) lastOfOthers(within scope) traffic.List {
 		}
 	}
 	return slices.SortedFunc(maps.Values(last), func(a, b traffic.Exchange) int {
-		return cmp.Or(trueFirst(isOwn(a), isOwn(b)), b.Done-a.Done)
+		return cmp.Or(compareTrueFirst(isOwn(a), isOwn(b)), b.Done-a.Done)
 	})
 }
 
 // nextRequestAfter returns the first request after last, on the same connection, that was unfinished when the
 // fault fired. If the history has no such request, nextRequestAfter predicts one.
-func (f firing) nextAfter(last traffic.Exchange) *traffic.Exchange {
-	if next := f.all.First(func(e traffic.Exchange) bool { return isLaterRequest(e, last) && (e.Done < 0 || e.Done > f.index) }); next != nil {
+func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
+	if next := f.allExchanges.First(func(e traffic.Exchange) bool {
+		return isLaterRequest(e, last) && (e.Done < 0 || e.Done > f.historyIndex)
+	}); next != nil {
 		return next
 	}
-	return f.predictNext(last)
+	return f.predictNextRequest(last)
 }
 
 // isLaterRequest reports whether e is a request that came after another exchange on the same connection.
@@ -198,18 +200,18 @@ func isLaterRequest(e, other traffic.Exchange) bool {
 // predictNextRequest guesses which request would have followed an exchange if the fault had not broken the
 // connection. It copies the request that another connection sent after the same kind of exchange, and gives the
 // copy the next free occurrence number. It returns nil if there is no such request.
-func (f firing) predictNext(last traffic.Exchange) *traffic.Exchange {
-	for _, similar := range f.all {
+func (f firedFault) predictNextRequest(last traffic.Exchange) *traffic.Exchange {
+	for _, similar := range f.allExchanges {
 		if similar.Conn == last.Conn || similar.Series() != last.Series() {
 			continue
 		}
-		next := f.all.First(func(e traffic.Exchange) bool { return isLaterRequest(e, similar) })
+		next := f.allExchanges.First(func(e traffic.Exchange) bool { return isLaterRequest(e, similar) })
 		if next == nil || !next.Holdable() {
 			continue
 		}
-		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, N: 1, SharedN: 1, Conn: last.Conn, Seen: f.index, Done: -1}
-		for _, e := range f.all {
-			if e.Seen > f.index || e.Series() != predicted.Series() {
+		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, N: 1, SharedN: 1, Conn: last.Conn, Seen: f.historyIndex, Done: -1}
+		for _, e := range f.allExchanges {
+			if e.Seen > f.historyIndex || e.Series() != predicted.Series() {
 				continue
 			}
 			predicted.SharedN = max(predicted.SharedN, e.SharedN+1)

@@ -27,8 +27,8 @@ type Oracle func(ctx context.Context, s scenario.Scenario) (fails bool, err erro
 // panics unless the test flags were parsed. It also reads its seed and time limit from command-line flags, stops
 // at that time limit, and writes a file.
 func Shrink(ctx context.Context, s scenario.Scenario, fails Oracle, h []history.Event) (scenario.Scenario, error) {
-	k := &shrinker{fails: fails, tried: scenarioSet{}, smallest: s}
-	if _, err := k.tried.add(s); err != nil {
+	k := &shrinker{stillFails: fails, triedScenarios: scenarioSet{}, smallestScenario: s}
+	if _, err := k.triedScenarios.add(s); err != nil {
 		return s, err
 	}
 	for progress := true; progress; {
@@ -36,26 +36,26 @@ func Shrink(ctx context.Context, s scenario.Scenario, fails Oracle, h []history.
 		for _, simplify := range simplifications(history.NewView(h)) {
 			for found := true; found; progress = progress || found {
 				var err error
-				if found, err = k.takeFirstFailing(ctx, simplify(k.smallest)); err != nil {
-					return k.smallest, err
+				if found, err = k.takeFirstFailing(ctx, simplify(k.smallestScenario)); err != nil {
+					return k.smallestScenario, err
 				}
 			}
 		}
 	}
-	return k.smallest, nil
+	return k.smallestScenario, nil
 }
 
 type shrinker struct {
-	fails    Oracle
-	tried    scenarioSet
-	smallest scenario.Scenario
+	stillFails       Oracle
+	triedScenarios   scenarioSet
+	smallestScenario scenario.Scenario
 }
 
 // takeFirstFailing tries the candidates in order, and stores the first failing candidate as the smallest scenario
 // so far.
 func (k *shrinker) takeFirstFailing(ctx context.Context, candidates []scenario.Scenario) (found bool, err error) {
 	for _, s := range candidates {
-		isNew, err := k.tried.add(s)
+		isNew, err := k.triedScenarios.add(s)
 		if err != nil {
 			return false, err
 		}
@@ -65,12 +65,12 @@ func (k *shrinker) takeFirstFailing(ctx context.Context, candidates []scenario.S
 		if err := ctx.Err(); err != nil {
 			return false, fmt.Errorf("shrink a scenario: %w", context.Cause(ctx))
 		}
-		fails, err := k.fails(ctx, s)
+		fails, err := k.stillFails(ctx, s)
 		if err != nil {
 			return false, fmt.Errorf("shrink a scenario: try a simpler one: %w", err)
 		}
 		if fails {
-			k.smallest = s
+			k.smallestScenario = s
 			return true, nil
 		}
 	}

@@ -20,15 +20,15 @@ func simplifications(v *history.View) []simplification {
 	return []simplification{
 		fewerSegments,
 		fewerFaults,
-		func(s scenario.Scenario) []scenario.Scenario { return pointsForClocks(s, v) },
+		func(s scenario.Scenario) []scenario.Scenario { return moveClockFaultsToPoints(s, v) },
 		earlierOccurrences,
 		fewerOrders,
 		separateOrders,
 		func(s scenario.Scenario) []scenario.Scenario { return fewerReplicas(s, v) },
-		stepwisePace,
+		replaceBatchWithStepwise,
 		fewerDelays,
 		fewerDrops,
-		cutsForHangs,
+		replaceHangsWithCuts,
 	}
 }
 
@@ -49,8 +49,8 @@ func replaceStep(s scenario.Scenario, i int, steps ...scenario.Step) scenario.Sc
 	return s
 }
 
-// without returns a copy of the list without element i.
-func without[T any](list []T, i int) []T { return slices.Delete(slices.Clone(list), i, i+1) }
+// withoutElement returns a copy of the list without element i.
+func withoutElement[T any](list []T, i int) []T { return slices.Delete(slices.Clone(list), i, i+1) }
 
 // fewerSegments first proposes each segment alone, starting with the last. Then it proposes the scenario with one
 // segment removed.
@@ -63,7 +63,7 @@ func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 		list = append(list, s.Made(all[i:i+1]))
 	}
 	for i := range all {
-		list = append(list, s.Made(without(all, i)))
+		list = append(list, s.Made(withoutElement(all, i)))
 	}
 	return list
 }
@@ -87,7 +87,7 @@ func fewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 		}
 	}
 	for i := range groups {
-		list = append(list, withFaults(s, without(groups, i)...))
+		list = append(list, withFaults(s, withoutElement(groups, i)...))
 	}
 	return list
 }
@@ -184,7 +184,7 @@ func editPoints(f faults.Fault, edit func(*faults.Point)) faults.Fault {
 	return f
 }
 
-func stepwisePace(s scenario.Scenario) []scenario.Scenario {
+func replaceBatchWithStepwise(s scenario.Scenario) []scenario.Scenario {
 	if s.Pace != scenario.Batch {
 		return nil
 	}
@@ -222,7 +222,7 @@ func fewerDrops(s scenario.Scenario) (list []scenario.Scenario) {
 		f.Drop = nil
 		list = append(list, replaceFault(s, i, f))
 		for j := range drops {
-			if f.Drop = without(drops, j); len(f.Drop) > 0 {
+			if f.Drop = withoutElement(drops, j); len(f.Drop) > 0 {
 				list = append(list, replaceFault(s, i, f))
 			}
 		}
@@ -230,7 +230,7 @@ func fewerDrops(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-func cutsForHangs(s scenario.Scenario) (list []scenario.Scenario) {
+func replaceHangsWithCuts(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		if f.Do == faults.Hang {
 			f.Do = faults.Cut

@@ -16,7 +16,7 @@ import (
 // proposeLateRelayStarts proposes scenarios in which a relay starts only after the same commit as in the failing
 // trial. The proposal for the latest start comes first. A relay counts as started when it creates a replication
 // slot. If the scenario has a fault at an idle poll, the relay's first poll also counts as a start.
-func lateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
+func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	var last *traffic.Commit
 	next := t.NextCommit(0, "")
 	for _, e := range t.All {
@@ -59,7 +59,7 @@ const maxLateReplies = 4
 // first. On a busy machine, an instance may time out just as a reply arrives. A hold cannot reproduce that,
 // because holds do not control timers. The history shows such a timeout as a rollback during another exchange of
 // the same instance. A hang fault at that exchange causes the timeout every time.
-func lateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (list []scenario.Scenario) {
+func proposeLateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (list []scenario.Scenario) {
 	var timedOut traffic.List
 	for _, rollback := range t.All {
 		if rollback.Label != label.Rollback {
@@ -80,10 +80,10 @@ func lateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (list []s
 		}
 	}
 	slices.SortStableFunc(timedOut, func(a, b traffic.Exchange) int {
-		return cmp.Compare(distance(focus, a.Seen), distance(focus, b.Seen))
+		return cmp.Compare(distanceToNearest(focus, a.Seen), distanceToNearest(focus, b.Seen))
 	})
 	// A fault that did not fire had no part in the failure.
-	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return firedAt(t.View, f) < 0 })
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return indexWhereFired(t.View, f) < 0 })
 	for _, e := range timedOut[:min(len(timedOut), maxLateReplies)] {
 		list = append(list, addFaults(s, faults.Fault{At: e.Point(faults.Unanswered, false), Do: faults.Hang}))
 	}

@@ -19,14 +19,14 @@ import (
 type Baselines struct {
 	target targets.Target
 
-	mu         sync.Mutex
-	byWorkload map[string]*properties.Baseline
-	judgements map[string]properties.Judgement
-	events     eventsPerOrder
+	mu                  sync.Mutex
+	baselineByWorkload  map[string]*properties.Baseline
+	judgementByWorkload map[string]properties.Judgement
+	eventsPerOrder      eventsPerOrder
 }
 
 func newBaselines(target targets.Target) *Baselines {
-	return &Baselines{target: target, byWorkload: map[string]*properties.Baseline{}, judgements: map[string]properties.Judgement{}}
+	return &Baselines{target: target, baselineByWorkload: map[string]*properties.Baseline{}, judgementByWorkload: map[string]properties.Judgement{}}
 }
 
 // For returns the baseline that a trial of the scenario is compared with. It returns nil for a fault-free
@@ -37,10 +37,10 @@ func (b *Baselines) For(s scenario.Scenario) *properties.Baseline {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	baseline := b.byWorkload[workloadKey(s)]
-	if n := b.events.fixedCount(); baseline != nil && n > 0 && (!b.events.severalCommits || !interruptsApp(s)) {
+	baseline := b.baselineByWorkload[workloadKey(s)]
+	if n := b.eventsPerOrder.constantCount(); baseline != nil && n > 0 && (!b.eventsPerOrder.hasSeveralCommits || !interruptsApp(s)) {
 		baseline = new(*baseline)
-		baseline.Each, baseline.Whole = n, !b.events.severalCommits
+		baseline.Each, baseline.Whole = n, !b.eventsPerOrder.hasSeveralCommits
 	}
 	return baseline
 }
@@ -50,10 +50,10 @@ func (b *Baselines) Learn(t triage.Trial) {
 	baseline := properties.BaselineOf(t.History)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.judgements[b.judgementKey(t.Scenario)] = t.Judgement
+	b.judgementByWorkload[b.judgementKey(t.Scenario)] = t.Judgement
 	if baseline != nil {
-		b.byWorkload[workloadKey(t.Scenario)] = baseline
-		b.events.add(t.Scenario, baseline)
+		b.baselineByWorkload[workloadKey(t.Scenario)] = baseline
+		b.eventsPerOrder.addBaseline(t.Scenario, baseline)
 	}
 }
 
@@ -61,23 +61,23 @@ func (b *Baselines) Learn(t triage.Trial) {
 func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *properties.Baseline {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	baseline := chain.Baseline(b.byWorkload[workloadKey(cell.Scenario)])
-	b.byWorkload[workloadKey(chain.Scenario)] = baseline
+	baseline := chain.Baseline(b.baselineByWorkload[workloadKey(cell.Scenario)])
+	b.baselineByWorkload[workloadKey(chain.Scenario)] = baseline
 	return baseline
 }
 
-// set stores a baseline for a scenario's workload.
-func (b *Baselines) set(s scenario.Scenario, baseline *properties.Baseline) {
+// setBaseline stores a baseline for a scenario's workload.
+func (b *Baselines) setBaseline(s scenario.Scenario, baseline *properties.Baseline) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.byWorkload[workloadKey(s)] = baseline
+	b.baselineByWorkload[workloadKey(s)] = baseline
 }
 
 // storedJudgement returns the stored judgement of a fault-free scenario.
-func (b *Baselines) judgement(s scenario.Scenario) (properties.Judgement, bool) {
+func (b *Baselines) storedJudgement(s scenario.Scenario) (properties.Judgement, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	j, known := b.judgements[b.judgementKey(s)]
+	j, known := b.judgementByWorkload[b.judgementKey(s)]
 	return j, known
 }
 
@@ -107,40 +107,40 @@ func interruptsApp(s scenario.Scenario) bool {
 
 // eventsPerOrder records how many events one order produced in the fault-free runs.
 type eventsPerOrder struct {
-	min, max int
+	minEvents, maxEvents int
 	// sawBatch is true if some run had several orders pending at once. In such a run the target had the chance to
 	// merge the events of those orders.
 	sawBatch bool
 	// hasSeveralCommits is true if, in some run, the commit of an order did not create all events of that order.
-	severalCommits bool
+	hasSeveralCommits bool
 }
 
-func (e *eventsPerOrder) add(s scenario.Scenario, b *properties.Baseline) {
+func (e *eventsPerOrder) addBaseline(s scenario.Scenario, b *properties.Baseline) {
 	for _, n := range b.Events {
-		if e.max == 0 {
-			e.min = n
+		if e.maxEvents == 0 {
+			e.minEvents = n
 		}
-		e.min, e.max = min(e.min, n), max(e.max, n)
+		e.minEvents, e.maxEvents = min(e.minEvents, n), max(e.maxEvents, n)
 	}
-	e.severalCommits = e.severalCommits || !b.Whole
+	e.hasSeveralCommits = e.hasSeveralCommits || !b.Whole
 	e.sawBatch = e.sawBatch || s.Pace == scenario.Batch && len(b.Events) > 1
 }
 
 // constantCount returns the number of events per order, if that number is at least 2 and is the same for every
 // order. Otherwise it returns 0, and an order with fewer events than usual does not count as a loss.
-func (e eventsPerOrder) fixedCount() int {
-	if !e.sawBatch || e.min != e.max || e.max < 2 {
+func (e eventsPerOrder) constantCount() int {
+	if !e.sawBatch || e.minEvents != e.maxEvents || e.maxEvents < 2 {
 		return 0
 	}
-	return e.max
+	return e.maxEvents
 }
 
 // caveat returns a warning for the user if a passing run does not check all events of an order. Otherwise it
 // returns "".
 func (e eventsPerOrder) caveat() string {
-	if e.fixedCount() == 0 || !e.severalCommits {
+	if e.constantCount() == 0 || !e.hasSeveralCommits {
 		return ""
 	}
 	return fmt.Sprintf("Every order has %d events here, and the order's own commit does not seem to create them all. An event whose row was never written is not reported as lost, and "+
-		"one event is enough if the app was killed or lost Postgres: to judge one kind at a time, give event.when in the manifest", e.max)
+		"one event is enough if the app was killed or lost Postgres: to judge one kind at a time, give event.when in the manifest", e.maxEvents)
 }

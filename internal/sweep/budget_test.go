@@ -19,7 +19,7 @@ func TestBudget(t *testing.T) {
 		{"left", NewBudget(time.Hour, now), false},
 		{"spent", NewBudget(time.Minute, now.Add(-time.Hour)), true},
 	} {
-		if got := c.b.spent(); got != c.want {
+		if got := c.b.isUsedUp(); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}
 	}

@@ -23,15 +23,15 @@ type chainResult struct {
 	// cellOfSegment holds, for each executed segment, the index of the cell whose fault fired, or -1.
 	cellOfSegment []int
 	// wasCellExecuted is true for the index of each cell that the chain executed.
-	included map[int]bool
+	wasCellExecuted map[int]bool
 }
 
 // runChain injects the faults of several cells into one running target, one after another. The cells count as
 // tested only if the whole chain passes. A cell whose fault did not fire gets a separate trial. If the chain does
 // not pass, the cell that caused this also gets a separate trial, and the other cells go back to the queue.
-func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) error {
+func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) error {
 	chain, err := s.executeChain(ctx, w, item)
-	unvisited := s.queue.takeUnvisited(item)
+	unvisited := s.queue.takeUntestedCells(item)
 	if err != nil {
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
@@ -45,13 +45,13 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 	exercised := 0
 	for i, c := range item.cells {
 		switch {
-		case !chain.included[i] || hasBlamed && i == blamed:
+		case !chain.wasCellExecuted[i] || hasBlamed && i == blamed:
 		case !slices.Contains(chain.cellOfSegment, i):
 			log.Debug("a fault did not fire in a chain", "cell", c.String())
 			requeue = append(requeue, plan.WithoutChains(c)...)
 		case passed:
 			exercised++
-			s.setStatus(c, report.Exercised, "")
+			s.setCellStatus(c, report.Exercised, "")
 		default:
 			requeue = append(requeue, c)
 		}
@@ -68,14 +68,16 @@ func (s *scheduler) visitChain(ctx context.Context, w Worker, item *workItem) er
 	}
 	for _, c := range suspects {
 		if chain.Judgement.Verdict == properties.UnknownResult {
-			s.withLock(func() { s.unknownChains[c.String()] = chainName(c) + ": " + strings.Join(chain.UnknownReasons(), "; ") })
+			s.withLock(func() {
+				s.unknownReasonByCell[c.String()] = chainName(c) + ": " + strings.Join(chain.UnknownReasons(), "; ")
+			})
 		}
 	}
 	s.queue.insert(0, requeue...)
 
 	s.keepLogsIfViolated(&chain.Trial)
 	if hasBlamed && s.needsTrial(item.cells[blamed]) {
-		err = s.visitCell(ctx, w, item.cells[blamed])
+		err = s.runCell(ctx, w, item.cells[blamed])
 	}
 	// A violation is never dropped. If no single-cell trial has shown the same violation for the same fault, the
 	// whole chain is reported. The whole chain is also reported if it ended with an error of the target.
@@ -95,13 +97,13 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		// executed. A retry of the trial calls this function again, and must get the same answers.
 		i, _ := lastCellUpTo(chain.Cells, segment)
 		if _, asked := included[i]; !asked {
-			if included[i] = s.queue.advance(item, i) && s.needsTrial(item.cells[i]); included[i] {
+			if included[i] = s.queue.advanceToCell(item, i) && s.needsTrial(item.cells[i]); included[i] {
 				s.countDone(item.cells[i])
 			}
 		}
 		return included[i] || segment == len(chain.Cells)-1
 	}})
-	s.run.Baselines.set(t.Scenario, baseline)
+	s.run.Baselines.setBaseline(t.Scenario, baseline)
 	return chainResult{t, chain.CellsOfSegments(t.Scenario), included}, err
 }
 

@@ -13,28 +13,28 @@ import (
 
 // coverage builds the crash matrix of a run. It stores one small entry per cell, and no data about trials.
 type coverage struct {
-	rows     []*row
-	rowByKey map[rowKey]*row
-	cells    map[string]*report.Cell // the key is [plan.Cell.String]
-	singles  []plan.Cell
+	rows             []*matrixRow
+	rowByKey         map[rowKey]*matrixRow
+	cellByName       map[string]*report.Cell // the key is [plan.Cell.String]
+	singleFaultCells []plan.Cell
 }
 
 // rowKey identifies a row of the crash matrix by a recorded run and one of its exchanges. The field firstFault is
 // set only in the row of a second fault.
-type rowKey struct{ run, after, exchange string }
+type rowKey struct{ runName, firstFault, exchange string }
 
-type row struct {
+type matrixRow struct {
 	rowKey
 	cells []*report.Cell
 }
 
 func newCoverage() *coverage {
-	return &coverage{rowByKey: map[rowKey]*row{}, cells: map[string]*report.Cell{}}
+	return &coverage{rowByKey: map[rowKey]*matrixRow{}, cellByName: map[string]*report.Cell{}}
 }
 
-// addExchanges adds an empty row for each exchange of a recording, so that the matrix lists the
+// addExchangeRows adds an empty row for each exchange of a recording, so that the matrix lists the
 // exchanges in the order in which they happened.
-func (c *coverage) addExchanges(rec plan.Recording) {
+func (c *coverage) addExchangeRows(rec plan.Recording) {
 	for _, e := range rec.History {
 		if e.Wire == nil {
 			continue
@@ -46,65 +46,65 @@ func (c *coverage) addExchanges(rec plan.Recording) {
 		// Add two rows, because a fault can name one instance (relay.0) or any instance of the role (relay.*).
 		for _, index := range []int{link.Index, faults.Any} {
 			link.Index = index
-			c.rowFor(rowKey{run: rec.Run.Name}, faults.Point{Link: link, Label: e.Wire.Label, N: e.Wire.N})
+			c.rowFor(rowKey{runName: rec.Run.Name}, faults.Point{Link: link, Label: e.Wire.Label, N: e.Wire.N})
 		}
 	}
 }
 
 // rowFor returns the row of the point's exchange, and creates it if needed.
-func (c *coverage) rowFor(key rowKey, p faults.Point) *row {
+func (c *coverage) rowFor(key rowKey, p faults.Point) *matrixRow {
 	key.exchange = fmt.Sprintf("%s %q #%d", p.Link, p.Label, p.N)
 	if c.rowByKey[key] == nil {
-		c.rowByKey[key] = &row{rowKey: key}
+		c.rowByKey[key] = &matrixRow{rowKey: key}
 		c.rows = append(c.rows, c.rowByKey[key])
 	}
 	return c.rowByKey[key]
 }
 
-// addPlanned adds cells with the status "not tried".
-func (c *coverage) addPlanned(cells ...plan.Cell) {
+// addPlannedCells adds cells with the status "not tried".
+func (c *coverage) addPlannedCells(cells ...plan.Cell) {
 	for _, cell := range cells {
-		key := rowKey{run: cell.Run}
+		key := rowKey{runName: cell.Run}
 		if n := len(cell.Scenario.Faults); n > 1 {
-			key.after = cell.Scenario.Faults[n-2].String()
-			key.run = strings.TrimSuffix(key.run, ", after "+key.after)
+			key.firstFault = cell.Scenario.Faults[n-2].String()
+			key.runName = strings.TrimSuffix(key.runName, ", after "+key.firstFault)
 		} else {
-			c.singles = append(c.singles, cell)
+			c.singleFaultCells = append(c.singleFaultCells, cell)
 		}
-		c.add(cell, key, report.NotTried, "")
+		c.addCell(cell, key, report.NotTried, "")
 	}
 }
 
-// addOmitted adds cells that a rule of the planner leaves out.
-func (c *coverage) addOmitted(cells ...plan.Omitted) {
+// addOmittedCells adds cells that a rule of the planner leaves out.
+func (c *coverage) addOmittedCells(cells ...plan.Omitted) {
 	for _, o := range cells {
-		c.add(plan.Cell{Run: o.Run, Fault: o.Fault}, rowKey{run: o.Run}, report.NotApplicable, o.Reason)
+		c.addCell(plan.Cell{Run: o.Run, Fault: o.Fault}, rowKey{runName: o.Run}, report.NotApplicable, o.Reason)
 	}
 }
 
-func (c *coverage) add(cell plan.Cell, key rowKey, status report.Status, reason string) {
-	if f := cell.Fault; c.cells[cell.String()] == nil {
+func (c *coverage) addCell(cell plan.Cell, key rowKey, status report.Status, reason string) {
+	if f := cell.Fault; c.cellByName[cell.String()] == nil {
 		entry := &report.Cell{Moment: string(f.At.Moment), Fault: strings.Replace(f.String(), " at "+f.At.String(), "", 1), Status: status, Reason: reason}
 		r := c.rowFor(key, *f.At)
-		c.cells[cell.String()], r.cells = entry, append(r.cells, entry)
+		c.cellByName[cell.String()], r.cells = entry, append(r.cells, entry)
 	}
 }
 
-// set stores the status of a planned cell.
-func (c *coverage) set(cell plan.Cell, status report.Status, reason string) {
+// setCellStatus stores the status of a planned cell.
+func (c *coverage) setCellStatus(cell plan.Cell, status report.Status, reason string) {
 	const maxReasonBytes = 500
 	if len(reason) > maxReasonBytes {
 		reason = strings.ToValidUTF8(reason[:maxReasonBytes], "") + "..."
 	}
-	entry := c.cells[cell.String()]
+	entry := c.cellByName[cell.String()]
 	entry.Status, entry.Reason = status, reason
 }
 
 // testedFaults returns the faults of the single-fault cells that this shard or another shard tests. It leaves out
 // the cells with the status "not reached" or "not tried", because those cells differ from run to run.
-func (c *coverage) visitedFaults() (list []faults.Fault) {
-	for _, cell := range c.singles {
-		entry := c.cells[cell.String()]
+func (c *coverage) testedFaults() (list []faults.Fault) {
+	for _, cell := range c.singleFaultCells {
+		entry := c.cellByName[cell.String()]
 		if entry.Status != report.NotReached && (entry.Status != report.NotTried || entry.Reason == report.ReasonShard) {
 			list = append(list, cell.Fault)
 		}
@@ -114,13 +114,13 @@ func (c *coverage) visitedFaults() (list []faults.Fault) {
 
 // matrixRows returns the rows of the crash matrix. For a cell that was never tried, the row gives endReason as the
 // reason.
-func (c *coverage) matrix(endReason string) (rows []report.Row) {
+func (c *coverage) matrixRows(endReason string) (rows []report.Row) {
 	moments := []string{string(faults.Before), string(faults.Unanswered), string(faults.After)}
 	for _, r := range c.rows {
 		if len(r.cells) == 0 {
 			continue
 		}
-		out := report.Row{Run: r.run, After: r.after, Exchange: r.exchange}
+		out := report.Row{Run: r.runName, After: r.firstFault, Exchange: r.exchange}
 		for _, entry := range r.cells {
 			cell := *entry
 			if cell.Status == report.NotTried && cell.Reason == "" {

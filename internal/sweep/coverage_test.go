@@ -33,7 +33,7 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 		{Wire: &properties.Wire{Link: "relay.0/broker", Label: "publish", N: 1}},
 		{},
 	}
-	c.addExchanges(plan.Recording{Run: plan.Run{Name: "batch"}, History: recorded})
+	c.addExchangeRows(plan.Recording{Run: plan.Run{Name: "batch"}, History: recorded})
 	cut := faults.Fault{Do: faults.Cut}
 	linger := faults.Fault{Do: faults.Kill, Then: faults.Then{Restart: faults.BackendsLinger}}
 	publish := cellAt(t, "batch", `relay.0/broker "publish" #1 after`, cut)
@@ -41,14 +41,14 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 	begin := cellAt(t, "batch", `relay.*/postgres "begin" #1 before`, cut)
 	second := cellAt(t, "batch, after "+publish.Fault.String(), `relay.0/broker "publish" #2 before`, cut, publish.Fault)
 	for _, cell := range []plan.Cell{second, publish, kill, begin, publish} {
-		c.addPlanned(cell)
+		c.addPlannedCells(cell)
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
-	c.set(publish, report.Exercised, "")
-	c.set(second, report.NotReached, strings.Repeat("ä", 1000))
+	c.addOmittedCells(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
+	c.setCellStatus(publish, report.Exercised, "")
+	c.setCellStatus(second, report.NotReached, strings.Repeat("ä", 1000))
 
-	got := c.matrix(report.ReasonStopped)
+	got := c.matrixRows(report.ReasonStopped)
 	if long := got[2].Cells[0].Reason; len(long) > 510 || !strings.HasPrefix(long, "ää") {
 		t.Errorf("the reason has %d bytes: a matrix stays small", len(long))
 	}
@@ -94,19 +94,19 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 		{report.NotReached, "its time did not come", false},
 	} {
 		cell := cellAt(t, "batch", fmt.Sprintf(`relay.0/broker "publish" #%d after`, i+1), cut)
-		c.addPlanned(cell)
-		c.set(cell, of.status, of.reason)
+		c.addPlannedCells(cell)
+		c.setCellStatus(cell, of.status, of.reason)
 		if of.visited {
 			want = append(want, cell.Fault.String())
 		}
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmitted(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
+	c.addOmittedCells(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
 	second := cellAt(t, "batch, after "+left.Fault.String(), `relay.0/broker "ack" #1 before`, cut, left.Fault)
-	c.addPlanned(second)
-	c.set(second, report.Exercised, "")
+	c.addPlannedCells(second)
+	c.setCellStatus(second, report.Exercised, "")
 	got := []string{}
-	for _, f := range c.visitedFaults() {
+	for _, f := range c.testedFaults() {
 		got = append(got, f.String())
 	}
 	if !reflect.DeepEqual(got, want) {
@@ -160,7 +160,7 @@ func TestStatusOfATrial(t *testing.T) {
 		{nil, properties.Fail, report.NotReached, ""},
 	} {
 		v := triage.Trial{Scenario: one, Outcome: trial.Outcome{History: c.history}, Judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
-		if got, reason := statusOf(v); got != c.want || reason != c.reason {
+		if got, reason := cellStatusOf(v); got != c.want || reason != c.reason {
 			t.Errorf("fired %t, %s: %s %q", v.AllFired(), c.verdict, got, reason)
 		}
 	}

@@ -28,11 +28,11 @@ func (r *Run) explore(ctx context.Context) error {
 		return Invalid("there is nothing to explore: the recorded runs show no exchange")
 	}
 	if !o.SkipSweep {
-		space = space.PreferUnvisited(r.coverage.visitedFaults())
+		space = space.PreferUnvisited(r.coverage.testedFaults())
 	}
 	var mu sync.Mutex
 	start, explored := time.Now(), &report.Explored{}
-	r.explored = explored
+	r.explorationStats = explored
 	return parallel.Times(ctx, r.Pool, cmp.Or(o.ExploreTrials, math.MaxInt), func(ctx context.Context, worker, i int) error {
 		// After the time limit, no new scenario starts. The running trials continue.
 		if o.Explore > 0 && time.Since(start) >= o.Explore {
@@ -42,7 +42,7 @@ func (r *Run) explore(ctx context.Context) error {
 			return nil
 		}
 		w, s, name := r.Worker(worker), space.Draw(o.Seed, i), fmt.Sprintf("random scenario %d of seed %d", i, o.Seed)
-		t, err := w.executeWithRetries(ctx, s, exploring, trial.Options{})
+		t, err := w.executeWithRetries(ctx, s, purposeExplore, trial.Options{})
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

@@ -140,7 +140,7 @@ func newFakeRun(t *testing.T, answer func(call) answer) (*Run, *fakeJob) {
 	t.Helper()
 	job := &fakeJob{logs: t.TempDir(), answer: answer}
 	r := newTestRun(t, job)
-	r.judge = job.judge
+	r.judgeHistory = job.judge
 	return r, job
 }
 
@@ -180,7 +180,7 @@ func visit(t *testing.T, r *Run, cells []plan.Cell) (statuses []report.Status) {
 		t.Fatal(err)
 	}
 	for _, c := range cells {
-		statuses = append(statuses, r.coverage.cells[c.String()].Status)
+		statuses = append(statuses, r.coverage.cellByName[c.String()].Status)
 	}
 	return statuses
 }

@@ -41,14 +41,14 @@ type Pool struct {
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
 	Log      *slog.Logger
 
-	starts      sync.WaitGroup
-	mu          sync.Mutex
-	busy        uint64 // bit i is set while job i is busy
-	added       []Job
-	stops       []func() error
-	maxAdded    int  // the highest number of added jobs so far
-	starting    int  // the number of jobs whose servers are still starting
-	startFailed bool // if true, the pool starts no more jobs
+	pendingStarts    sync.WaitGroup
+	mu               sync.Mutex
+	busyJobBits      uint64 // bit i is set while job i is busy
+	addedJobs        []Job
+	stopFuncs        []func() error
+	peakAddedJobs    int  // the highest number of added jobs so far
+	startingJobCount int  // the number of jobs whose servers are still starting
+	hasStartFailed   bool // if true, the pool starts no more jobs
 }
 
 // Acquire implements [parallel.Pool].
@@ -66,23 +66,23 @@ func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
 func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	busy, cpus := bits.OnesCount64(p.busy), runtime.GOMAXPROCS(0)
+	busy, cpus := bits.OnesCount64(p.busyJobBits), runtime.GOMAXPROCS(0)
 	if busy >= len(p.Jobs) && (p.HasCapacity == nil || !p.HasCapacity()) {
 		return 0, false
 	}
-	worker, ok = p.takeIdle(-1)
-	if !ok && !p.startFailed && p.starting < cpus && busy+p.starting < min(MaxJobs, maxJobsPerCPU*cpus) {
-		p.starting++
-		p.starts.Go(func() { p.addJob(ctx) })
+	worker, ok = p.takeIdleJob(-1)
+	if !ok && !p.hasStartFailed && p.startingJobCount < cpus && busy+p.startingJobCount < min(MaxJobs, maxJobsPerCPU*cpus) {
+		p.startingJobCount++
+		p.pendingStarts.Go(func() { p.addJob(ctx) })
 	}
 	return worker, ok
 }
 
-// takeIdle marks an idle job as busy. The caller holds the lock.
-func (p *Pool) takeIdle(except int) (worker int, ok bool) {
-	for worker := range len(p.Jobs) + len(p.added) {
-		if worker != except && p.busy&(1<<worker) == 0 {
-			p.busy |= 1 << worker
+// takeIdleJob marks an idle job as busy. The caller holds the lock.
+func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
+	for worker := range len(p.Jobs) + len(p.addedJobs) {
+		if worker != except && p.busyJobBits&(1<<worker) == 0 {
+			p.busyJobBits |= 1 << worker
 			return worker, true
 		}
 	}
@@ -93,25 +93,25 @@ func (p *Pool) takeIdle(except int) (worker int, ok bool) {
 func (p *Pool) Release(worker int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.busy &^= 1 << worker
+	p.busyJobBits &^= 1 << worker
 }
 
-func (p *Pool) job(worker int) Job {
+func (p *Pool) jobOfWorker(worker int) Job {
 	if worker < len(p.Jobs) {
 		return p.Jobs[worker]
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.added[worker-len(p.Jobs)]
+	return p.addedJobs[worker-len(p.Jobs)]
 }
 
 // borrowIdleWorkers returns at most n workers: the caller's own worker, followed by idle workers. The returned
 // function releases only the borrowed workers.
-func (p *Pool) borrow(own, n int) (workers []int, release func()) {
+func (p *Pool) borrowIdleWorkers(own, n int) (workers []int, release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for workers = []int{own}; len(workers) < n; {
-		other, ok := p.takeIdle(own)
+		other, ok := p.takeIdleJob(own)
 		if !ok {
 			break
 		}
@@ -129,23 +129,23 @@ func (p *Pool) addJob(ctx context.Context) {
 	job, stop, err := p.StartJob(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.starting--
+	p.startingJobCount--
 	if stop != nil {
-		p.stops = append(p.stops, stop)
+		p.stopFuncs = append(p.stopFuncs, stop)
 	}
 	if err == nil {
-		p.added = append(p.added, job)
-		p.maxAdded = max(p.maxAdded, len(p.added))
+		p.addedJobs = append(p.addedJobs, job)
+		p.peakAddedJobs = max(p.peakAddedJobs, len(p.addedJobs))
 	} else if ctx.Err() == nil {
-		p.startFailed = true
+		p.hasStartFailed = true
 		p.Log.Warn("no more jobs are added", "error", err)
 	}
 }
 
 // StopAddedJobs ends the servers of the jobs that the pool has started.
 func (p *Pool) StopAddedJobs() error {
-	p.starts.Wait()
-	stops := p.stops
-	p.added, p.stops = nil, nil
+	p.pendingStarts.Wait()
+	stops := p.stopFuncs
+	p.addedJobs, p.stopFuncs = nil, nil
 	return parallel.All(len(stops), func(i int) error { return stops[i]() })
 }

@@ -26,12 +26,12 @@ func TestOnlyIdleJobsAreBorrowed(t *testing.T) {
 		working.Done()
 		working.Wait()
 		if i == 0 {
-			got, giveBack := p.borrow(worker, 3)
+			got, giveBack := p.borrowIdleWorkers(worker, 3)
 			if len(got) != 2 || got[0] != worker {
 				t.Errorf("job %d gets %v, want itself and the idle one", worker, got)
 			}
 			giveBack()
-			if got, _ := p.borrow(worker, 1); !slices.Equal(got, []int{worker}) {
+			if got, _ := p.borrowIdleWorkers(worker, 1); !slices.Equal(got, []int{worker}) {
 				t.Errorf("job %d gets %v, want no other", worker, got)
 			}
 		}
@@ -42,7 +42,7 @@ func TestOnlyIdleJobsAreBorrowed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, giveBack := p.borrow(1, 3); len(got) != 3 {
+	if got, giveBack := p.borrowIdleWorkers(1, 3); len(got) != 3 {
 		t.Errorf("got %v, and all were given back", got)
 	} else {
 		giveBack()

@@ -36,9 +36,9 @@ type progressMeter struct {
 	options  *Options
 	findings *triage.Findings
 
-	mu      sync.Mutex
-	current Progress
-	seconds timesheet
+	mu        sync.Mutex
+	current   Progress
+	timeSpent secondsByActivity
 }
 
 // ReportProgress passes the progress of a phase to the callback Options.Progress.
@@ -51,7 +51,7 @@ func (r *Run) ReportProgress(phase string, done, total int) {
 func (m *progressMeter) countTrial(spent map[string]time.Duration, isReplay bool) {
 	m.update(func(p *Progress) {
 		p.Trials++
-		m.seconds.add(spent, isReplay)
+		m.timeSpent.add(spent, isReplay)
 	})
 }
 
@@ -69,7 +69,7 @@ func (m *progressMeter) update(change func(*Progress)) {
 	change(&m.current)
 	if p := m.current; m.options.Progress != nil && p.Phase != "" {
 		if p.Phase == phaseSweep {
-			p.Slow = m.seconds.whySlow(p.Done)
+			p.Slow = m.timeSpent.whySlow(p.Done)
 		}
 		p.Violations, p.Undecided = m.findings.Counts()
 		m.options.Progress(p)
@@ -77,9 +77,9 @@ func (m *progressMeter) update(change func(*Progress)) {
 }
 
 // secondsByActivity is a map from an activity to the total seconds that all trials have spent on that activity.
-type timesheet map[string]float64
+type secondsByActivity map[string]float64
 
-func (s timesheet) add(spent map[string]time.Duration, isReplay bool) {
+func (s secondsByActivity) add(spent map[string]time.Duration, isReplay bool) {
 	for activity, d := range spent {
 		if isReplay {
 			activity = "replays of violations"
@@ -90,7 +90,7 @@ func (s timesheet) add(spent map[string]time.Duration, isReplay bool) {
 
 // whySlow names the activity that takes more than half of the total time and at least one second per cell. It
 // returns "" if there is none.
-func (s timesheet) whySlow(cells int) string {
+func (s secondsByActivity) whySlow(cells int) string {
 	const minCells = 20 // an average over fewer cells is not reliable
 	total := 0.0
 	for _, seconds := range s {

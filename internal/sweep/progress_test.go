@@ -6,7 +6,7 @@ import (
 )
 
 func TestASweepIsSlowOnlyForWhatTakesMostOfItsTime(t *testing.T) {
-	s := timesheet{}
+	s := secondsByActivity{}
 	s.add(map[string]time.Duration{"leases": 90 * time.Second, "starts": 10 * time.Second}, false)
 	for cells, want := range map[int]string{3: "", 30: "most time goes to leases, 3 s for each cell", 300: ""} {
 		if got := s.whySlow(cells); got != want {

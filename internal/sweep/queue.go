@@ -17,10 +17,10 @@ const maxChainFailures = 2
 type queue struct {
 	maxChainLength int
 
-	mu            sync.Mutex
-	waiting       []plan.Cell
-	running       []*workItem
-	chainFailures map[string]int // the key is [kindOfCell]
+	mu                  sync.Mutex
+	waitingCells        []plan.Cell
+	runningItems        []*workItem
+	chainFailuresByKind map[string]int // the key is [kindOfCell]
 }
 
 // workItem is what one worker does at a time: one cell in a trial of its own, or several cells of
@@ -28,27 +28,27 @@ type queue struct {
 type workItem struct {
 	cells []plan.Cell
 	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
-	next, end int
+	nextIndex, endIndex int
 	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
 	startedAt, readyAt time.Time
 }
 
 func newQueue(cells []plan.Cell, maxChainLength int) *queue {
-	return &queue{maxChainLength: maxChainLength, waiting: slices.Clone(cells), chainFailures: map[string]int{}}
+	return &queue{maxChainLength: maxChainLength, waitingCells: slices.Clone(cells), chainFailuresByKind: map[string]int{}}
 }
 
 // insert puts cells at a position in the queue, or at its end if the queue is shorter.
 func (q *queue) insert(position int, cells ...plan.Cell) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting = slices.Insert(q.waiting, min(position, len(q.waiting)), cells...)
+	q.waitingCells = slices.Insert(q.waitingCells, min(position, len(q.waitingCells)), cells...)
 }
 
 // countChainFailure records that a cell has made a chain fail.
 func (q *queue) countChainFailure(c plan.Cell) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.chainFailures[kindOfCell(c)]++
+	q.chainFailuresByKind[kindOfCell(c)]++
 }
 
 func kindOfCell(c plan.Cell) string {
@@ -56,40 +56,42 @@ func kindOfCell(c plan.Cell) string {
 }
 
 // workStatus reports whether a work item is available now, and whether all work is done.
-func (q *queue) state() (hasWork, done bool) {
+func (q *queue) workStatus() (hasWork, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.waiting) > 0 || q.slowestChain() != nil, len(q.waiting)+len(q.running) == 0
+	return len(q.waitingCells) > 0 || q.slowestChain() != nil, len(q.waitingCells)+len(q.runningItems) == 0
 }
 
 // nextItem returns a work item, or nil if none is available now. The caller must pass the item to
 // [queue.finishItem] afterwards. If no cell is waiting, the new item takes the second half of the slowest chain's
 // remaining cells.
-func (q *queue) next() *workItem {
+func (q *queue) nextItem() *workItem {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	item := &workItem{startedAt: time.Now()}
-	if len(q.waiting) > 0 {
+	if len(q.waitingCells) > 0 {
 		item.cells = q.popChain()
 	} else if slow := q.slowestChain(); slow != nil {
-		half := (slow.next + slow.end) / 2
-		item.cells, slow.end = slow.cells[half:slow.end], half
+		half := (slow.nextIndex + slow.endIndex) / 2
+		item.cells, slow.endIndex = slow.cells[half:slow.endIndex], half
 	} else {
 		return nil
 	}
-	item.end = len(item.cells)
-	q.running = append(q.running, item)
+	item.endIndex = len(item.cells)
+	q.runningItems = append(q.runningItems, item)
 	return item
 }
 
 // popChain removes the first waiting cell, and the cells that can share a chain with it.
 func (q *queue) popChain() []plan.Cell {
-	canChain := func(c plan.Cell) bool { return c.Segment != nil && q.chainFailures[kindOfCell(c)] < maxChainFailures }
-	cells := []plan.Cell{q.waiting[0]}
-	if q.waiting = q.waiting[1:]; !canChain(cells[0]) {
+	canChain := func(c plan.Cell) bool {
+		return c.Segment != nil && q.chainFailuresByKind[kindOfCell(c)] < maxChainFailures
+	}
+	cells := []plan.Cell{q.waitingCells[0]}
+	if q.waitingCells = q.waitingCells[1:]; !canChain(cells[0]) {
 		return cells
 	}
-	q.waiting = slices.DeleteFunc(q.waiting, func(c plan.Cell) bool {
+	q.waitingCells = slices.DeleteFunc(q.waitingCells, func(c plan.Cell) bool {
 		joins := len(cells) < q.maxChainLength && c.Run == cells[0].Run && canChain(c)
 		if joins {
 			cells = append(cells, c)
@@ -103,11 +105,11 @@ func (q *queue) popChain() []plan.Cell {
 // It returns nil if starting another trial would cost more time than it saves.
 func (q *queue) slowestChain() (slowest *workItem) {
 	maxSaved := time.Second
-	for _, item := range q.running {
-		if item.next == 0 {
+	for _, item := range q.runningItems {
+		if item.nextIndex == 0 {
 			continue
 		}
-		saved := time.Since(item.readyAt)*time.Duration((item.end-item.next+1)/2)/time.Duration(item.next) - item.readyAt.Sub(item.startedAt)
+		saved := time.Since(item.readyAt)*time.Duration((item.endIndex-item.nextIndex+1)/2)/time.Duration(item.nextIndex) - item.readyAt.Sub(item.startedAt)
 		if saved > maxSaved {
 			slowest, maxSaved = item, saved
 		}
@@ -117,29 +119,29 @@ func (q *queue) slowestChain() (slowest *workItem) {
 
 // advanceToCell records that a chain has reached cell i. It returns false if another worker has taken over that
 // cell.
-func (q *queue) advance(item *workItem, i int) bool {
+func (q *queue) advanceToCell(item *workItem, i int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if item.next == 0 {
+	if item.nextIndex == 0 {
 		item.readyAt = time.Now()
 	}
-	item.next = min(max(item.next, i+1), item.end)
-	return i < item.end
+	item.nextIndex = min(max(item.nextIndex, i+1), item.endIndex)
+	return i < item.endIndex
 }
 
 // takeUntestedCells removes and returns the cells that a finished chain did not reach.
-func (q *queue) takeUnvisited(item *workItem) []plan.Cell {
+func (q *queue) takeUntestedCells(item *workItem) []plan.Cell {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	rest := item.cells[item.next:item.end]
-	item.end = item.next
+	rest := item.cells[item.nextIndex:item.endIndex]
+	item.endIndex = item.nextIndex
 	return rest
 }
 
 // finishItem removes a work item from the list of running items. The item must not add cells to the queue
 // afterwards.
-func (q *queue) finish(item *workItem) {
+func (q *queue) finishItem(item *workItem) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.running = slices.DeleteFunc(q.running, func(other *workItem) bool { return other == item })
+	q.runningItems = slices.DeleteFunc(q.runningItems, func(other *workItem) bool { return other == item })
 }

@@ -30,20 +30,20 @@ func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 			cells[i].Run = rapid.SampledFrom([]string{plan.RunStepwise, plan.RunBatch}).Draw(t, "run")
 		}
 		q, visits := newQueue(cells, rapid.IntRange(1, 20).Draw(t, "length")), make([]int, len(cells))
-		for _, done := q.state(); !done; _, done = q.state() {
-			if len(q.running) == 0 || rapid.Bool().Draw(t, "another job") {
-				q.next()
+		for _, done := q.workStatus(); !done; _, done = q.workStatus() {
+			if len(q.runningItems) == 0 || rapid.Bool().Draw(t, "another job") {
+				q.nextItem()
 			}
-			e := rapid.SampledFrom(q.running).Draw(t, "work item")
-			i := e.next
-			has := q.advance(e, i)
+			e := rapid.SampledFrom(q.runningItems).Draw(t, "work item")
+			i := e.nextIndex
+			has := q.advanceToCell(e, i)
 			e.startedAt, e.readyAt = e.startedAt.Add(-time.Minute), e.readyAt.Add(-time.Minute)
 			if has && e.cells[i].Run == e.cells[0].Run {
 				visits[e.cells[i].Rank]++
 			}
 			if !has || rapid.IntRange(0, 5).Draw(t, "breaks") == 5 {
-				q.insert(0, q.takeUnvisited(e)...)
-				q.finish(e)
+				q.insert(0, q.takeUntestedCells(e)...)
+				q.finishItem(e)
 			}
 		}
 		if slices.Min(visits) != 1 || slices.Max(visits) != 1 {
@@ -56,15 +56,15 @@ func TestAChainIsSplitWhereThatSavesMoreThanAStart(t *testing.T) {
 	for start, want := range map[time.Duration]int{time.Second: 4, time.Minute: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			q := newQueue(chainable(9), 9)
-			e := q.next()
+			e := q.nextItem()
 			time.Sleep(start)
-			q.advance(e, 0)
+			q.advanceToCell(e, 0)
 			time.Sleep(3 * time.Second)
 			got := 0
-			if half := q.next(); half != nil {
+			if half := q.nextItem(); half != nil {
 				got = len(half.cells)
 			}
-			if got != want || q.advance(e, 8) != (want == 0) {
+			if got != want || q.advanceToCell(e, 8) != (want == 0) {
 				t.Errorf("with a start of %v another job takes %d cells, want %d", start, got, want)
 			}
 		})
@@ -79,7 +79,7 @@ func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
 		for range breaks {
 			q.countChainFailure(cells[1])
 		}
-		if got := len(q.next().cells); got != want {
+		if got := len(q.nextItem().cells); got != want {
 			t.Errorf("after %d breaks the chain has %d cells, want %d", breaks, got, want)
 		}
 	}

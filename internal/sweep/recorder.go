@@ -23,7 +23,7 @@ import (
 
 // maxExtraRecordings is the maximum number of times that a fault-free run is repeated to check whether an exchange
 // happens every time.
-const maxRepeats = 5
+const maxExtraRecordings = 5
 
 // Recorder executes the fault-free runs and stores their histories. The planner derives the cells from these
 // histories.
@@ -31,13 +31,13 @@ type Recorder struct {
 	run        *Run
 	Recordings []plan.Recording
 	// AllPassed is true if every recording so far has passed.
-	AllPassed bool
-	ackWait   time.Duration // the longest acknowledgement timeout of a consumer in any recording
+	AllPassed         bool
+	longestAckTimeout time.Duration // the longest acknowledgement timeout of a consumer in any recording
 
 	mu sync.Mutex
 	// extraRecordingsByRun holds repetitions of the fault-free runs. A run is repeated when one of its faults does
 	// not fire.
-	repeats map[string][]plan.Recording
+	extraRecordingsByRun map[string][]plan.Recording
 }
 
 // RecordAll executes the fault-free runs that are not recorded yet.
@@ -52,7 +52,7 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 	rec.Recordings = append(rec.Recordings, make([]plan.Recording, missing)...)
 	return parallel.Times(ctx, r.Pool, missing, func(ctx context.Context, worker, i int) error {
 		w, run := r.Worker(worker), runs[from+i]
-		t, err := w.executeWithRetries(ctx, run.Scenario, recording, trial.Options{})
+		t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{})
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run: %w", run.Name, err)
 		}
@@ -68,7 +68,7 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 		rec.mu.Lock()
 		defer rec.mu.Unlock()
 		rec.AllPassed = rec.AllPassed && t.Judgement.Verdict == properties.Pass
-		rec.ackWait = max(rec.ackWait, t.Seen.AckWait)
+		rec.longestAckTimeout = max(rec.longestAckTimeout, t.Seen.AckWait)
 		done++
 		r.ReportProgress("recording", done, len(runs))
 		return cmp.Or(rec.reportWrongStep(t), r.errIfStopped())
@@ -102,7 +102,7 @@ func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Tr
 // same problem. If the cause may be a bug in the outbox, the other runs continue so that they can confirm the bug.
 func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 	target, command := rec.run.Target, ""
-	step := wrongStep(target, t)
+	step := diagnoseWrongStep(target, t)
 	if step == nil || step.Outbox {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 
 // diagnoseWrongStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
 // or nil.
-func wrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
+func diagnoseWrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
 		return nil
 	}
@@ -135,7 +135,7 @@ func wrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
 	for _, run := range plan.Runs(Shape(r.Target, max(2, r.Options.Orders))) {
-		if events := r.Baselines.events; run.Name == plan.RunBatch && events.max >= 2 && !events.sawBatch {
+		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.sawBatch {
 			t, err := r.Worker(0).Execute(ctx, run.Scenario, trial.Options{})
 			if err != nil {
 				return fmt.Errorf("the fault-free batch run: %w", err)
@@ -156,8 +156,8 @@ func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell)
 	run := rec.Recordings[index].Run
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
-	for i := range maxRepeats {
-		if i == len(rec.repeats[run.Name]) {
+	for i := range maxExtraRecordings {
+		if i == len(rec.extraRecordingsByRun[run.Name]) {
 			t, err := w.Execute(ctx, run.Scenario, trial.Options{})
 			if err != nil {
 				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
@@ -166,9 +166,9 @@ func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell)
 				// This trial has a different outcome than the recording, so it is reported separately.
 				return false, w.Triage(ctx, t, run.Name)
 			}
-			rec.repeats[run.Name] = append(rec.repeats[run.Name], plan.Recording{Run: run, History: t.History})
+			rec.extraRecordingsByRun[run.Name] = append(rec.extraRecordingsByRun[run.Name], plan.Recording{Run: run, History: t.History})
 		}
-		if !rec.repeats[run.Name][i].HasPointsOf(c.Fault) {
+		if !rec.extraRecordingsByRun[run.Name][i].HasPointsOf(c.Fault) {
 			return true, nil
 		}
 	}

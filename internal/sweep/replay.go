@@ -41,11 +41,11 @@ type Replayed struct {
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
 	FirstUnknown []properties.Event `json:"-"`
 
-	reasons triage.Reasons
+	unknownReasons triage.Reasons
 }
 
-// add counts one more execution, and reports whether it is the worst so far.
-func (r *Replayed) add(j properties.Judgement, history []properties.Event) (isWorst bool) {
+// addExecution counts one more execution, and reports whether it is the worst so far.
+func (r *Replayed) addExecution(j properties.Judgement, history []properties.Event) (isWorst bool) {
 	r.Runs++
 	switch j.Verdict {
 	case properties.Fail:
@@ -57,8 +57,8 @@ func (r *Replayed) add(j properties.Judgement, history []properties.Event) (isWo
 		if r.FirstUnknown == nil {
 			r.FirstUnknown = history
 		}
-		r.reasons.AddJudgement(j)
-		r.Why = r.reasons.Lines()
+		r.unknownReasons.AddJudgement(j)
+		r.Why = r.unknownReasons.Lines()
 	}
 	if j.Verdict != properties.Fail && len(triage.ViolatedProperties(j)) > 0 {
 		r.Unclaimed++
@@ -93,13 +93,13 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	var mu sync.Mutex
 	out.Judgement.Verdict = properties.Pass
 	err = parallel.Times(ctx, r.Pool, times, func(ctx context.Context, worker, _ int) error {
-		t, err := r.Worker(worker).executeWithRetries(ctx, s, replaying, trial.Options{})
+		t, err := r.Worker(worker).executeWithRetries(ctx, s, purposeReplay, trial.Options{})
 		if err != nil {
 			return err
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if out.add(t.Judgement, t.History) {
+		if out.addExecution(t.Judgement, t.History) {
 			out.Logs = keepReplayLogs(t, r.Options)
 		}
 		if t.Judgement.Verdict == properties.UnknownResult {
@@ -109,11 +109,11 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		return nil
 	})
 	out.preferFailedBaseline(baseline)
-	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.events.caveat())
+	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.caveat())
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
 }
 
-// keepReplayLogs copies the logs of a trial to Options.KeepLogs, and returns that folder or "". An
+// keepReplayLogs copies the logs of a trial to Options.KeepLogsDir, and returns that folder or "". An
 // error is only logged: a full disk must not hide a violation.
 func keepReplayLogs(t triage.Trial, o Options) string {
 	if o.KeepLogs == "" || t.Logs == "" {

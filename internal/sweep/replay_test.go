@@ -29,7 +29,7 @@ func TestAReplayReportsWhyExecutionsAreUnknown(t *testing.T) {
 		{Verdict: properties.Pass},
 		{Verdict: properties.Fail},
 	} {
-		r.add(j, history(i+1))
+		r.addExecution(j, history(i+1))
 	}
 	if r.Runs != 6 || r.Failed != 2 || r.Passed != 2 || r.Unknown != 2 {
 		t.Errorf("%+v", r)
@@ -42,7 +42,7 @@ func TestAReplayReportsWhyExecutionsAreUnknown(t *testing.T) {
 		t.Errorf("told %q, want %q", r.Why, want)
 	}
 	for i := range 30 {
-		r.add(unknown("cause "+string(rune('A'+i))+fmt.Sprint(i)), history(7+i))
+		r.addExecution(unknown("cause "+string(rune('A'+i))+fmt.Sprint(i)), history(7+i))
 	}
 	if len(r.Why) != triage.MaxReasons+1 {
 		t.Errorf("%d reasons are told", len(r.Why))
@@ -56,7 +56,7 @@ func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
 	}
 	var r Replayed
 	for _, j := range []properties.Judgement{broken(properties.Pass), broken(properties.UnknownResult), broken(properties.Fail), {Verdict: properties.Pass}} {
-		r.add(j, nil)
+		r.addExecution(j, nil)
 	}
 	if r.Unclaimed != 2 {
 		t.Errorf("%d executions violate what is not claimed alone, want 2", r.Unclaimed)
@@ -78,7 +78,7 @@ func TestAReplayThatFailsWithoutItsFaults(t *testing.T) {
 		{properties.Pass, properties.Fail, false},
 	} {
 		var r Replayed
-		r.add(properties.Judgement{Verdict: c.faulted}, []properties.Event{{Seq: 1}})
+		r.addExecution(properties.Judgement{Verdict: c.faulted}, []properties.Event{{Seq: 1}})
 		r.preferFailedBaseline(baseline(c.baseline))
 		if r.WithoutFaults != c.want || c.want && (r.Judgement.Verdict != properties.Fail || r.History[0].Seq != 9) {
 			t.Errorf("%s, and %s without faults: %+v", c.faulted, c.baseline, r)

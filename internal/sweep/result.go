@@ -13,17 +13,17 @@ import (
 
 // Result returns a summary of what the run has found so far. Do not call it while a trial is running.
 func (r *Run) Result() report.Result {
-	out, events := r.Findings.Result(r.endReason()), r.Baselines.events
-	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.start).Seconds(), r.progress.current.Trials
-	out.Explored, out.PlanDigest, out.Only = r.explored, r.planDigest, r.Options.Points
-	out.Time, out.Matrix = maps.Clone(r.progress.seconds), r.coverage.matrix(r.endReason())
+	out, events := r.Findings.Result(r.endReason()), r.Baselines.eventsPerOrder
+	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.startedAt).Seconds(), r.progress.current.Trials
+	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.Points
+	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
-		Jobs: len(r.Pool.Jobs) + r.Pool.maxAdded, Postgres: r.Servers.Postgres, Broker: r.Servers.Broker,
+		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobs, Postgres: r.Servers.Postgres, Broker: r.Servers.Broker,
 	}
 	out.Caveat = cmp.Or(out.Caveat, events.caveat())
-	if events.max > 1 && events.fixedCount() == 0 {
-		out.Events = events.max
+	if events.maxEvents > 1 && events.constantCount() == 0 {
+		out.Events = events.maxEvents
 	}
 	if r.Options.Shard.Of > 0 {
 		out.Shard = new(r.Options.Shard)
@@ -43,10 +43,10 @@ func (r *Run) Result() report.Result {
 
 // endReason returns the reason why the run ended before it tried all cells.
 func (r *Run) endReason() string {
-	if r.interrupted {
+	if r.wasInterrupted {
 		return report.ReasonInterrupted
 	}
-	if r.Budget.spent() && !r.Stopped() {
+	if r.Budget.isUsedUp() && !r.Stopped() {
 		return report.ReasonBudget
 	}
 	return report.ReasonStopped

@@ -19,15 +19,15 @@ import (
 const MaxTries = 3
 
 // trialPurpose says why a trial is executed. The purpose decides which outcomes lead to a retry.
-type purpose int
+type trialPurpose int
 
 const (
-	plain       purpose = iota // the caller accepts any verdict
-	recording                  // the trial is a fault-free run, from which cells are planned
-	sweeping                   // the trial tests a cell, whose fault must fire
-	exploring                  // the trial executes a random scenario, whose faults need not fire
-	replaying                  // the trial executes a scenario that the user has given
-	healthCheck                // the trial has no faults and checks whether the servers still work
+	purposeGeneral     trialPurpose = iota // the caller accepts any verdict
+	purposeRecording                       // the trial is a fault-free run, from which cells are planned
+	purposeSweep                           // the trial tests a cell, whose fault must fire
+	purposeExplore                         // the trial executes a random scenario, whose faults need not fire
+	purposeReplay                          // the trial executes a scenario that the user has given
+	purposeHealthCheck                     // the trial has no faults and checks whether the servers still work
 )
 
 // executeWithRetries executes a scenario and judges it. It returns the last attempt.
@@ -45,23 +45,23 @@ const (
 //
 // So there are at most 4 rounds, each with at most 4 attempts and one health check. If two
 // transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
-func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p purpose, o trial.Options) (triage.Trial, error) {
+func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p trialPurpose, o trial.Options) (triage.Trial, error) {
 	r := w.run
 	// If similar faults have already caused enough confirmed violations, this trial may report a lost event after
 	// a much shorter wait.
-	shortWaits := (p == sweeping || p == exploring) && r.Findings.ExpectsViolation(s, p == exploring)
+	shortWaits := (p == purposeSweep || p == purposeExplore) && r.Findings.ExpectsViolation(s, p == purposeExplore)
 	o.Recheck = o.Recheck || shortWaits
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
-		out, err := w.attempt(ctx, s, o)
+		out, err := w.executeOnce(ctx, s, o)
 		// The two transactions did not overlap as planned. The job now knows which request commits an order, so
 		// try once more.
 		if overlapRetried = out.MissedOverlap && !overlapRetried; overlapRetried {
 			continue
 		}
-		t, err := w.judge(ctx, s, o, out, err)
+		t, err := w.judgeAttempt(ctx, s, o, out, err)
 		switch {
-		case err != nil || p == healthCheck:
+		case err != nil || p == purposeHealthCheck:
 			return t, err
 		case t.InfraErr != nil:
 			serverFailures++
@@ -81,18 +81,18 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p p
 		verdict := t.Judgement.Verdict
 		unknown := verdict == properties.UnknownResult
 		switch rounds++; {
-		case rounds == 1 && shortWaits && !r.Findings.NeedsNoProof(t, p == exploring):
+		case rounds == 1 && shortWaits && !r.Findings.NeedsNoProof(t, p == purposeExplore):
 			o = trial.Options{StartOverdue: true}
-		case p == sweeping && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFired()):
+		case p == purposeSweep && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFired()):
 			// If the fault did not fire, the next round starts the target in the same way as the recorded run did.
 			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFired(), StartOverdue: t.AllFired()}, retries+1
-		case p == recording && rounds == 1 && unknown && !isCertain(wrongStep(r.Target, t)):
+		case p == purposeRecording && rounds == 1 && unknown && !isDiagnosisCertain(diagnoseWrongStep(r.Target, t)):
 			// The target's own timeouts may have expired while the machine was busy for a moment.
 			o = trial.Options{}
-		case p == recording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
+		case p == purposeRecording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
 			// Record again, because the planner would create no cells for the request that the client abandoned.
 			o, retries = trial.Options{}, retries+1
-		case p == replaying && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFired():
+		case p == purposeReplay && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFired():
 			o = trial.Options{WaitForFirstPoll: true}
 		default:
 			return t, nil
@@ -106,7 +106,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p p
 // servers also fail without the trial's faults, because then no trial can work.
 func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err error) {
 	if len(failed.Scenario.AllFaults()) > 0 {
-		if failed, err = w.executeWithRetries(ctx, failed.Scenario.Calm(), healthCheck, trial.Options{}); ctx.Err() != nil {
+		if failed, err = w.executeWithRetries(ctx, failed.Scenario.Calm(), purposeHealthCheck, trial.Options{}); ctx.Err() != nil {
 			return err
 		}
 		// An error of the target shows that the servers answer.
@@ -130,4 +130,4 @@ func needsFullAckWait(t triage.Trial) bool {
 	})
 }
 
-func isCertain(step *diagnosis.Step) bool { return step != nil && step.Certain }
+func isDiagnosisCertain(step *diagnosis.Step) bool { return step != nil && step.Certain }

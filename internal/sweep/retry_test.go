@@ -49,37 +49,37 @@ func TestRetryPolicy(t *testing.T) {
 	failedEarly.notFired = true
 	for _, c := range []struct {
 		name    string
-		purpose purpose
+		purpose trialPurpose
 		answers []answer
 		want    string
 		verdict properties.Verdict // empty for an error
 	}{
-		{"a pass", sweeping, []answer{pass}, "-", properties.Pass},
-		{"a failure", sweeping, []answer{loss("o1")}, "-", properties.Fail},
-		{"a failure before the fault", sweeping, []answer{failedEarly}, "-", properties.Fail},
-		{"a missed overlap", plain, []answer{missed}, "- -", properties.Pass},
-		{"servers that fail twice", plain, []answer{broken, broken, pass}, "- - -", properties.Pass},
-		{"servers that fail at the fault", sweeping, []answer{broken, broken, broken, pass}, "- - - faultfree", properties.UnknownResult},
-		{"servers that are gone", sweeping, []answer{broken}, "- - - faultfree", ""},
-		{"a health check with an overlap", plain, []answer{broken, broken, broken, missed}, "- - - faultfree faultfree", properties.UnknownResult},
-		{"a target that misbehaves", plain, []answer{{err: &trial.TargetError{What: "exited"}}}, "-", properties.UnknownResult},
-		{"an early redelivery", plain, []answer{earlyRedelivery()}, "- ackwait+overdue", properties.UnknownResult},
-		{"a cell that never fires", sweeping, []answer{notFired()}, "- poll poll", properties.UnknownResult},
-		{"a cell that stays unknown", sweeping, []answer{open}, "- overdue overdue", properties.UnknownResult},
-		{"a cell that fires late", sweeping, []answer{notFired(), open, pass}, "- poll overdue+poll", properties.Pass},
-		{"each round has its own limits", sweeping, []answer{broken, broken, earlyRedelivery(), open, broken, broken, pass},
+		{"a pass", purposeSweep, []answer{pass}, "-", properties.Pass},
+		{"a failure", purposeSweep, []answer{loss("o1")}, "-", properties.Fail},
+		{"a failure before the fault", purposeSweep, []answer{failedEarly}, "-", properties.Fail},
+		{"a missed overlap", purposeGeneral, []answer{missed}, "- -", properties.Pass},
+		{"servers that fail twice", purposeGeneral, []answer{broken, broken, pass}, "- - -", properties.Pass},
+		{"servers that fail at the fault", purposeSweep, []answer{broken, broken, broken, pass}, "- - - faultfree", properties.UnknownResult},
+		{"servers that are gone", purposeSweep, []answer{broken}, "- - - faultfree", ""},
+		{"a health check with an overlap", purposeGeneral, []answer{broken, broken, broken, missed}, "- - - faultfree faultfree", properties.UnknownResult},
+		{"a target that misbehaves", purposeGeneral, []answer{{err: &trial.TargetError{What: "exited"}}}, "-", properties.UnknownResult},
+		{"an early redelivery", purposeGeneral, []answer{earlyRedelivery()}, "- ackwait+overdue", properties.UnknownResult},
+		{"a cell that never fires", purposeSweep, []answer{notFired()}, "- poll poll", properties.UnknownResult},
+		{"a cell that stays unknown", purposeSweep, []answer{open}, "- overdue overdue", properties.UnknownResult},
+		{"a cell that fires late", purposeSweep, []answer{notFired(), open, pass}, "- poll overdue+poll", properties.Pass},
+		{"each round has its own limits", purposeSweep, []answer{broken, broken, earlyRedelivery(), open, broken, broken, pass},
 			"- - - ackwait+overdue overdue overdue overdue", properties.Pass},
-		{"a random fault that does not fire", exploring, []answer{notFired()}, "-", properties.UnknownResult},
-		{"a replay that does not fire", replaying, []answer{notFired()}, "- poll", properties.UnknownResult},
-		{"a replay that stays unknown", replaying, []answer{open}, "-", properties.UnknownResult},
-		{"a recording that stays unknown", recording, []answer{open}, "faultfree faultfree", properties.UnknownResult},
-		{"a recording that fails", recording, []answer{loss("o1")}, "faultfree", properties.Fail},
-		{"a recording without servers", recording, []answer{broken}, "faultfree faultfree faultfree", ""},
+		{"a random fault that does not fire", purposeExplore, []answer{notFired()}, "-", properties.UnknownResult},
+		{"a replay that does not fire", purposeReplay, []answer{notFired()}, "- poll", properties.UnknownResult},
+		{"a replay that stays unknown", purposeReplay, []answer{open}, "-", properties.UnknownResult},
+		{"a recording that stays unknown", purposeRecording, []answer{open}, "faultfree faultfree", properties.UnknownResult},
+		{"a recording that fails", purposeRecording, []answer{loss("o1")}, "faultfree", properties.Fail},
+		{"a recording without servers", purposeRecording, []answer{broken}, "faultfree faultfree faultfree", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, job := newFakeRun(t, inOrder(c.answers...))
 			s := killCells(t, "commit")[0].Scenario
-			if c.purpose == recording {
+			if c.purpose == purposeRecording {
 				s = s.Calm()
 			}
 			got, err := r.Worker(0).executeWithRetries(t.Context(), s, c.purpose, trial.Options{})
@@ -132,7 +132,7 @@ func TestRetriesAreBounded(t *testing.T) {
 	answers := []answer{{}, {err: errServer}, {missedOverlap: true}, unknown("so"), notFired(), earlyRedelivery(), loss("o1")}
 	rapid.Check(t, func(t *rapid.T) {
 		job.calls, job.answer = nil, func(call) answer { return answers[rapid.IntRange(0, len(answers)-1).Draw(t, "answer")] }
-		_, _ = r.Worker(0).executeWithRetries(context.Background(), s, purpose(rapid.IntRange(0, int(healthCheck)).Draw(t, "purpose")), trial.Options{})
+		_, _ = r.Worker(0).executeWithRetries(context.Background(), s, trialPurpose(rapid.IntRange(0, int(purposeHealthCheck)).Draw(t, "purpose")), trial.Options{})
 		if len(job.calls) > 4*(4+1)*2 {
 			t.Fatalf("%d attempts: %s", len(job.calls), describeCalls(job.calls))
 		}

@@ -49,7 +49,7 @@ func Invalid(format string, args ...any) error { return &InputError{fmt.Sprintf(
 
 // Servers is what a run needs to know about the servers that its jobs use.
 type Servers struct {
-	// Postgres and Broker are the versions, as the result shows them.
+	// These are the versions of the two servers, as the result shows them.
 	Postgres, Broker string
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically. It is 0 if they
 	// never do.
@@ -72,30 +72,30 @@ type Run struct {
 	// sweep.
 	PassedFirstLook []string
 
-	start       time.Time
-	judge       func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
-	progress    *progressMeter
-	coverage    *coverage
-	hazards     int // the number of hazards for which [scheduler.queueHazard] has added cells
-	planDigest  string
-	explored    *report.Explored
-	interrupted bool
+	startedAt        time.Time
+	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
+	progress         *progressMeter
+	coverage         *coverage
+	hazardCount      int // the number of hazards for which [scheduler.queueHazard] has added cells
+	planDigest       string
+	explorationStats *report.Explored
+	wasInterrupted   bool
 }
 
 // New returns a run that has executed nothing yet. The run's duration and time budget are measured from start.
 func New(target targets.Target, o Options, servers Servers, pool *Pool, start time.Time) *Run {
-	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), start: start, judge: properties.Judge, coverage: newCoverage()}
-	r.Recorder = &Recorder{run: r, repeats: map[string][]plan.Recording{}}
-	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, seconds: timesheet{}}
+	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), startedAt: start, judgeHistory: properties.Judge, coverage: newCoverage()}
+	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
+	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, timeSpent: secondsByActivity{}}
 	return r
 }
 
 // Execute runs all phases that the options ask for. If an error occurs, the result contains what was found before
 // the error.
 func (r *Run) Execute(ctx context.Context) (report.Result, error) {
-	r.Budget = NewBudget(r.Options.Budget, r.start)
+	r.Budget = NewBudget(r.Options.Budget, r.startedAt)
 	err := cmp.Or(r.executePhases(ctx), r.Pool.StopAddedJobs())
-	if r.interrupted = err != nil; errors.Is(err, context.Canceled) {
+	if r.wasInterrupted = err != nil; errors.Is(err, context.Canceled) {
 		r.Findings.AddUnknownReason(report.ReasonInterrupted)
 	} else if err != nil {
 		r.Findings.AddUnknownReason("the run did not finish: " + err.Error())
@@ -118,9 +118,9 @@ func (r *Run) executePhases(ctx context.Context) error {
 		return err
 	}
 	if !o.SkipSweep {
-		if r.Budget.spent() && len(r.PassedFirstLook) == 0 {
+		if r.Budget.isUsedUp() && len(r.PassedFirstLook) == 0 {
 			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and the cells are planned from them; set a longer --budget",
-				r.Budget.total, time.Since(r.start).Seconds()))
+				r.Budget.totalTime, time.Since(r.startedAt).Seconds()))
 		}
 		if err := r.Sweep(ctx); err != nil || r.Stopped() {
 			return err

@@ -118,8 +118,8 @@ func TestTheRecoveryOfAFirstFaultGetsSecondFaults(t *testing.T) {
 	s := parse(t, oneOrder+`faults: [{at: 'relay.0/broker "publish" #1 unanswered', do: cut}]`)
 	first := plan.Cell{Run: plan.RunStepwise, Fault: s.Faults[0], Scenario: s}
 	r, job := newFakeRun(t, inOrder(answer{recorded: storedHistory(t, "polling", "fault-cut-publish")}, answer{}))
-	r.coverage.addPlanned(first)
-	if err := newScheduler(r, phaseSweep, []plan.Cell{first}, &SecondFaults{firsts: map[string]bool{first.String(): true}}).visitAll(t.Context()); err != nil {
+	r.coverage.addPlannedCells(first)
+	if err := newScheduler(r, phaseSweep, []plan.Cell{first}, &SecondFaults{isFirstFaultCell: map[string]bool{first.String(): true}}).runAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	seconds := job.calls[1:]

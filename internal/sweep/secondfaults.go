@@ -28,48 +28,48 @@ const (
 // during the sweep, because the exchanges of a recovery are known only after the first fault's trial. The zero
 // value plans no faults.
 type SecondFaults struct {
-	firsts map[string]bool // true for each cell whose recovery gets second faults
+	isFirstFaultCell map[string]bool // true for each cell whose recovery gets second faults
 	// triesAllPairs is true if every kind of second fault is tried after a kill. If it is false, only the same
 	// kill is tried again.
-	allPairs bool
+	triesAllPairs bool
 	// oneTimeRules are functions that derive extra cells from a trial. Each function is removed as soon as it has
 	// returned cells once.
-	onceRules []func(plan.Recording) []plan.Cell
+	oneTimeRules []func(plan.Recording) []plan.Cell
 }
 
 // NewSecondFaults chooses the cells whose recovery gets second faults. The choice depends on Options.Depth.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.ConsumerIsConcurrent)
 	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
-	s := &SecondFaults{firsts: map[string]bool{}, allPairs: r.Options.Depth == DepthPairs, onceRules: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
+	s := &SecondFaults{isFirstFaultCell: map[string]bool{}, triesAllPairs: r.Options.Depth == DepthPairs, oneTimeRules: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
 	var firsts []plan.Cell
-	if s.allPairs {
+	if s.triesAllPairs {
 		firsts = plan.AllFirstFaults(cells)
 	} else if r.Options.Depth == DepthLikely && r.Options.Points == "" {
 		firsts = plan.DefaultFirstFaults(cells)
 	}
 	for _, c := range firsts {
-		s.firsts[c.String()] = true
+		s.isFirstFaultCell[c.String()] = true
 	}
 	return s
 }
 
 // IsFirst reports whether the recovery of the cell gets second faults.
-func (s *SecondFaults) IsFirst(c plan.Cell) bool { return s.firsts[c.String()] }
+func (s *SecondFaults) IsFirst(c plan.Cell) bool { return s.isFirstFaultCell[c.String()] }
 
 // After returns the cells of the second faults that can follow the given cell's fault. It returns none if the
 // cell's trial did not pass, because a second fault would show nothing new.
 func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
-	if len(s.firsts) == 0 || !t.AllFired() || t.Judgement.Verdict != properties.Pass {
+	if len(s.isFirstFaultCell) == 0 || !t.AllFired() || t.Judgement.Verdict != properties.Pass {
 		return nil
 	}
 	rec := recordingOf(c, t)
 	if s.IsFirst(c) {
-		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.allPairs {
+		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.triesAllPairs {
 			cells = plan.SameKillAgain(cells, c.Fault)
 		}
 	}
-	s.onceRules = slices.DeleteFunc(s.onceRules, func(rule func(plan.Recording) []plan.Cell) bool {
+	s.oneTimeRules = slices.DeleteFunc(s.oneTimeRules, func(rule func(plan.Recording) []plan.Cell) bool {
 		more := rule(rec)
 		cells = append(cells, more...)
 		return len(more) > 0
@@ -79,7 +79,7 @@ func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
 
 // unchainFirstFaults changes each cell whose recovery gets second faults so that the cell runs in a separate
 // trial. It returns all cells.
-func (s *SecondFaults) unchainFirsts(cells []plan.Cell) []plan.Cell {
+func (s *SecondFaults) unchainFirstFaults(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.IsFirst(c) {
 			cells[i].Segment = nil
@@ -100,8 +100,8 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 	for i := range cells {
 		cells[i].IsSecondFault = true
 	}
-	s.run.coverage.addPlanned(cells...)
-	s.secondProgress.Total += len(cells)
+	s.run.coverage.addPlannedCells(cells...)
+	s.secondFaultProgress.Total += len(cells)
 	s.queue.insert(position, cells...)
 }
 
@@ -117,17 +117,17 @@ func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r.hazards == maxHazards || r.Findings.Failed(properties.NoLostEvent) {
+	if r.hazardCount == maxHazards || r.Findings.Failed(properties.NoLostEvent) {
 		return false
 	}
 	var cells []plan.Cell
 	for _, c := range plan.HazardCells(rec, hazard.EventID) {
-		if r.coverage.cells[c.String()] == nil {
-			r.coverage.addPlanned(c)
+		if r.coverage.cellByName[c.String()] == nil {
+			r.coverage.addPlannedCells(c)
 			cells = append(cells, c)
 		}
 	}
-	r.hazards += min(1, len(cells))
+	r.hazardCount += min(1, len(cells))
 	s.queueSecondFaults(0, cells)
 	return len(cells) > 0
 }

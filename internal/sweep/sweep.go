@@ -26,13 +26,13 @@ func (r *Run) Sweep(ctx context.Context) error {
 		return Invalid("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.Faults, r.Options.Points)
 	}
 	seconds := r.NewSecondFaults(all)
-	s := newScheduler(r, phaseSweep, seconds.unchainFirsts(r.ownShard(all)), seconds)
+	s := newScheduler(r, phaseSweep, seconds.unchainFirstFaults(r.selectShardCells(all)), seconds)
 	for _, rec := range r.Recorder.Recordings {
-		if s.queueHazard(rec, r.judge(rec.History)) {
+		if s.queueHazard(rec, r.judgeHistory(rec.History)) {
 			break
 		}
 	}
-	return s.visitAll(ctx)
+	return s.runAll(ctx)
 }
 
 // firstLook is a quick check before the sweep, for a run that stops at its first violation. It records only the
@@ -49,13 +49,13 @@ func (r *Run) firstLook(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cells := r.ownShard(all)
+	cells := r.selectShardCells(all)
 	cells = plan.WithoutChains(cells[:min(len(cells), plan.CellsInFirstLook)]...)
 	if err := r.Visit(ctx, "first look", cells); err != nil || r.Stopped() {
 		return err
 	}
 	for _, c := range cells {
-		if entry := r.coverage.cells[c.String()]; entry.Status == report.Exercised && entry.Reason == "" {
+		if entry := r.coverage.cellByName[c.String()]; entry.Status == report.Exercised && entry.Reason == "" {
 			r.PassedFirstLook = append(r.PassedFirstLook, c.String())
 		}
 	}
@@ -65,8 +65,8 @@ func (r *Run) firstLook(ctx context.Context) error {
 
 // Visit executes the given cells, without the second faults of their recoveries.
 func (r *Run) Visit(ctx context.Context, phase string, cells []plan.Cell) error {
-	r.coverage.addPlanned(cells...)
-	return newScheduler(r, phase, cells, &SecondFaults{}).visitAll(ctx)
+	r.coverage.addPlannedCells(cells...)
+	return newScheduler(r, phase, cells, &SecondFaults{}).runAll(ctx)
 }
 
 // Plan returns the cells of the recorded runs, in the order in which the sweep tests them. It also starts a new
@@ -76,11 +76,11 @@ func (r *Run) Plan() (cells []plan.Cell, err error) {
 	r.coverage = newCoverage()
 	for _, run := range p.Runs {
 		if run.Extended != nil {
-			r.Baselines.set(*run.Extended, properties.BaselineOf(run.Recording.History))
+			r.Baselines.setBaseline(*run.Extended, properties.BaselineOf(run.Recording.History))
 		}
-		r.coverage.addExchanges(run.Recording)
-		r.coverage.addPlanned(run.Cells...)
-		r.coverage.addOmitted(run.Omitted...)
+		r.coverage.addExchangeRows(run.Recording)
+		r.coverage.addPlannedCells(run.Cells...)
+		r.coverage.addOmittedCells(run.Omitted...)
 	}
 	r.planDigest, err = planDigest(r.Target, r.Options)
 	return p.Cells, err
@@ -93,7 +93,7 @@ func (r *Run) planCells() plan.Plan {
 	deadline := r.Target.Drain.Time()
 	leases := map[string]time.Duration{targets.RoleApp: deadline, targets.RoleRelay: deadline, targets.RoleConsumer: deadline}
 	if c := r.Target.Consumer; c != nil && c.Replicas > 1 {
-		leases[targets.RoleConsumer] += r.Recorder.ackWait
+		leases[targets.RoleConsumer] += r.Recorder.longestAckTimeout
 	}
 	return plan.New(r.Recorder.Recordings, plan.Options{
 		Faults: r.Options.Faults, Points: r.Options.Points, SingleOrder: r.Options.Orders == 1, Chained: r.Options.Chain > 1,
@@ -105,8 +105,8 @@ func (r *Run) planCells() plan.Plan {
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := r.planCells().Cells
-	q := newQueue(r.NewSecondFaults(cells).unchainFirsts(cells), r.Options.Chain)
-	for item := q.next(); item != nil; item = q.next() {
+	q := newQueue(r.NewSecondFaults(cells).unchainFirstFaults(cells), r.Options.Chain)
+	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)
 	}
 	return trials
@@ -114,16 +114,16 @@ func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 
 // selectShardCells returns the cells that belong to this run's shard. It marks the other cells in the crash matrix
 // as belonging to other shards.
-func (r *Run) ownShard(all []plan.Cell) []plan.Cell {
+func (r *Run) selectShardCells(all []plan.Cell) []plan.Cell {
 	if r.Options.Shard.Of == 0 {
 		return all
 	}
 	own := plan.CellsOfShard(all, r.Options.Shard.Index, r.Options.Shard.Of)
 	for _, c := range all {
-		r.coverage.set(c, report.NotTried, report.ReasonShard)
+		r.coverage.setCellStatus(c, report.NotTried, report.ReasonShard)
 	}
 	for _, c := range own {
-		r.coverage.set(c, report.NotTried, "")
+		r.coverage.setCellStatus(c, report.NotTried, "")
 	}
 	return own
 }

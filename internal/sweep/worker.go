@@ -23,45 +23,45 @@ import (
 
 // Worker executes trials on one job of the pool. It is the [triage.Executor] for those trials.
 type Worker struct {
-	run   *Run
-	index int
+	run      *Run
+	jobIndex int
 	// shouldGiveUp reports whether a trial must be aborted. It is nil if the time budget does not apply to this
 	// worker.
 	shouldGiveUp func(overdue bool) bool
 }
 
 // Worker returns the worker with the given index in the pool.
-func (r *Run) Worker(index int) Worker { return Worker{run: r, index: index} }
+func (r *Run) Worker(index int) Worker { return Worker{run: r, jobIndex: index} }
 
 // Execute executes a scenario and judges the trial. In a trial with faults, an error of the target is not
 // returned. The history then shows what happened, and the verdict is unknown.
 func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (triage.Trial, error) {
-	return w.executeWithRetries(ctx, s, plain, o)
+	return w.executeWithRetries(ctx, s, purposeGeneral, o)
 }
 
 // ExecuteCell executes a cell in a trial of its own.
 func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, error) {
-	return w.executeWithRetries(ctx, c.Scenario, sweeping, trial.Options{})
+	return w.executeWithRetries(ctx, c.Scenario, purposeSweep, trial.Options{})
 }
 
-// attempt executes a scenario once.
-func (w Worker) attempt(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+// executeOnce executes a scenario once.
+func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	// Check the time budget before the trial starts. The job checks only periodically, so a short trial would
 	// never be aborted.
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
-	return w.run.Pool.job(w.index).Execute(ctx, s, w.run.Baselines.For(s), o)
+	return w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.For(s), o)
 }
 
 // judgeAttempt counts an attempt and judges its history. If the attempt ended with an error, judgeAttempt decides
 // whether the target or the infrastructure caused the error.
-func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options, out trial.Outcome, err error) (triage.Trial, error) {
+func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.Options, out trial.Outcome, err error) (triage.Trial, error) {
 	if errors.Is(err, trial.ErrGivenUp) {
 		return triage.Trial{}, err
 	}
 	w.run.progress.countTrial(story.TimeSpent(out.History), o.Recheck)
-	t := triage.Trial{Outcome: out, Scenario: s, Judgement: w.run.judge(out.History)}
+	t := triage.Trial{Outcome: out, Scenario: s, Judgement: w.run.judgeHistory(out.History)}
 	if o.WantSegment != nil && out.History != nil {
 		t.Scenario = out.Played
 	}
@@ -69,7 +69,7 @@ func (w Worker) judge(ctx context.Context, s scenario.Scenario, o trial.Options,
 	if n := len(out.History); n > 0 {
 		took = out.History[n-1].At
 	}
-	w.run.Options.Log.Debug("trial", "job", w.index, "took", took, "segments", len(t.Scenario.Segments), "verdict", t.Judgement.Verdict, "last", t.Describe(string(s.Pace)))
+	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "took", took, "segments", len(t.Scenario.Segments), "verdict", t.Judgement.Verdict, "last", t.Describe(string(s.Pace)))
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
 	switch {
 	case err == nil:
@@ -99,7 +99,7 @@ func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) erro
 
 // Parallel implements [triage.Executor].
 func (w Worker) Parallel(ctx context.Context, n int, do func(context.Context, triage.Executor) error) error {
-	indexes, release := w.run.Pool.borrow(w.index, n)
+	indexes, release := w.run.Pool.borrowIdleWorkers(w.jobIndex, n)
 	defer release()
 	return parallel.Times(ctx, parallel.FixedPool(len(indexes)), n, func(ctx context.Context, i, _ int) error {
 		return do(ctx, Worker{w.run, indexes[i], w.shouldGiveUp})
@@ -110,11 +110,11 @@ func (w Worker) Parallel(ctx context.Context, n int, do func(context.Context, tr
 func (w Worker) Supports(s scenario.Scenario) bool { return CheckScenario(s, w.run.Target) == nil }
 
 // BudgetSpent implements [triage.Executor].
-func (w Worker) BudgetSpent() bool { return w.run.Budget.spent() }
+func (w Worker) BudgetSpent() bool { return w.run.Budget.isUsedUp() }
 
 // JudgeBaseline implements [triage.Executor].
 func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (properties.Judgement, error) {
-	if j, known := w.run.Baselines.judgement(s); known {
+	if j, known := w.run.Baselines.storedJudgement(s); known {
 		return j, nil
 	}
 	t, err := w.Execute(ctx, s, trial.Options{Recheck: true})

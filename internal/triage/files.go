@@ -26,30 +26,30 @@ const (
 // addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
 // written, the finding is still added and mentions the error. A full disk must not hide a violation.
 func (tr *Triager) addFinding(t Trial, property string, violation properties.Violation, record *report.Violation) *finding {
-	x := &finding{property: property, pointKind: kindOfPoint(t.Scenario), roles: faultedRoles(t.Scenario), random: t.Random, violation: record}
-	tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
-	tr.Findings.withLock(func() { tr.Findings.list = append(tr.Findings.list, x) })
+	x := &finding{property: property, faultSignature: faultSignature(t.Scenario), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.Random, reportEntry: record}
+	tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
+	tr.Findings.withLock(func() { tr.Findings.allFindings = append(tr.Findings.allFindings, x) })
 	return x
 }
 
 // rewriteFinding replaces the saved trial of a finding with another trial. It replaces all existing files of the
 // finding. If that is not possible, it keeps the old files and returns the error.
-func (tr *Triager) rewrite(x *finding, t Trial, violation properties.Violation) error {
+func (tr *Triager) rewriteFinding(x *finding, t Trial, violation properties.Violation) error {
 	if x.basePath == "" {
-		tr.fillRecord(x, t, violation, tr.saveFiles(x, t, violation))
+		tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 		return nil
 	}
 	if err := replaceFiles(x.basePath, t, scenarioHeader(x, violation)); err != nil {
 		return err
 	}
-	tr.fillRecord(x, t, violation, savedFiles{scenario: true, history: true, logs: true})
+	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: true})
 	return nil
 }
 
 // savedFiles says which files of a trial were written, and why the others were not.
 type savedFiles struct {
-	scenario, history, logs bool
-	err                     error
+	hasScenario, hasHistory, hasLogs bool
+	err                              error
 }
 
 // saveFiles writes as many files as it can for a finding that has none yet. If the scenario
@@ -61,7 +61,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation
 	}
 	x.basePath = base
 	saved := writeFiles(base, t, scenarioHeader(x, violation))
-	if !saved.scenario {
+	if !saved.hasScenario {
 		x.basePath = ""
 		if err := removeFiles(base); err != nil {
 			saved.err = fmt.Errorf("%w; and an empty file stays: %w", saved.err, err)
@@ -70,7 +70,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation
 	return saved
 }
 
-// reservePath returns an unused path for a finding's files, under the folder Out and without an extension. It
+// reservePath returns an unused path for a finding's files, under OutputDir and without an extension. It
 // creates an empty scenario file at that path, so that no other worker can choose the same path.
 func (tr *Triager) reservePath(property string) (string, error) {
 	dir := filepath.Join(tr.Out, "failures")
@@ -107,9 +107,9 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 		return err == nil
 	}
 	saved := savedFiles{
-		scenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
-		history:  succeeded("the history", whole.File(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
-		logs:     succeeded("the logs", whole.Folder(base+logsExt, t.Logs)),
+		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
+		hasHistory:  succeeded("the history", whole.File(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
+		hasLogs:     succeeded("the logs", whole.Folder(base+logsExt, t.Logs)),
 	}
 	saved.err = errors.Join(errs...)
 	return saved
@@ -138,7 +138,7 @@ func removeFiles(base string) error {
 
 // updateReportEntry copies the details of a violation, and the paths of the saved files, into the finding's entry
 // in the report.
-func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violation, saved savedFiles) {
+func (tr *Triager) updateReportEntry(x *finding, t Trial, violation properties.Violation, saved savedFiles) {
 	all, singleFault := t.Scenario.AllFaults(), ""
 	if len(all) == 1 {
 		singleFault = faultKey(all[0])
@@ -155,11 +155,11 @@ func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violatio
 		whyNotSaved = strings.ReplaceAll(saved.err.Error(), "\n", "; ")
 		tr.Log.Warn("the files of a finding could not be saved", "property", x.property, "error", saved.err)
 	}
-	if !saved.scenario {
+	if !saved.hasScenario {
 		command = tr.Executor.Command(t.Scenario)
 	}
 	pathIf := func(written bool, ext string) string {
-		if !saved.scenario || !written {
+		if !saved.hasScenario || !written {
 			return ""
 		}
 		return report.DisplayPath(x.basePath + ext)
@@ -167,11 +167,11 @@ func (tr *Triager) fillRecord(x *finding, t Trial, violation properties.Violatio
 	explanation := story.Tell(t.History, x.property, violation)
 	text, _ := scenario.Format(t.Scenario) // saved.err already has any error of Format
 	tr.Findings.withLock(func() {
-		record := x.violation
+		record := x.reportEntry
 		record.Story, record.ScenarioText = explanation, string(text)
 		record.Summary, record.Order, record.Evidence = violation.Summary, violation.Order, violation.Evidence
 		record.Point, record.Fault, record.Others = point, faults.FormatFaults(near), len(all)-len(near)
-		record.Scenario, record.History, record.Logs = pathIf(saved.scenario, scenarioExt), pathIf(saved.history, historyExt), pathIf(saved.logs, logsExt)
-		record.Unkept, record.Command, x.singleFault = whyNotSaved, command, singleFault
+		record.Scenario, record.History, record.Logs = pathIf(saved.hasScenario, scenarioExt), pathIf(saved.hasHistory, historyExt), pathIf(saved.hasLogs, logsExt)
+		record.Unkept, record.Command, x.singleFaultKey = whyNotSaved, command, singleFault
 	})
 }

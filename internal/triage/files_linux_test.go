@@ -13,8 +13,8 @@ func TestAFailureIsReplacedWhole(t *testing.T) {
 	if err := tr.Add(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	x := tr.Findings.list[0]
-	before := *x.violation
+	x := tr.Findings.allFindings[0]
+	before := *x.reportEntry
 	if before.Unkept != "" || before.Command != "" || before.History == "" {
 		t.Fatalf("%+v", before)
 	}
@@ -27,17 +27,17 @@ func TestAFailureIsReplacedWhole(t *testing.T) {
 	if err := os.Symlink("/dev/full", x.basePath+".next.jsonl.part"); err != nil {
 		t.Fatal(err)
 	}
-	if err := tr.rewrite(x, v, violation); err == nil || !strings.Contains(err.Error(), "no space left") {
+	if err := tr.rewriteFinding(x, v, violation); err == nil || !strings.Contains(err.Error(), "no space left") {
 		t.Errorf("got %v", err)
 	}
-	if now, err := os.ReadFile(x.basePath + ".yaml"); err != nil || string(now) != string(text) || x.violation.Summary != before.Summary {
-		t.Errorf("it is changed (%v): %s: %s", err, x.violation.Summary, now)
+	if now, err := os.ReadFile(x.basePath + ".yaml"); err != nil || string(now) != string(text) || x.reportEntry.Summary != before.Summary {
+		t.Errorf("it is changed (%v): %s: %s", err, x.reportEntry.Summary, now)
 	}
-	if err := tr.rewrite(x, v, violation); err != nil {
+	if err := tr.rewriteFinding(x, v, violation); err != nil {
 		t.Fatal(err)
 	}
-	if now, err := os.ReadFile(x.basePath + ".yaml"); err != nil || !strings.Contains(string(now), "another one") || x.violation.Summary != "another one" {
-		t.Errorf("it is not replaced (%v): %s: %s", err, x.violation.Summary, now)
+	if now, err := os.ReadFile(x.basePath + ".yaml"); err != nil || !strings.Contains(string(now), "another one") || x.reportEntry.Summary != "another one" {
+		t.Errorf("it is not replaced (%v): %s: %s", err, x.reportEntry.Summary, now)
 	}
 	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(x.basePath), "*.next*")); len(left) > 0 {
 		t.Errorf("these were left: %v", left)

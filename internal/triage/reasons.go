@@ -15,14 +15,14 @@ const MaxReasons = 10
 // Reasons collects the reasons for an unknown verdict. Reasons that differ only in their numbers,
 // such as those of two orders, are listed once and counted.
 type Reasons struct {
-	list    []reason
-	omitted int // the number of reasons that did not fit into the list
+	list         []reason
+	omittedCount int // the number of reasons that did not fit into the list
 }
 
 type reason struct {
-	key        string // the text with every number replaced
-	firstText  string
-	duplicates int
+	textWithoutNumbers string // the text with every number replaced
+	firstText          string
+	duplicateCount     int
 }
 
 // Add adds reasons. The source, such as the name of a trial, may be empty.
@@ -32,13 +32,13 @@ func (r *Reasons) Add(source string, texts ...string) {
 		if source != "" {
 			text = source + ": " + text
 		}
-		switch i := slices.IndexFunc(r.list, func(known reason) bool { return known.key == key }); {
+		switch i := slices.IndexFunc(r.list, func(known reason) bool { return known.textWithoutNumbers == key }); {
 		case i >= 0:
-			r.list[i].duplicates++
+			r.list[i].duplicateCount++
 		case len(r.list) == MaxReasons:
-			r.omitted++
+			r.omittedCount++
 		default:
-			r.list = append(r.list, reason{key: key, firstText: text})
+			r.list = append(r.list, reason{textWithoutNumbers: key, firstText: text})
 		}
 	}
 }
@@ -63,13 +63,13 @@ func (r *Reasons) Lines() (lines []string) {
 		return nil
 	}
 	for _, known := range r.list {
-		if known.duplicates > 0 {
-			known.firstText += fmt.Sprintf(" (and %d more like this, of other orders or trials)", known.duplicates)
+		if known.duplicateCount > 0 {
+			known.firstText += fmt.Sprintf(" (and %d more like this, of other orders or trials)", known.duplicateCount)
 		}
 		lines = append(lines, known.firstText)
 	}
-	if r.omitted > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", r.omitted))
+	if r.omittedCount > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", r.omittedCount))
 	}
 	return lines
 }

@@ -17,14 +17,14 @@ import (
 const (
 	// replaysWithSamePins is how many times in a row a smaller scenario must fail, if it keeps all holds and
 	// dropped messages of the original.
-	pinnedReplays = 3
+	replaysWithSamePins = 3
 	// replaysForReliability is how many times in a row a scenario must fail to count as reliable. Consider a race
 	// that happens in two of three trials. The chance that it happens three times in a row is about 30%, but for
 	// ten times it is below 2%.
-	proofReplays = 10
+	replaysForReliability = 10
 	// reliabilityCheckTimeout is the time limit for the extra replays that check whether a scenario fails
 	// reliably. One replay can take half a minute if the scenario loses an event during an outage.
-	proofTimeout = 30 * time.Second
+	reliabilityCheckTimeout = 30 * time.Second
 	// maxHoldProposals is how many scenarios with holds are tried for a violation if another
 	// violation of the same property is already reliable.
 	maxHoldProposals = 6
@@ -36,22 +36,22 @@ const (
 // improveScenario looks for a scenario that shows a violation better than the original scenario does. It first
 // looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
 // replaces the saved one.
-func (tr *Triager) refine(ctx context.Context, x *finding, t Trial) (err error) {
+func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
 	reliable := f.isReliable(x)
-	if why := tr.whyNotRefine(x); why != "" {
-		if !reliable || tr.newShrinker(x.property, t) != nil || tr.keepsRecordedRun(t) {
-			f.withLock(func() { x.violation.Unshrunk = why })
+	if why := tr.whyStopImproving(x); why != "" {
+		if !reliable || tr.newShrinker(x.property, t) != nil || tr.skipsShrinkingFaultFreeRun(t) {
+			f.withLock(func() { x.reportEntry.Unshrunk = why })
 		}
 		return nil
 	}
 	if reliable {
-		if err := tr.proveReliable(ctx, x, t.Scenario); err != nil {
+		if err := tr.checkReliability(ctx, x, t.Scenario); err != nil {
 			return err
 		}
 		reliable = f.isReliable(x)
 	}
-	originalSize := sizeOf(t.Scenario)
+	originalSize := scenarioSize(t.Scenario)
 	// A fault that fires at a fixed time hits a different exchange in each trial. Shrinking tries to move such a
 	// fault to a fixed exchange, even if the search for holds has failed.
 	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
@@ -70,15 +70,15 @@ func (tr *Triager) refine(ctx context.Context, x *finding, t Trial) (err error) 
 // [replaysForReliability] times. A fault controls the timing of only one connection, so the violation may be a
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
 // stops at its first violation.
-func (tr *Triager) proveReliable(ctx context.Context, x *finding, s scenario.Scenario) error {
+func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
 	if tr.Replays > 0 || tr.StopAtFirst {
 		return nil
 	}
 	runs := 0
-	tr.Findings.withLock(func() { runs = x.violation.Reproduced.Runs })
-	deadline := time.Now().Add(proofTimeout)
-	for ; runs < proofReplays && tr.Findings.isReliable(x) && time.Now().Before(deadline) && tr.whyNotRefine(x) == ""; runs++ {
-		if err := tr.countReplays(ctx, x, s, 1); err != nil {
+	tr.Findings.withLock(func() { runs = x.reportEntry.Reproduced.Runs })
+	deadline := time.Now().Add(reliabilityCheckTimeout)
+	for ; runs < replaysForReliability && tr.Findings.isReliable(x) && time.Now().Before(deadline) && tr.whyStopImproving(x) == ""; runs++ {
+		if err := tr.replayAndCount(ctx, x, s, 1); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,7 @@ func (tr *Triager) proveReliable(ctx context.Context, x *finding, s scenario.Sce
 // whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
 // budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. It stops too
 // if this finding is a race, because making a race repeatable takes minutes.
-func (tr *Triager) whyNotRefine(x *finding) string {
+func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmed })
 	switch {
@@ -102,8 +102,8 @@ func (tr *Triager) whyNotRefine(x *finding) string {
 
 // skipsShrinkingFaultFreeRun reports whether a violation in a fault-free run stays unshrunk only because of the
 // option StopAtFirst.
-func (tr *Triager) keepsRecordedRun(t Trial) bool {
-	size := sizeOf(t.Scenario)
+func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
+	size := scenarioSize(t.Scenario)
 	return tr.StopAtFirst && !t.Random && len(t.Scenario.Segments) == 0 && size.Faults == 0 && size.Orders > fewOrders
 }
 
@@ -113,25 +113,25 @@ func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Tr
 	search := &report.Holds{}
 	deadline := time.Now().Add(holdSearchTimeout)
 	proposals := shrink.ProposeHolds(t.History, t.Scenario)
-	if tr.Findings.hasReliable(x.property) {
+	if tr.Findings.hasReliableFinding(x.property) {
 		proposals = proposals[:min(len(proposals), maxHoldProposals)]
 	}
 	for _, s := range proposals {
-		if search.Found || time.Now().After(deadline) || tr.whyNotRefine(x) != "" {
+		if search.Found || time.Now().After(deadline) || tr.whyStopImproving(x) != "" {
 			break
 		}
 		search.Tried++
-		last, allFailed, err := tr.replayUntilPass(ctx, s, x.property, proofReplays)
+		last, allFailed, err := tr.replayUntilPass(ctx, s, x.property, replaysForReliability)
 		if allFailed {
 			last.Random = t.Random
-			t, search.Found, err = last, true, tr.replaceTrial(x, last, proofReplays)
+			t, search.Found, err = last, true, tr.replaceTrial(x, last, replaysForReliability)
 		}
 		if err != nil {
 			return t, false, err
 		}
 	}
 	if search.Tried > 0 {
-		tr.Findings.withLock(func() { x.violation.Holds = search })
+		tr.Findings.withLock(func() { x.reportEntry.Holds = search })
 	}
 	return t, search.Found, nil
 }
@@ -140,19 +140,19 @@ func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Tr
 func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, originalSize report.Size) error {
 	sh := tr.newShrinker(x.property, t)
 	if sh == nil {
-		if tr.keepsRecordedRun(t) {
-			tr.Findings.withLock(func() { x.violation.Unshrunk = report.ReasonStopped })
+		if tr.skipsShrinkingFaultFreeRun(t) {
+			tr.Findings.withLock(func() { x.reportEntry.Unshrunk = report.ReasonStopped })
 		}
 		return nil
 	}
-	smallest, complete, err := sh.findSmallest(ctx, t, x.violation.Order)
+	smallest, complete, err := sh.findSmallest(ctx, t, x.reportEntry.Order)
 	if err != nil {
 		return err
 	}
 	changed := !reflect.DeepEqual(smallest, t.Scenario)
 	if changed {
 		// The failures during shrinking count as replays.
-		extra := max(1, x.violation.Reproduced.Runs-sh.failuresNeeded(smallest))
+		extra := max(1, x.reportEntry.Reproduced.Runs-sh.failuresNeeded(smallest))
 		last, allFailed, err := tr.replayUntilPass(ctx, smallest, x.property, extra)
 		if allFailed {
 			err = tr.replaceTrial(x, last, sh.failuresNeeded(smallest)+extra)
@@ -165,7 +165,7 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 	}
 	if changed || !complete {
 		tr.Findings.withLock(func() {
-			x.violation.Shrunk = &report.Shrunk{Calls: sh.calls, Complete: complete, From: originalSize, To: sizeOf(smallest)}
+			x.reportEntry.Shrunk = &report.Shrunk{Calls: sh.attemptCount, Complete: complete, From: originalSize, To: scenarioSize(smallest)}
 		})
 	}
 	if !changed {
@@ -176,7 +176,7 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 
 // mergeDuplicate removes a finding and its files if it has shrunk to the same scenario as an earlier finding.
 func (tr *Triager) mergeDuplicate(x *finding, smallest scenario.Scenario) error {
-	if tr.Findings.merge(x, smallest) && x.basePath != "" {
+	if tr.Findings.mergeIfDuplicate(x, smallest) && x.basePath != "" {
 		if err := removeFiles(x.basePath); err != nil {
 			return fmt.Errorf("remove the files of a duplicate failure: %w", err)
 		}
@@ -198,16 +198,16 @@ func (tr *Triager) replayUntilPass(ctx context.Context, s scenario.Scenario, pro
 // replaceTrial saves another trial for a finding. The argument replays is the number of times that the trial's
 // scenario was replayed. All those replays must have failed.
 func (tr *Triager) replaceTrial(x *finding, t Trial, replays int) error {
-	violation, ok := ViolationOf(t.Judgement, x.property, x.violation.Order)
+	violation, ok := ViolationOf(t.Judgement, x.property, x.reportEntry.Order)
 	if !ok {
 		return fmt.Errorf("replace the failure %s: its trial does not violate %s", x.basePath, x.property)
 	}
-	if err := tr.rewrite(x, t, violation); err != nil {
+	if err := tr.rewriteFinding(x, t, violation); err != nil {
 		return err
 	}
 	tr.Findings.withLock(func() {
-		x.violation.Reproduced = report.Reproduced{Failed: replays, Runs: replays}
-		tr.Findings.noteIfFirst(x)
+		x.reportEntry.Reproduced = report.Reproduced{Failed: replays, Runs: replays}
+		tr.Findings.setFirstConfirmed(x)
 	})
 	return nil
 }

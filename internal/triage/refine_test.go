@@ -75,10 +75,10 @@ var killAndCut = faulted(threeOrders, at(`relay.0/broker "publish" #2 unanswered
 func TestAReliableViolationIsShrunkToWhatItNeeds(t *testing.T) {
 	v, saved := triageLoss(t, &fakeExecutor{loses: hasKill}, killAndCut)
 	want := report.Size{Orders: 1, Faults: 1}
-	if sizeOf(saved) != want || !hasKill(saved) || v.Shrunk == nil || !v.Shrunk.Complete || v.Shrunk.To != want || v.Shrunk.From != (report.Size{Orders: 3, Faults: 2}) {
+	if scenarioSize(saved) != want || !hasKill(saved) || v.Shrunk == nil || !v.Shrunk.Complete || v.Shrunk.To != want || v.Shrunk.From != (report.Size{Orders: 3, Faults: 2}) {
 		t.Errorf("shrunk %+v to %+v", v.Shrunk, saved)
 	}
-	if v.Reproduced != (report.Reproduced{Failed: proofReplays, Runs: proofReplays}) {
+	if v.Reproduced != (report.Reproduced{Failed: replaysForReliability, Runs: replaysForReliability}) {
 		t.Errorf("reproduced %+v", v.Reproduced)
 	}
 }
@@ -86,7 +86,7 @@ func TestAReliableViolationIsShrunkToWhatItNeeds(t *testing.T) {
 func TestAScenarioThatNeedsAllItsPartsStays(t *testing.T) {
 	original := parse(t, killAndCut)
 	v, saved := triageLoss(t, &fakeExecutor{loses: func(s scenario.Scenario) bool { return reflect.DeepEqual(s, original) }}, killAndCut)
-	if v.Shrunk != nil || sizeOf(saved) != sizeOf(original) {
+	if v.Shrunk != nil || scenarioSize(saved) != scenarioSize(original) {
 		t.Errorf("shrunk %+v to %+v", v.Shrunk, saved)
 	}
 }
@@ -100,7 +100,7 @@ func TestASmallerScenarioThatFailedByLuckIsNotSaved(t *testing.T) {
 		luck--
 		return luck >= 0
 	}}, killAndCut)
-	if v.Shrunk == nil || v.Shrunk.Complete || v.Shrunk.To != v.Shrunk.From || sizeOf(saved) != sizeOf(original) {
+	if v.Shrunk == nil || v.Shrunk.Complete || v.Shrunk.To != v.Shrunk.From || scenarioSize(saved) != scenarioSize(original) {
 		t.Errorf("shrunk %+v to %+v", v.Shrunk, saved)
 	}
 }
@@ -124,7 +124,7 @@ func TestShrinkingEndsAtItsLimit(t *testing.T) {
 	tr.Executor = e
 	failed := e.trialOf(parse(t, killAndCut), true)
 	sh := tr.newShrinker(properties.NoLostEvent, failed)
-	sh.maxCalls = 2
+	sh.maxAttempts = 2
 	if _, complete, err := sh.findSmallest(t.Context(), failed, "o1"); complete || err != nil || e.executions != 2 {
 		t.Errorf("after %d trials: complete %t, %v", e.executions, complete, err)
 	}

@@ -12,12 +12,12 @@ import (
 // The most reliable violation is listed first, whatever the number of its file.
 func TestTheBestReproducedViolationIsListedFirst(t *testing.T) {
 	f := NewFindings()
-	f.propertyNames, f.claimed["p"], f.verdicts["p"] = []string{"p"}, true, properties.Fail
+	f.propertyNames, f.isPropertyClaimed["p"], f.verdictByProperty["p"] = []string{"p"}, true, properties.Fail
 	for _, x := range []struct {
 		file         string
 		failed, runs int
 	}{{"1", 1, 3}, {"2", 0, 1}, {"3", 1, 1}, {"4", 3, 3}, {"5", 2, 3}} {
-		f.list = append(f.list, &finding{property: "p", violation: &report.Violation{Scenario: x.file, Reproduced: report.Reproduced{Failed: x.failed, Runs: x.runs}}})
+		f.allFindings = append(f.allFindings, &finding{property: "p", reportEntry: &report.Violation{Scenario: x.file, Reproduced: report.Reproduced{Failed: x.failed, Runs: x.runs}}})
 	}
 	var got []string
 	for _, v := range f.Result("").Properties[0].Violations {
@@ -50,7 +50,7 @@ func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
 		}
 		tr.Executor = job
 		looked := &report.Violation{Summary: "looked into", Reproduced: report.Reproduced{Failed: 1, Runs: 3}}
-		tr.Findings.list = []*finding{{property: properties.NoLostEvent, replayed: true, violation: looked}}
+		tr.Findings.allFindings = []*finding{{property: properties.NoLostEvent, isReplayDone: true, reportEntry: looked}}
 		if err := tr.Add(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
 			t.Fatal(err)
 		}

@@ -13,12 +13,12 @@ import (
 //
 // If the original has several faults, the first scenarios keep only one fault each. Step-by-step shrinking removes
 // one order or one fault at a time, so it gets stuck if an order and a fault must be removed together.
-func shortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
+func shrinkShortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	if len(s.Segments) > 0 {
 		return lastSegments(s, order)
 	}
 	severalFaults := len(s.Faults) > 1 && countPins(s) == 0
-	manyOrders := sizeOf(s).Orders > fewOrders
+	manyOrders := scenarioSize(s).Orders > fewOrders
 	if len(s.Workload) == 1 || !severalFaults && !manyOrders {
 		return nil
 	}
@@ -62,7 +62,7 @@ func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	if len(t.Scenario.Segments) > 0 || t.AllFired() {
 		return nil
 	}
-	fired := t.firedIndexes()
+	fired := t.firedFaultIndexes()
 	s := t.Scenario
 	s.Faults = nil
 	for i, f := range t.Scenario.Faults {

@@ -19,11 +19,11 @@ import (
 // A cell of the sweep gets the lower limits, because only its orders can be reduced. Random scenarios, chains and
 // scenarios with several faults get the higher limits, because any of their parts may be unnecessary.
 const (
-	maxCellCalls = 16
-	cellTimeout  = 10 * time.Second
+	maxCellShrinkAttempts = 16
+	cellShrinkTimeout     = 10 * time.Second
 
-	maxScenarioCalls = 100
-	scenarioTimeout  = time.Minute
+	maxScenarioShrinkAttempts = 100
+	scenarioShrinkTimeout     = time.Minute
 )
 
 // A cell is not shrunk if it has at most fewOrders orders and at most fewPins pins. A pin is a hold or a dropped
@@ -38,13 +38,13 @@ type shrinker struct {
 	executor Executor
 	property string
 	// isCandidate selects the scenarios that are worth a trial.
-	isCandidate     func(scenario.Scenario) bool
-	calls, maxCalls int
-	deadline        time.Time
+	isCandidate               func(scenario.Scenario) bool
+	attemptCount, maxAttempts int
+	deadline                  time.Time
 	// isRace is true if the violation needs holds or dropped messages that force a certain order of exchanges.
 	isRace bool
 	// pinCount is the number of holds and dropped messages in the last scenario that failed.
-	pins int
+	pinCount int
 	// minFailures is how many times a smaller scenario must fail to be accepted, if the violation is not a race.
 	minFailures int
 }
@@ -56,18 +56,18 @@ var errLimitReached = errors.New("shrinking has reached its limit")
 // newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
 func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	s := t.Scenario
-	sh := &shrinker{executor: tr.Executor, property: property, maxCalls: maxScenarioCalls, deadline: time.Now().Add(scenarioTimeout), minFailures: 2, pins: countPins(s)}
-	sh.isRace = countHolds(s) > 0 || t.Random && sh.pins > 0
+	sh := &shrinker{executor: tr.Executor, property: property, maxAttempts: maxScenarioShrinkAttempts, deadline: time.Now().Add(scenarioShrinkTimeout), minFailures: 2, pinCount: countPins(s)}
+	sh.isRace = countHolds(s) > 0 || t.Random && sh.pinCount > 0
 	sh.isCandidate = func(scenario.Scenario) bool { return true }
-	if realFaults := sizeOf(s).Faults - countHolds(s); !t.Random && len(s.Segments) == 0 && realFaults <= 1 && sh.pins <= fewPins {
+	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.Random && len(s.Segments) == 0 && realFaults <= 1 && sh.pinCount <= fewPins {
 		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, only to save one order.
-		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioTimeout
+		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout
 		// If the scenario has no fault, it is a recorded run. A user who stops at the first violation needs
 		// nothing smaller.
-		if sizeOf(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {
+		if scenarioSize(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {
 			return nil
 		}
-		sh.maxCalls, sh.deadline, sh.minFailures, sh.isCandidate = maxCellCalls, time.Now().Add(cellTimeout), 1, differsOnlyInOrders(s)
+		sh.maxAttempts, sh.deadline, sh.minFailures, sh.isCandidate = maxCellShrinkAttempts, time.Now().Add(cellShrinkTimeout), 1, differsOnlyInOrders(s)
 	}
 	return sh
 }
@@ -76,7 +76,7 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 // Pace, number of relays and fault. Only the orders and the fault's occurrence number may differ.
 func differsOnlyInOrders(cell scenario.Scenario) func(scenario.Scenario) bool {
 	return func(s scenario.Scenario) bool {
-		return kindOfPoint(s) == kindOfPoint(cell) && countDrops(s) == countDrops(cell) && s.Pace == cell.Pace && s.Replicas == cell.Replicas
+		return faultSignature(s) == faultSignature(cell) && countDroppedMessages(s) == countDroppedMessages(cell) && s.Pace == cell.Pace && s.Replicas == cell.Replicas
 	}
 }
 
@@ -85,12 +85,12 @@ func differsOnlyInOrders(cell scenario.Scenario) func(scenario.Scenario) bool {
 func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (smallest scenario.Scenario, complete bool, err error) {
 	smallest, err = sh.firstFailing(ctx, t.withoutUnfiredFaults(), t.Scenario)
 	if err == nil {
-		smallest, err = sh.firstFailing(ctx, shortcuts(smallest, order), smallest)
+		smallest, err = sh.firstFailing(ctx, shrinkShortcuts(smallest, order), smallest)
 	}
 	if err == nil {
 		// The limits are checked in sh.failsRepeatedly, so a scenario that is rejected without a trial does not
 		// count against them.
-		smallest, err = shrink.Shrink(ctx, smallest, sh.fails, t.History)
+		smallest, err = shrink.Shrink(ctx, smallest, sh.failsRepeatedly, t.History)
 	}
 	if errors.Is(err, errLimitReached) {
 		return smallest, false, nil
@@ -101,7 +101,7 @@ func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (sm
 // firstFailing returns the first candidate that fails, or the fallback if none does.
 func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scenario, fallback scenario.Scenario) (scenario.Scenario, error) {
 	for _, s := range candidates {
-		if fails, err := sh.fails(ctx, s); err != nil {
+		if fails, err := sh.failsRepeatedly(ctx, s); err != nil {
 			return fallback, err
 		} else if fails {
 			return s, nil
@@ -113,11 +113,11 @@ func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scen
 // failsRepeatedly reports whether a scenario violates the property several times in a row. The repetition keeps a
 // race from being mistaken for a reliable failure. The result is false for a scenario that the target cannot
 // execute.
-func (sh *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool, err error) {
+func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (failsRepeatedly bool, err error) {
 	if !sh.isCandidate(s) || !sh.executor.Supports(s) {
 		return false, nil
 	}
-	if sh.calls == sh.maxCalls || time.Now().After(sh.deadline) {
+	if sh.attemptCount == sh.maxAttempts || time.Now().After(sh.deadline) {
 		return false, errLimitReached
 	}
 	defer func() {
@@ -128,14 +128,14 @@ func (sh *shrinker) fails(ctx context.Context, s scenario.Scenario) (fails bool,
 	if baseline, err := sh.executor.JudgeBaseline(ctx, s.Calm()); err != nil || len(s.AllFaults()) == 0 && !Violates(baseline, sh.property) {
 		return false, err
 	}
-	sh.calls++
+	sh.attemptCount++
 	for range sh.failuresNeeded(s) {
 		t, err := sh.executor.Execute(ctx, s, trial.Options{Recheck: true})
 		if err != nil || !t.AllFired() || !Violates(t.Judgement, sh.property) {
 			return false, err
 		}
 	}
-	sh.pins = countPins(s)
+	sh.pinCount = countPins(s)
 	return true, nil
 }
 
@@ -145,10 +145,10 @@ func (sh *shrinker) failuresNeeded(s scenario.Scenario) int {
 	switch {
 	case !sh.isRace:
 		return sh.minFailures
-	case countPins(s) < sh.pins:
-		return proofReplays
+	case countPins(s) < sh.pinCount:
+		return replaysForReliability
 	}
-	return pinnedReplays
+	return replaysWithSamePins
 }
 
 func countHolds(s scenario.Scenario) (n int) {
@@ -160,8 +160,8 @@ func countHolds(s scenario.Scenario) (n int) {
 	return n
 }
 
-// countDrops counts the messages that the scenario's faults drop.
-func countDrops(s scenario.Scenario) (n int) {
+// countDroppedMessages counts the messages that the scenario's faults drop.
+func countDroppedMessages(s scenario.Scenario) (n int) {
 	for _, f := range s.AllFaults() {
 		n += len(f.Drop)
 	}
@@ -170,9 +170,9 @@ func countDrops(s scenario.Scenario) (n int) {
 
 // countPins returns the number of holds and dropped messages in a scenario. Both force a certain order of
 // exchanges.
-func countPins(s scenario.Scenario) int { return countHolds(s) + countDrops(s) }
+func countPins(s scenario.Scenario) int { return countHolds(s) + countDroppedMessages(s) }
 
-func sizeOf(s scenario.Scenario) report.Size {
+func scenarioSize(s scenario.Scenario) report.Size {
 	placed, aborted := s.Orders()
 	return report.Size{Orders: len(placed) + len(aborted), Faults: len(s.AllFaults())}
 }

@@ -23,17 +23,17 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 	}{
 		{"a cell of few orders", faulted(twoOrders, kill), false, 0},
 		{"no fault, few orders", twoOrders, false, 0},
-		{"a cell of more orders", faulted(threeOrders, kill), false, maxCellCalls},
-		{"two faults", faulted(oneOrder, kill, cut), false, maxScenarioCalls},
-		{"a random scenario", faulted(oneOrder, kill), true, maxScenarioCalls},
+		{"a cell of more orders", faulted(threeOrders, kill), false, maxCellShrinkAttempts},
+		{"two faults", faulted(oneOrder, kill, cut), false, maxScenarioShrinkAttempts},
+		{"a random scenario", faulted(oneOrder, kill), true, maxScenarioShrinkAttempts},
 		{"a schedule of few orders", faulted(twoOrders, hold, kill), false, 0},
-		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, maxCellCalls},
-		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioCalls},
+		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, maxCellShrinkAttempts},
+		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioShrinkAttempts},
 	} {
 		k := tr.newShrinker("no-lost-event", Trial{Scenario: parse(t, c.text), Random: c.random})
 		most := 0
 		if k != nil {
-			most = k.maxCalls
+			most = k.maxAttempts
 		}
 		if most != c.most {
 			t.Errorf("%s: %d calls, want %d", c.name, most, c.most)
@@ -52,10 +52,10 @@ func TestRemovingAPinNeedsAProof(t *testing.T) {
 	hold := `{at: 'consumer.0/postgres "insert effects" #1 before', do: hold, until: 'consumer.0/postgres "commit" #2 after'}`
 	k := tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, dropping, hold)), Random: true})
 	for text, want := range map[string]int{
-		faulted(oneOrder, dropping, hold): pinnedReplays,
-		faulted(twoOrders, kill, hold):    proofReplays,
-		faulted(twoOrders, dropping):      proofReplays,
-		faulted(twoOrders, kill):          proofReplays,
+		faulted(oneOrder, dropping, hold): replaysWithSamePins,
+		faulted(twoOrders, kill, hold):    replaysForReliability,
+		faulted(twoOrders, dropping):      replaysForReliability,
+		faulted(twoOrders, kill):          replaysForReliability,
 	} {
 		if s := parse(t, text); !k.isCandidate(s) || k.failuresNeeded(s) != want {
 			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.isCandidate(s), k.failuresNeeded(s), want, text)
@@ -84,12 +84,12 @@ func TestACellKeepsItsFault(t *testing.T) {
 }
 
 func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
-	known := &finding{property: "no-lost-event", replayed: true, violation: &report.Violation{Reproduced: report.Reproduced{Failed: 1, Runs: 1}}}
-	known.singleFault = faultKey(parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill"))).Faults[0])
+	known := &finding{property: "no-lost-event", isReplayDone: true, reportEntry: &report.Violation{Reproduced: report.Reproduced{Failed: 1, Runs: 1}}}
+	known.singleFaultKey = faultKey(parse(t, faulted(oneOrder, at(`relay.0/broker "publish" #1 unanswered`, "kill"))).Faults[0])
 	f := NewFindings()
-	f.list = []*finding{known}
+	f.allFindings = []*finding{known}
 	random := parse(t, faulted(twoOrders, at(`relay.*/broker "publish" #2 unanswered`, "kill"), at(`app.0/postgres "commit" #1 before`, "cut")))
-	if f.findBySingleFault("no-lost-event", random) != known.violation {
+	if f.findBySingleFault("no-lost-event", random) != known.reportEntry {
 		t.Error("the kill is known")
 	}
 	if f.findBySingleFault("applied-once", random) != nil {
@@ -98,7 +98,7 @@ func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
 	if f.findBySingleFault("no-lost-event", parse(t, faulted(twoOrders, at(`relay.0/broker "publish" #1 unanswered`, "cut")))) != nil {
 		t.Error("a cut is no kill")
 	}
-	known.violation.Reproduced.Runs = 2
+	known.reportEntry.Reproduced.Runs = 2
 	if f.findBySingleFault("no-lost-event", random) != nil {
 		t.Error("what does not come every time explains nothing")
 	}
@@ -111,9 +111,9 @@ func TestDuplicateFindingsAreMerged(t *testing.T) {
 	tr := newTestTriager(t)
 	add := func(name, key string) *finding {
 		t.Helper()
-		x := &finding{property: "no-lost-event", basePath: filepath.Join(dir, name), violation: &report.Violation{Cells: 1}}
-		tr.Findings.list = append(tr.Findings.list, x)
-		tr.Findings.byKind["no-lost-event "+key] = x.violation
+		x := &finding{property: "no-lost-event", basePath: filepath.Join(dir, name), reportEntry: &report.Violation{Cells: 1}}
+		tr.Findings.allFindings = append(tr.Findings.allFindings, x)
+		tr.Findings.violationBySignature["no-lost-event "+key] = x.reportEntry
 		if err := scenario.Save(x.basePath+".yaml", small); err != nil {
 			t.Fatal(err)
 		}
@@ -125,10 +125,10 @@ func TestDuplicateFindingsAreMerged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !slices.Equal(tr.Findings.list, []*finding{first}) || first.violation.Cells != 2 {
-		t.Errorf("%d findings, the first with %d cells", len(tr.Findings.list), first.violation.Cells)
+	if !slices.Equal(tr.Findings.allFindings, []*finding{first}) || first.reportEntry.Cells != 2 {
+		t.Errorf("%d findings, the first with %d cells", len(tr.Findings.allFindings), first.reportEntry.Cells)
 	}
-	if tr.Findings.byKind["no-lost-event another kind"] != first.violation {
+	if tr.Findings.violationBySignature["no-lost-event another kind"] != first.reportEntry {
 		t.Error("what comes once more of the other kind is not counted to the one that is left")
 	}
 	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{first.basePath + ".yaml"}) {

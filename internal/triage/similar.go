@@ -16,31 +16,31 @@ import (
 // maxTriagedPerRole is the maximum number of violations that are replayed and shrunk for one property and one
 // faulted role. More violations usually come from the same bug. Confirming each lost event would take ten times
 // the delivery deadline.
-const maxTriaged = 5
+const maxTriagedPerRole = 5
 
 // untriagedViolation is a violation that the report lists, but that was not replayed or shrunk.
 type untriagedViolation struct {
-	pointKind string
-	entry     report.More
+	faultSignature string
+	reportEntry    report.More
 }
 
 // AlreadyFailsAt reports whether the scenario's faults have already caused a violation of a claimed property,
 // ignoring their occurrence numbers. The earlier violation must have been reproduced, or listed without a replay.
 // Confirming the same loss again would take long and show nothing new.
 func (f *Findings) AlreadyFailsAt(s scenario.Scenario) bool {
-	kind := kindOfPoint(s)
+	kind := faultSignature(s)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.ContainsFunc(f.list, func(x *finding) bool {
-		return f.claimed[x.property] && x.pointKind == kind && x.violation.Reproduced.Failed > 0
+	return slices.ContainsFunc(f.allFindings, func(x *finding) bool {
+		return f.isPropertyClaimed[x.property] && x.faultSignature == kind && x.reportEntry.Reproduced.Failed > 0
 	}) || slices.ContainsFunc(f.propertyNames, func(property string) bool {
-		return f.claimed[property] && f.hasUntriaged(property, kind)
+		return f.isPropertyClaimed[property] && f.hasUntriaged(property, kind)
 	})
 }
 
 // faultSignature describes a scenario's faults without their occurrence numbers. A fault at the same statement of
 // another order shows the same bug, so it gets the same signature.
-func kindOfPoint(s scenario.Scenario) string {
+func faultSignature(s scenario.Scenario) string {
 	var kinds []string
 	for _, f := range s.AllFaults() {
 		// All silence faults on one link share a signature. A client that lacks one timeout usually lacks the
@@ -60,9 +60,9 @@ func kindOfPoint(s scenario.Scenario) string {
 func (f *Findings) findBySingleFault(property string, s scenario.Scenario) *report.Violation {
 	for _, fault := range s.AllFaults() {
 		key := faultKey(fault)
-		for _, x := range f.list {
-			if x.property == property && x.alwaysFails() && key != "" && x.singleFault == key {
-				return x.violation
+		for _, x := range f.allFindings {
+			if x.property == property && x.alwaysFails() && key != "" && x.singleFaultKey == key {
+				return x.reportEntry
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (f *Findings) findBySingleFault(property string, s scenario.Scenario) *repo
 func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.hasEnough(property, s, random) })
+	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.hasEnoughFindings(property, s, random) })
 }
 
 // NeedsNoProof reports whether the result of a trial with shortened waits can be accepted. A pass is always
@@ -85,34 +85,34 @@ func (f *Findings) NeedsNoProof(t Trial, random bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return t.InfraErr == nil && (len(violated) > 0 || t.Judgement.Verdict == properties.Pass) &&
-		!slices.ContainsFunc(violated, func(property string) bool { return !f.hasEnough(property, t.Scenario, random) })
+		!slices.ContainsFunc(violated, func(property string) bool { return !f.hasEnoughFindings(property, t.Scenario, random) })
 }
 
 // hasEnoughFindings reports whether faults on one of the scenario's roles have caused [maxTriagedPerRole] reliable
 // violations of the property. Cells and random scenarios are counted separately. Once the answer is true, it stays
 // true. The caller holds the lock.
-func (f *Findings) hasEnough(property string, s scenario.Scenario, random bool) bool {
+func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
-		for _, x := range f.list {
-			if x.property == property && x.random == random && x.refined && x.alwaysFails() && slices.Contains(x.roles, role) {
+		for _, x := range f.allFindings {
+			if x.property == property && x.isFromRandomScenario == random && x.isShrinkingDone && x.alwaysFails() && slices.Contains(x.faultedRoles, role) {
 				n++
 			}
 		}
-		return n >= maxTriaged
+		return n >= maxTriagedPerRole
 	})
 }
 
 // addUntriaged lists a violation that will not be replayed or shrunk. It lists only one violation per
 // [faultSignature]. The caller holds the lock.
 func (f *Findings) addUntriaged(property string, s scenario.Scenario, command string) {
-	if kind := kindOfPoint(s); !f.hasUntriaged(property, kind) {
-		f.untriaged[property] = append(f.untriaged[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})
+	if kind := faultSignature(s); !f.hasUntriaged(property, kind) {
+		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})
 	}
 }
 
 func (f *Findings) hasUntriaged(property, pointKind string) bool {
-	return slices.ContainsFunc(f.untriaged[property], func(u untriagedViolation) bool { return u.pointKind == pointKind })
+	return slices.ContainsFunc(f.untriagedByProperty[property], func(u untriagedViolation) bool { return u.faultSignature == pointKind })
 }
 
 // faultedRoles returns the roles that a scenario's faults hit. For a chain the result always includes the relay,
@@ -149,28 +149,28 @@ func (f *Findings) ExplainsChain(chain Trial) bool {
 		if len(p.Violations) == 0 {
 			return false
 		}
-		first := report.NewSighting(chain.faultsNear(p.Violations[0].Order), "")
-		return !slices.ContainsFunc(f.sightings[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
+		first := report.NewSighting(chain.faultsNearOrder(p.Violations[0].Order), "")
+		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
 	})
 }
 
 // mergeIfDuplicate merges a shrunk finding into an earlier finding with the same property and [faultSignature].
 // Two random scenarios may show the same bug. The result is true if the finding was merged.
-func (f *Findings) merge(x *finding, smallest scenario.Scenario) bool {
+func (f *Findings) mergeIfDuplicate(x *finding, smallest scenario.Scenario) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	key := x.property + " " + kindOfPoint(smallest)
-	known := f.byKind[key]
-	if known == nil || known == x.violation {
-		f.byKind[key] = x.violation
+	key := x.property + " " + faultSignature(smallest)
+	known := f.violationBySignature[key]
+	if known == nil || known == x.reportEntry {
+		f.violationBySignature[key] = x.reportEntry
 		return false
 	}
-	known.Cells += x.violation.Cells
-	for k, v := range f.byKind {
-		if v == x.violation {
-			f.byKind[k] = known
+	known.Cells += x.reportEntry.Cells
+	for k, v := range f.violationBySignature {
+		if v == x.reportEntry {
+			f.violationBySignature[k] = known
 		}
 	}
-	f.list = slices.DeleteFunc(f.list, func(other *finding) bool { return other == x })
+	f.allFindings = slices.DeleteFunc(f.allFindings, func(other *finding) bool { return other == x })
 	return true
 }

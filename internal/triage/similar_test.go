@@ -13,13 +13,13 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 	f := tr.Findings
 	const property = "no-lost-event"
 	commit, update := lost(t, `relay.0/postgres "commit" #1 after`), lost(t, `relay.0/postgres "update outbox" #2 after`)
-	for range maxTriaged {
-		if f.hasEnough(property, commit.Scenario, false) {
-			t.Fatalf("%d violations are enough", len(f.list))
+	for range maxTriagedPerRole {
+		if f.hasEnoughFindings(property, commit.Scenario, false) {
+			t.Fatalf("%d violations are enough", len(f.allFindings))
 		}
-		f.list = append(f.list, &finding{
-			property: property, roles: faultedRoles(commit.Scenario), replayed: true, refined: true,
-			violation: &report.Violation{Reproduced: report.Reproduced{Failed: 3, Runs: 3}},
+		f.allFindings = append(f.allFindings, &finding{
+			property: property, faultedRoles: faultedRoles(commit.Scenario), isReplayDone: true, isShrinkingDone: true,
+			reportEntry: &report.Violation{Reproduced: report.Reproduced{Failed: 3, Runs: 3}},
 		})
 	}
 	for _, v := range []Trial{commit, commit, update, lost(t, `relay.0/postgres "update outbox" #3 after`)} {
@@ -27,20 +27,20 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(f.list) != maxTriaged || len(f.untriaged[property]) != 2 {
-		t.Errorf("%d are looked into, and told beyond them are %+v, want two", len(f.list), f.untriaged[property])
+	if len(f.allFindings) != maxTriagedPerRole || len(f.untriagedByProperty[property]) != 2 {
+		t.Errorf("%d are looked into, and told beyond them are %+v, want two", len(f.allFindings), f.untriagedByProperty[property])
 	}
 	if !f.AlreadyFailsAt(update.Scenario) {
 		t.Error("the same point of another order is visited again")
 	}
-	if f.hasEnough(property, commit.Scenario, true) {
+	if f.hasEnoughFindings(property, commit.Scenario, true) {
 		t.Error("what a random scenario shows is not looked into")
 	}
-	if f.hasEnough(property, lost(t, `app.0/postgres "commit" #1 after`).Scenario, false) {
+	if f.hasEnoughFindings(property, lost(t, `app.0/postgres "commit" #1 after`).Scenario, false) {
 		t.Error("what another role shows is not looked into")
 	}
-	f.list[0].violation.Reproduced.Failed = 1
-	if f.hasEnough(property, commit.Scenario, false) {
+	f.allFindings[0].reportEntry.Reproduced.Failed = 1
+	if f.hasEnoughFindings(property, commit.Scenario, false) {
 		t.Error("a violation that does not come back every time counts")
 	}
 }
@@ -49,14 +49,14 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 func TestAViolationThatTakesNoFaultIsShownOnce(t *testing.T) {
 	tr, v := newTestTriager(t), lost(t, `app.0/postgres "commit" #1 after`)
 	shown := &report.Violation{Cells: 1, Reproduced: report.Reproduced{Failed: 1, Runs: 1}}
-	tr.Findings.byKind["no-lost-event "+noFault] = shown
+	tr.Findings.violationBySignature["no-lost-event "+noFault] = shown
 	for i, r := range v.Judgement.Results { // two lost orders are one cell
 		v.Judgement.Results[i].Violations = append(r.Violations, r.Violations...)
 	}
 	if err := tr.Add(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(tr.Findings.list); n != 0 || shown.Cells != 2 {
+	if n := len(tr.Findings.allFindings); n != 0 || shown.Cells != 2 {
 		t.Errorf("it is shown %d times more, and was seen in %d trials", n, shown.Cells)
 	}
 }

@@ -23,7 +23,7 @@ import (
 type Triager struct {
 	Findings *Findings
 	Executor Executor
-	// FilePrefix is the start of each saved file's name. Out is the folder under which the files are saved.
+	// FilePrefix is the start of each saved file's name. OutputDir is the folder under which the files are saved.
 	FilePrefix, Out string
 	// Replays is how often a violation is replayed. With 0 the Triager decides.
 	Replays int
@@ -51,14 +51,14 @@ type Executor interface {
 }
 
 // Add adds a judged trial of the named run to the findings. A violation of a new kind is saved,
-// replayed and shrunk before Add returns.
+// replayed and shrunk before this method returns.
 func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
 	f := tr.Findings
 	f.withLock(func() {
 		f.addVerdicts(t.Judgement, t.Describe(run))
 		if t.Judgement.Verdict == properties.UnknownResult {
-			f.unknownTrials++
-			f.allReasons.Add(t.Describe(run), t.WhyUnknown())
+			f.unknownTrialCount++
+			f.allUnknownReasons.Add(t.Describe(run), t.WhyUnknown())
 			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.Command(t.Scenario))
 		}
 	})
@@ -66,41 +66,43 @@ func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
 	var added []*finding
 	for _, p := range t.Judgement.Results {
 		for i, violation := range p.Violations {
-			sighting := newSighting(t, p.Property, violation)
-			f.withLock(func() { f.sightings[p.Property] = report.AddSighting(f.sightings[p.Property], sighting) })
+			sighting := faultAndCauseOf(t, p.Property, violation)
+			f.withLock(func() {
+				f.faultsAndCausesByProperty[p.Property] = report.AddSighting(f.faultsAndCausesByProperty[p.Property], sighting)
+			})
 			if i > 0 {
 				continue // a cell counts once, even if it affects several orders
 			}
-			if record := tr.recordIfNew(p.Property, t); record != nil {
+			if record := tr.newEntryIfUnseen(p.Property, t); record != nil {
 				record.Sighting = sighting
 				added = append(added, tr.addFinding(t, p.Property, violation, record))
 			}
 		}
 	}
 	for _, x := range added {
-		if err := tr.confirm(ctx, t, x); err != nil && !errors.Is(err, trial.ErrGivenUp) {
+		if err := tr.replayAndShrink(ctx, t, x); err != nil && !errors.Is(err, trial.ErrGivenUp) {
 			return err
 		}
 	}
 	return nil
 }
 
-func newSighting(t Trial, property string, violation properties.Violation) report.Sighting {
+func faultAndCauseOf(t Trial, property string, violation properties.Violation) report.Sighting {
 	cause := ""
 	if s := story.Tell(t.History, property, violation); s != nil && s.Cause != nil {
 		cause = s.Cause.Name
 	}
-	return report.NewSighting(t.faultsNear(violation.Order), cause)
+	return report.NewSighting(t.faultsNearOrder(violation.Order), cause)
 }
 
 // newEntryIfUnseen returns an empty report entry for a violation that must be replayed and shrunk. If similar
 // violations are already known, it only counts the violation and returns nil.
-func (tr *Triager) recordIfNew(property string, t Trial) *report.Violation {
-	f, key := tr.Findings, property+" "+kindOfPoint(t.Scenario)
+func (tr *Triager) newEntryIfUnseen(property string, t Trial) *report.Violation {
+	f, key := tr.Findings, property+" "+faultSignature(t.Scenario)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	known := f.byKind[key]
-	if faultFree := f.byKind[property+" "+noFault]; known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 {
+	known := f.violationBySignature[key]
+	if faultFree := f.violationBySignature[property+" "+noFault]; known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 {
 		known = faultFree // the property already fails without any fault, so this violation is not new
 	}
 	if known == nil && t.Random {
@@ -109,58 +111,58 @@ func (tr *Triager) recordIfNew(property string, t Trial) *report.Violation {
 	switch {
 	case known != nil:
 		known.Cells++
-	case f.hasEnough(property, t.Scenario, t.Random):
+	case f.hasEnoughFindings(property, t.Scenario, t.Random):
 		f.addUntriaged(property, t.Scenario, tr.Executor.Command(t.Scenario))
 	default:
-		f.byKind[key] = &report.Violation{Cells: 1}
-		return f.byKind[key]
+		f.violationBySignature[key] = &report.Violation{Cells: 1}
+		return f.violationBySignature[key]
 	}
 	return nil
 }
 
-// confirm replays a saved finding, and then looks for a better scenario for it.
-func (tr *Triager) confirm(ctx context.Context, t Trial, x *finding) error {
-	if err := tr.countReplays(ctx, x, t.Scenario, tr.replaysFor(x.property)); err != nil {
+// replayAndShrink replays a saved finding, and then looks for a better scenario for it.
+func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
+	if err := tr.replayAndCount(ctx, x, t.Scenario, tr.replayCountFor(x.property)); err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
 	if ctx.Err() != nil {
 		return nil // the run has ended at another violation and has cancelled these replays
 	}
 	tr.Findings.withLock(func() {
-		x.replayed = true
-		tr.Findings.noteIfFirst(x)
+		x.isReplayDone = true
+		tr.Findings.setFirstConfirmed(x)
 	})
-	if err := tr.refine(ctx, x, t); err != nil {
+	if err := tr.improveScenario(ctx, x, t); err != nil {
 		if ctx.Err() != nil || errors.Is(err, trial.ErrGivenUp) {
 			return fmt.Errorf("look for a smaller scenario of %s: %w", x.property, err)
 		}
 		// The finding is already saved, so the run can go on without a smaller scenario.
-		tr.Log.Warn("the search for a smaller scenario ended early", "scenario", x.violation.Scenario, "error", err)
+		tr.Log.Warn("the search for a smaller scenario ended early", "scenario", x.reportEntry.Scenario, "error", err)
 	}
-	tr.Findings.withLock(func() { x.refined = true })
+	tr.Findings.withLock(func() { x.isShrinkingDone = true })
 	return nil
 }
 
 // replayAndCount replays a finding's scenario and counts how often the violation happens again. A replay is not
 // counted if the servers failed. A replay is also not counted if an error of the target ended it early, for
 // example after a server crash.
-func (tr *Triager) countReplays(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
+func (tr *Triager) replayAndCount(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
 	return tr.Executor.Parallel(ctx, times, func(ctx context.Context, e Executor) error {
 		t, err := e.Execute(ctx, s, trial.Options{Recheck: true})
 		failed := Violates(t.Judgement, x.property)
 		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
-			tr.Findings.withLock(func() { x.violation.Reproduced.Count(failed) })
+			tr.Findings.withLock(func() { x.reportEntry.Reproduced.Count(failed) })
 		}
 		return err
 	})
 }
 
-// replaysFor returns how often the next violation of the property is replayed.
-func (tr *Triager) replaysFor(property string) int {
+// replayCountFor returns how often the next violation of the property is replayed.
+func (tr *Triager) replayCountFor(property string) int {
 	if tr.Replays > 0 {
 		return tr.Replays
 	}
-	if tr.Findings.hasReliable(property) {
+	if tr.Findings.hasReliableFinding(property) {
 		return 1
 	}
 	return 3

@@ -32,10 +32,10 @@ func (t Trial) AllFired() bool {
 }
 
 // FiredCount returns how many of the planned faults fired.
-func (t Trial) FiredCount() int { return len(t.firedIndexes()) }
+func (t Trial) FiredCount() int { return len(t.firedFaultIndexes()) }
 
-// firedIndexes returns the faults that fired, as indexes into [scenario.Scenario.AllFaults].
-func (t Trial) firedIndexes() map[int]bool {
+// firedFaultIndexes returns the faults that fired, as indexes into [scenario.Scenario.AllFaults].
+func (t Trial) firedFaultIndexes() map[int]bool {
 	fired := map[int]bool{}
 	for _, e := range history.NewView(t.History).Fired {
 		fired[e.Fault.Index] = true
@@ -94,8 +94,8 @@ func (t Trial) Describe(run string) string {
 	return fmt.Sprintf("%s: %s", run, all[len(all)-1])
 }
 
-// faultsNear returns, on one line, the faults that probably caused a violation for the order.
-func (t Trial) faultsNear(order string) string {
+// faultsNearOrder returns, on one line, the faults that probably caused a violation for the order.
+func (t Trial) faultsNearOrder(order string) string {
 	if t.FiredCount() == 0 { // a list of known failures must not match a fault that never fired
 		return ""
 	}

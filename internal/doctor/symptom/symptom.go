@@ -20,14 +20,14 @@ import (
 // maxLogBytes is how much of the end of a log is read.
 const maxLogBytes = 2000
 
-func facts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
+func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
 	return diagnosis.Facts{Manifest: m, Published: seen.Published, Stored: seen.Stored, Subjects: seen.Subjects, Idle: seen.Idle, Resting: seen.Resting}
 }
 
 // FinalFacts collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
 // and the ends of the logs.
 func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
-	f := facts(m, seen)
+	f := diagnosisFacts(m, seen)
 	f.Logs, f.Ended = logTails(logDir), true
 	return f
 }
@@ -36,7 +36,7 @@ func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diag
 // whether a step has failed permanently, so that waiting longer is useless. See [trial.Config].
 func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
 	return func(events []properties.Event, seen trial.Observations) bool {
-		_, certain := diagnosis.CertainlyWrongStep(events, facts(m, seen))
+		_, certain := diagnosis.CertainlyWrongStep(events, diagnosisFacts(m, seen))
 		return certain
 	}
 }

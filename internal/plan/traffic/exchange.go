@@ -22,7 +22,7 @@ const (
 type Exchange struct {
 	Link  faults.Link
 	Label label.Label
-	// N is the exchange's occurrence number among the exchanges with this label on the link. SharedN is its
+	// N is the exchange's occurrence number among the exchanges with this label on the link. OccurrenceInRole is its
 	// occurrence number among those of all replicas of the role.
 	N, SharedN int
 	Shape      Shape

@@ -20,35 +20,35 @@ type Traffic struct {
 	// exchanges have the same link, label and number, only the first is listed.
 	Completed List
 
-	indexes map[*history.Event]int
+	indexByEvent map[*history.Event]int
 }
 
 // Read returns the traffic of a history. It ignores all events after the trial starts to wait for the replication
 // slots, because no fault can fire during that wait.
 func Read(h []history.Event) *Traffic {
-	t := &Traffic{View: history.NewView(h), indexes: make(map[*history.Event]int, len(h))}
+	t := &Traffic{View: history.NewView(h), indexByEvent: make(map[*history.Event]int, len(h))}
 	for i := range h {
-		t.indexes[&h[i]] = i
+		t.indexByEvent[&h[i]] = i
 	}
 	armed := t.View
 	if slots := t.View.Readings(history.LedgerSlots); len(slots) > 0 {
 		armed = history.NewView(h[:t.Index(slots[0])])
 	}
-	t.All = t.convert(armed)
-	t.Completed = completed(t.All)
+	t.All = t.convertExchanges(armed)
+	t.Completed = completedExchanges(t.All)
 	return t
 }
 
 // Index returns the index of an event of [Traffic.View] in the history.
-func (t *Traffic) Index(e *history.Event) int { return t.indexes[e] }
+func (t *Traffic) Index(e *history.Event) int { return t.indexByEvent[e] }
 
 // Wire returns the wire event at an index of the history.
 func (t *Traffic) Wire(index int) *history.Wire { return t.View.Events[index].Wire }
 
 // convertExchanges returns the exchanges of the target's processes. The argument armed is the part of the history
 // in which faults can fire.
-func (t *Traffic) convert(armed *history.View) (list List) {
-	shared, committed := sharedNumbers(armed.Events), committingExchanges(t.View)
+func (t *Traffic) convertExchanges(armed *history.View) (list List) {
+	shared, committed := numbersInSeries(armed.Events), committingExchanges(t.View)
 	for _, x := range armed.Exchanges() {
 		link, err := faults.ParseLink(x.Link)
 		if err != nil || !t.View.HasRole(faults.Role(link.Role)) || x.Label == "" || x.N == 0 {
@@ -77,7 +77,7 @@ func (t *Traffic) convert(armed *history.View) (list List) {
 }
 
 // completedExchanges builds [Traffic.Completed], and sets the fields that depend on earlier exchanges.
-func completed(all List) (list List) {
+func completedExchanges(all List) (list List) {
 	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.Reached != faults.After })
 	slices.SortFunc(done, func(a, b Exchange) int { return a.Done - b.Done })
 	indexOfName := map[faults.Point]int{}
