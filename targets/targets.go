@@ -1,7 +1,9 @@
-// Package targets describes an outbox to the harness: what to start, how to drive it, and how to read its ledgers.
+// Package targets describes an outbox to the harness: what to start, how to place orders, and how to read the
+// results.
 //
-// A [Target] is a manifest. [Load] reads one from a file, and [Parse] also accepts roles that are Go functions
-// ([RoleFunc]). docs/manifest.md describes every key. A role reads its addresses from its environment.
+// A [Target] is a validated manifest. [Load] reads a target from a file. [Parse] reads a target from text, and
+// also accepts roles that are Go functions ([RoleFunc]). docs/manifest.md describes every manifest key. A role
+// reads the addresses of PostgreSQL and the broker from its environment variables.
 package targets
 
 import (
@@ -10,17 +12,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
-// The types of a target. Their fields are documented where the types are defined.
+// These types describe a target. They are aliases, and their fields are documented in the package
+// internal/manifest.
 type (
 	Target     = manifest.Target     // an outbox that can be tested
 	Manifest   = manifest.Manifest   // the file that a user writes
-	Command    = manifest.Command    // a command that the harness runs to its end
+	Command    = manifest.Command    // a command that the harness runs once and waits for
 	Schema     = manifest.Schema     // how the database of a trial is created
 	Broker     = manifest.Broker     // the kind of broker and its topics
 	Queue      = manifest.Queue      // the settings of a RabbitMQ queue
 	Process    = manifest.Process    // how a role is started
 	Container  = manifest.Container  // the optional container that a role runs in
-	Ready      = manifest.Ready      // how to see that a role is ready
+	Ready      = manifest.Ready      // how the harness detects that a role is ready
 	App        = manifest.App        // the role that writes orders
 	Request    = manifest.Request    // an HTTP request for an order
 	Relay      = manifest.Relay      // the role that publishes events
@@ -33,15 +36,16 @@ type (
 	Problems   = manifest.Problems   // the error of Load and Parse for a manifest with mistakes
 )
 
-// The names of the roles. They are the keys of Target.Go, and the first part of an instance's name.
+// These constants are the names of the roles. They are the keys of Target.Go, and the first part of an instance's
+// name.
 const (
 	RoleApp      = manifest.RoleApp
 	RoleRelay    = manifest.RoleRelay
 	RoleConsumer = manifest.RoleConsumer
 )
 
-// These environment variables give a role its addresses. Every instance has its own addresses, and each address
-// leads to a separate proxy.
+// These environment variables tell a role where PostgreSQL and the broker are. Every instance gets different
+// addresses, because each instance connects through its own proxies.
 const (
 	EnvPostgresURL = manifest.EnvPostgresURL
 	EnvBrokerURL   = manifest.EnvBrokerURL
@@ -55,9 +59,10 @@ const (
 // lists every mistake with its position and its fix. Any other error means that the file could not be read.
 func Load(path string) (Target, error) { return manifest.Load(path) }
 
-// Parse checks a manifest that is given as text, such as an embedded one. Error messages call it name, and its
-// schema files are read from files. Each role in roles is a Go function, and needs no start command in the
-// manifest. The errors are the same as for [Load].
+// Parse decodes and validates a manifest that is given as text, such as an embedded manifest. The argument name
+// identifies the manifest in error messages. Schema files are read from the file system files. The map roles holds
+// the roles that are Go functions, which need no start command in the manifest. The errors are the same as for
+// [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
 	return manifest.Parse(name, text, files, roles)
 }

@@ -22,15 +22,15 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// app is what all commands share in one invocation: the streams, the progress meter and the
-// handling of interrupts. Each command has its own type for its flags and its work.
+// cliApp holds what all subcommands share: the standard streams, the progress meter and the interrupt handling.
+// Each subcommand has its own type for its flags and its work.
 type app struct {
 	stdin          *os.File
 	stdout, stderr output.Stream
 	// interactive is true if a person at a terminal can answer questions.
 	interactive bool
 	meter       *progress.Meter
-	// waitingFor holds a string that says what an interrupted command still waits for.
+	// shutdownWaitsFor holds the text that is printed after a second Ctrl-C, such as "the running trials to stop".
 	waitingFor atomic.Value
 	verdict    properties.Verdict
 }
@@ -41,7 +41,8 @@ func newApp(stdin, stdout, stderr *os.File) *app {
 	return a
 }
 
-// newStream allows colour on a terminal, unless NO_COLOR is set. See no-color.org.
+// newStream returns an output stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
+// no-color.org).
 func newStream(f *os.File) output.Stream {
 	return output.Stream{Writer: github.Wrap(f), Color: understandsEscapes(f) && os.Getenv("NO_COLOR") == ""}
 }
@@ -68,12 +69,13 @@ func (a *app) execute(args []string) int {
 	a.printError(status, err)
 	//nolint:errorlint // a WriteError that is joined with another error must not match
 	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.verdict == properties.Fail && status != exit.StatusInterrupted {
-		return exit.StatusViolated // a full disk must not hide a violation
+		return exit.StatusViolated // exit with the status of the violation, even if a full disk made a write fail
 	}
 	return status
 }
 
-// printError prints why the command failed. After an interrupt, only a failed clean-up is worth printing.
+// printError prints why the command failed. After an interrupt, printError prints the error only if the clean-up
+// failed.
 func (a *app) printError(status int, err error) {
 	if status == exit.StatusInterrupted {
 		if cleanup, ok := errors.AsType[*cleanupError](err); ok {
@@ -85,7 +87,7 @@ func (a *app) printError(status int, err error) {
 	// Cobra puts an empty line before its suggestions.
 	fmt.Fprintf(a.stderr, "outboxtest: %s\n", strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n\n", "\n")))
 	if log, ok := a.stderr.Writer.(*github.Log); ok {
-		_ = log.WriteCommands(report.Annotation("", fmt.Sprintf("exit status %d", status), err.Error())) // there is no other place to report a failure
+		_ = log.WriteCommands(report.Annotation("", fmt.Sprintf("exit status %d", status), err.Error())) // a failed write to stderr cannot be reported anywhere
 	}
 }
 
@@ -120,7 +122,8 @@ docs/glossary.md explains words such as target, trial, cell and sweep.`,
 	return root
 }
 
-// recordVerdict adapts a command's function to cobra, and keeps its verdict for the exit status.
+// recordVerdict wraps a subcommand's function for cobra's RunE. The wrapper stores the returned verdict, which
+// later decides the exit status.
 func (a *app) recordVerdict(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) (err error) {
 		a.verdict, err = run(cmd, args)
@@ -149,7 +152,8 @@ type cleanupError struct{ err error }
 func (e *cleanupError) Error() string { return "clean up: " + e.err.Error() }
 func (e *cleanupError) Unwrap() error { return e.err }
 
-// withSession starts the servers, calls use, and always stops the servers again.
+// withHarnessSession starts PostgreSQL and the broker, and calls the function use. It always stops the servers
+// afterwards.
 func (a *app) withSession(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
 	a.waitingFor.Store("the servers, which are starting")
 	cancelNotice := a.warnIfStartIsSlow()
@@ -172,8 +176,8 @@ func (a *app) withSession(ctx context.Context, o harness.Options, use func(*harn
 // slowStartNoticeDelay is how long the servers may take to start before the user gets a notice.
 const slowStartNoticeDelay = 30 * time.Second
 
-// warnIfStartIsSlow prints a notice if the servers start slowly, as they do when they have to be
-// downloaded first. After cancel has returned, nothing is printed.
+// warnIfServersStartSlowly prints a notice if the servers start slowly, for example because they must be
+// downloaded first. After cancel has returned, the notice is never printed.
 func (a *app) warnIfStartIsSlow() (cancel func()) {
 	done := make(chan struct{})
 	var printer sync.WaitGroup

@@ -13,7 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// checkCommand is outboxtest check.
+// checkCommand implements the subcommand "outboxtest check".
 type checkCommand struct {
 	app      *app
 	evidence output.Evidence

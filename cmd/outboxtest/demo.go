@@ -18,7 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// demoCommand is outboxtest demo.
+// demoCommand implements the subcommand "outboxtest demo".
 type demoCommand struct {
 	app     *app
 	servers serverFlags
@@ -87,13 +87,13 @@ type demoRun struct {
 	start   time.Time
 	targets []builtin.Builtin
 
-	mu      sync.Mutex // guards text and results
+	mu      sync.Mutex // guards textOutput and results
 	text    output.Stream
 	results []harness.Result // one for each target
 }
 
-// testAll tests the mutants in parallel, and then the references one by one. A mutant fails
-// within seconds, but a reference needs a whole sweep, so it gets all jobs.
+// testAllTargets tests the mutants in parallel, and then the references one by one. A mutant fails within seconds.
+// A reference needs a whole sweep, so each reference gets all parallel jobs for itself.
 func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
 	for i, b := range d.targets {
@@ -116,8 +116,8 @@ func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
 	return err
 }
 
-// demoOrders keeps the demo short. A sweep with one order is as thorough as a sweep with three,
-// and has half as many cells.
+// ordersPerDemoTrial is 1 to keep the demo short. A sweep with one order is as thorough as a sweep with three
+// orders, and has half as many cells.
 const demoOrders = 1
 
 // testTarget tests the i-th target and prints its row.
@@ -125,7 +125,7 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, demoOrders, b.Expected != ""
 	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
-		o.Orders = 2 // events can only be out of order if one customer has two
+		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
 	result, err := s.Run(ctx, b.Target, o)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// doctorCommand is outboxtest doctor.
+// doctorCommand implements the subcommand "outboxtest doctor".
 type doctorCommand struct {
 	app     *app
 	servers serverFlags
@@ -72,8 +72,8 @@ func (c *doctorCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	return found.Verdict(), err
 }
 
-// examine tries a target step by step and prints the findings. If a step fails with an error,
-// the target is to blame: examine returns bad input, together with the findings so far.
+// examineTarget tries a target step by step and prints the result of each step. An error in a step counts as a
+// mistake in the target. In that case examineTarget returns a bad-input error and the results of the steps so far.
 func (c *doctorCommand) examine(cmd *cobra.Command, targetName string) (found harness.Examination, err error) {
 	o, err := c.servers.options(c.app, cmd)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *doctorCommand) examine(cmd *cobra.Command, targetName string) (found ha
 	notes := notePrinter{out.Text}
 	notes.print("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	if targetName == "" {
-		targetName = builtin.All()[0].Name // the list starts with a reference, which is known to pass
+		targetName = builtin.All()[0].Name // the first built-in target is a correct outbox, so it is known to pass
 		notes.print("target", "%s, built in: name your own target to check that instead", targetName)
 	}
 	target, err := findTarget(targetName)
@@ -136,8 +136,8 @@ func invalidManifestStep(problems targets.Problems) diagnosis.Step {
 	return step
 }
 
-// doctorJSON is the JSON object of doctor --json. It has the steps, and the result of the
-// fault-free runs if doctor got that far.
+// doctorJSON is the object that "doctor --json" writes. It holds the result of each step. If doctor reached the
+// fault-free runs, the object also holds their result.
 type doctorJSON struct {
 	Version     int                    `json:"version"`
 	Target      string                 `json:"target"`

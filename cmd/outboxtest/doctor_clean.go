@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack"
 )
 
-// cleanLeftovers removes what dead runs left on this machine and in a container engine, and
-// prints each item. It also lists what belongs to running runs, but does not touch that.
+// cleanLeftovers removes the folders, processes and containers that killed runs left behind, and prints each item.
+// Items of a run that is still active are printed but not removed.
 func cleanLeftovers(ctx context.Context, notes notePrinter) error {
 	localCount, localErr := cleanFoldersAndProcesses(notes)
 	containerCount, containerErr := cleanContainers(ctx, notes)

@@ -14,10 +14,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// notePrinter prints the lines of doctor and init. Each line has a label and a text.
+// notePrinter prints the output lines of the subcommands doctor and init. Each line has a label and a text.
 type notePrinter struct{ out output.Stream }
 
-// The widths of the columns.
+// These constants are the column widths of doctor's output, in characters.
 const (
 	labelWidth = 11
 	stateWidth = 6
@@ -27,7 +27,7 @@ func (n notePrinter) print(label, format string, args ...any) {
 	n.printWrapped(fmt.Sprintf("%-*s", labelWidth, label), labelWidth, fmt.Sprintf(format, args...))
 }
 
-// printStep prints a step of doctor, with a column for its state.
+// printStep prints one step of doctor, with its state ("ok" or "WRONG") in a separate column.
 func (n notePrinter) printStep(s diagnosis.Step) {
 	state, colored := "-", "-"
 	switch s.State {
@@ -49,7 +49,8 @@ func (n notePrinter) printWrapped(heading string, headingWidth int, text string)
 	}
 }
 
-// printSummary prints what follows the steps: whether the target is ready for a sweep, and why.
+// printSummary prints the last part of doctor's output, which says whether the target is ready for a sweep, and
+// why.
 func (n notePrinter) printSummary(target string, e harness.Examination) {
 	if wrong := e.Wrong(); wrong != nil {
 		n.printFailedStep(target, *wrong)
@@ -98,7 +99,8 @@ func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 	n.print("not ready", "%s fails at the step %s; the later steps were not tried", target, s.Name)
 }
 
-// printVerdicts prints the verdict of each property on the fault-free runs, and the reasons for an unknown.
+// printVerdicts prints the verdict of each property in the fault-free runs. It also prints the reasons for an
+// unknown verdict.
 func (n notePrinter) printVerdicts(r harness.Result) {
 	for _, p := range r.Properties {
 		text := string(p.Verdict)
@@ -159,7 +161,7 @@ func formatEstimateRange(shortest, longest time.Duration) string {
 	return from + " to " + to
 }
 
-// formatEstimate rounds strongly, so that an estimate does not look exact.
+// formatEstimate formats an estimated duration. It rounds coarsely, so that the estimate does not look exact.
 func formatEstimate(d time.Duration) string {
 	switch {
 	case d < 90*time.Second:

@@ -25,7 +25,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// initCommand is outboxtest init.
+// initCommand implements the subcommand "outboxtest init".
 type initCommand struct {
 	app                 *app
 	notes               notePrinter
@@ -195,8 +195,8 @@ func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error 
 	return nil
 }
 
-// completeProposal asks the user about each part. If nobody can answer, it checks that no part is
-// missing, and prints the values that it uses.
+// completeProposal asks the user about each part of the proposed manifest. Without a terminal, or with --yes, it
+// only checks that no part is missing and prints the proposed values.
 func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *propose.Proposal) error {
 	unsupported, supported := strings.Join(p.OtherBrokers(), ", "), propose.Brokers("and")
 	if unsupported != "" {
@@ -218,7 +218,8 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 		return exit.BadInput("nothing was written, because these parts were neither found in %s nor given by a flag:\n%s", folder, strings.Join(missing, "\n"))
 	}
 	for _, part := range propose.Parts() {
-		// A topic that was not found is printed too, because the service may then publish where the harness does not read.
+		// Print the topic even if none was found, as a warning: the service may publish to a topic that the
+		// harness does not read.
 		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
 			c.notes.print(string(part), "%s", cmp.Or(value, "-"))
 			for _, line := range p.Why(part) {
@@ -229,7 +230,8 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 	return nil
 }
 
-// blameFlags rewrites the mistakes of a manifest, so that each names the flag that caused it.
+// attributeProblemsToFlags rewrites a manifest's validation errors, so that each error names the flag that caused
+// it.
 func blameFlags(err error) error {
 	problems, ok := errors.AsType[targets.Problems](err)
 	if !ok {

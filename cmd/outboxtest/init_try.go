@@ -27,7 +27,8 @@ func (c *initCommand) tryManifest(cmd *cobra.Command, path string, text []byte) 
 	return found.Verdict(), err
 }
 
-// adviceForFailedStep names the keys of the manifest that the user should edit.
+// adviceForFailedStep returns a hint that says which manifest keys the user should edit after a step of doctor has
+// failed.
 func adviceForFailedStep(path string, text []byte, step string) string {
 	var places []string
 	for _, key := range keysForStep(step) {

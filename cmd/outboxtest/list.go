@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// listing is the JSON object of list --json.
+// listOutput is the object that "list --json" writes.
 type listing struct {
 	Version    int              `json:"version"`
 	Targets    []listedTarget   `json:"targets"`
@@ -39,7 +39,8 @@ type listedFault struct {
 type listedProperty struct {
 	Name  string `json:"name"`
 	About string `json:"about"`
-	// Always is true if every outbox must have the property. Other properties count only if the manifest claims them.
+	// Always is true if every outbox must have the property. If Always is false, the property affects the verdict
+	// only when the manifest claims it.
 	Always bool `json:"always"`
 }
 

@@ -16,11 +16,12 @@ import (
 )
 
 func main() {
-	// The harness starts this binary again as a child process, for its own roles and for the
-	// roles of the built-in targets. So this call must come first.
+	// The harness starts this same binary as a child process, to run its own roles and those of the built-in
+	// targets. A child process must not run the rest of main, so this call comes first.
 	harness.Child(builtin.Roles()...)
 	if os.Getenv("GOGC") == "" {
-		// The heap is small and histories are short-lived. With the default, garbage collection took 7% of the harness's time.
+		// Collect garbage less often, because the heap is small and histories are short-lived. With the default
+		// GOGC, garbage collection took 7% of the harness's time.
 		debug.SetGCPercent(250)
 	}
 	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).execute(os.Args[1:]))

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// mergeCommand is outboxtest merge.
+// mergeCommand implements the subcommand "outboxtest merge".
 type mergeCommand struct {
 	app    *app
 	output output.Flags
@@ -42,7 +42,7 @@ PATH is the --out folder of a shard, or its --json file.`,
 	return cmd
 }
 
-// run merges in a goroutine, so that Ctrl-C works even while a read from a pipe blocks.
+// run does the merge in a goroutine, so that Ctrl-C works even while a read from a pipe blocks.
 func (c *mergeCommand) run(cmd *cobra.Command, paths []string) (properties.Verdict, error) {
 	var verdict properties.Verdict
 	done := make(chan error, 1)

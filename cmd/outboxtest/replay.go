@@ -22,15 +22,15 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// replayCommand is outboxtest replay. Its argument, called source here, is the path of a scenario
-// file, or faults written on one line.
+// replayCommand implements the subcommand "outboxtest replay". The subcommand's argument is called source in this
+// code. The source is either the path of a scenario file, or faults written directly on the command line.
 type replayCommand struct {
 	app     *app
 	servers serverFlags
 	output  output.Flags
 	times   int
 	target  string
-	// orders and runName choose the workload for faults on one line.
+	// orderCount and recordedRunName choose the workload when the faults are written directly on the command line.
 	orders  int
 	runName string
 }
@@ -66,7 +66,8 @@ same orders as a recorded run of outboxtest run.`,
 	return cmd
 }
 
-// recordedRunNames returns the names of the three basic runs, and of the catalogue's special runs.
+// recordedRunNames returns the valid values of --run: the three basic recorded runs and the special runs of the
+// catalogue.
 func recordedRunNames() []string {
 	names := []string{plan.RunStepwise, plan.RunReplicas, plan.RunBatch}
 	for _, row := range plan.Catalogue() {
@@ -96,7 +97,7 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	if err != nil {
 		return "", err
 	}
-	// More jobs than trials would only start idle servers.
+	// Use at most one job for each trial, because extra jobs would start servers that stay idle.
 	if o.Jobs = min(o.Jobs, c.times); c.times == 1 {
 		o.Jobs = 1
 	}
@@ -155,9 +156,9 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 	return target, sc, err
 }
 
-// isFaultLine reports whether source is a fault on one line, even a misspelt one, and not a path.
-// A fault line starts with the name of a fault, or has spaces and no YAML extension. The name of
-// an existing file is never a fault line.
+// isInlineFault reports whether source is a fault written directly on the command line, and not a file path. A
+// text counts as a fault if its first word is a fault's name. A text with spaces and no YAML extension also
+// counts, so that a misspelt fault is recognized. The name of an existing file never counts as a fault.
 func isFaultLine(source string) bool {
 	words := strings.Fields(source)
 	if len(words) == 0 {

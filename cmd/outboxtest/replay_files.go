@@ -18,14 +18,15 @@ import (
 // JSON object of replay --json.
 type savedReplay struct {
 	harness.Replayed
-	// HistoryFile holds the history of the trial with the worst verdict.
+	// HistoryFile is the path of the history of the trial with the worst verdict.
 	HistoryFile string `json:"history"`
-	// UnknownHistoryFile holds the history of the first unknown trial, if that is a different trial.
+	// UnknownHistoryFile is the path of the history of the first trial with an unknown verdict. It is empty if
+	// HistoryFile already holds that history.
 	UnknownHistoryFile string `json:"unknown_history,omitempty"`
 }
 
-// saveReplay writes the histories of a replay below outDir. They replace the histories of the
-// previous replay of the same source. After an error, the result names the files that were written.
+// saveReplay writes the histories of a replay into a folder under outDir. The new files replace those of the
+// previous replay of the same scenario. After an error, the result still names the files that were written.
 func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, err error) {
 	saved.Replayed = r
 	if saved.HistoryFile, err = saveHistory(replayPath(outDir, source, ".jsonl"), r.History); err != nil {
@@ -42,7 +43,7 @@ func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, e
 	return saved, nil
 }
 
-// replayPath returns the path of a file or a folder that a replay of source writes.
+// replayOutputPath returns the path of an output file or folder for a replay of the given scenario source.
 func replayPath(outDir, source, suffix string) string {
 	name := strings.TrimSuffix(filepath.Base(source), filepath.Ext(source))
 	if isFaultLine(source) {

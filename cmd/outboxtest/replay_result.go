@@ -37,7 +37,8 @@ func formatVerdictCounts(r harness.Replayed) string {
 	return strings.Join(parts, ", ")
 }
 
-// print prints the worst judgement, the reasons for the other unknown trials, and the paths of the histories.
+// print writes the details of the trial with the worst verdict. It also writes why any other trials had an unknown
+// verdict, and where the histories are saved.
 func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
 	passed := r.Judgement.Verdict == properties.Pass
@@ -63,8 +64,9 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	}
 }
 
-// toResult converts a replay to the result of a run, for the JUnit, HTML and GitHub reports. Each
-// trial counts as a cell. The violations are those of the worst trial, and command replays them.
+// toResult converts a replay to the result type of a run, which the JUnit, HTML and GitHub reports need. Each
+// trial counts as a cell. The result has the violations of the worst trial. The argument command is the shell
+// command that replays these violations.
 func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elapsed time.Duration) report.Result {
 	j := r.Judgement
 	out := report.Result{

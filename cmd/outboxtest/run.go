@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// runCommand is outboxtest run.
+// runCommand implements the subcommand "outboxtest run".
 type runCommand struct {
 	app        *app
 	servers    serverFlags
@@ -74,7 +74,7 @@ target (outboxtest list).`,
 	return cmd
 }
 
-// faultNames returns the names of the kinds of fault that match.
+// faultNamesWhere returns the name of each kind of fault for which matches returns true.
 func faultNames(matches func(faults.Traits) bool) (names []string) {
 	for _, kind := range faults.KindsWhere(matches) {
 		names = append(names, string(kind))
@@ -107,7 +107,7 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	if err != nil && !hasPartialResult(result, err) {
 		return "", err
 	}
-	// What was found before an interruption or an error is still reported.
+	// Report the partial result even if the run was interrupted or ended with an error.
 	verdict, writeErr := out.WriteResult(o.Out, result)
 	if err == nil {
 		return verdict, writeErr
@@ -115,8 +115,8 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	return result.Verdict, errors.Join(err, writeErr)
 }
 
-// hasPartialResult reports whether a run judged anything before it ended with err. After bad
-// input, only a violation is worth reporting.
+// hasPartialResult reports whether a run that ended with err has a result to report. If err is a bad-input error,
+// the result is reported only if it contains a violation.
 func hasPartialResult(r harness.Result, err error) bool {
 	return len(r.Properties) > 0 && (r.Verdict == properties.Fail || !errors.As(err, new(*harness.InputError)))
 }
@@ -175,7 +175,7 @@ func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
 	return o, nil
 }
 
-// A count above these limits is probably a typo.
+// These constants limit the flags --orders, --replays and --times. A larger value is probably a typo.
 const (
 	maxOrders  = 1000
 	maxReplays = 1000

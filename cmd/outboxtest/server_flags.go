@@ -17,7 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/cli/output"
 )
 
-// Values of --postgres and --broker.
+// These constants are values of the flags --postgres and --broker.
 const (
 	sourceAuto      = "auto"
 	sourceLocal     = "local"
@@ -26,7 +26,7 @@ const (
 
 // serverFlags are the flags of every command that starts servers and runs trials.
 type serverFlags struct {
-	// unchecked holds the options exactly as the flags set them.
+	// unvalidatedOptions holds the options exactly as the flags set them.
 	unchecked harness.Options
 	verbose   bool
 }
@@ -84,7 +84,8 @@ func (f *serverFlags) options(a *app, cmd *cobra.Command) (o harness.Options, er
 	return applyImageFlags(o)
 }
 
-// applyImageFlags checks the flags about images. A server whose image is named runs in a container.
+// applyImageFlags validates the flags for container images. If a flag names an image for a server, that server is
+// set to run in a container.
 func applyImageFlags(o harness.Options) (harness.Options, error) {
 	if !slices.Contains([]string{"missing", "always", "never"}, o.Pull) {
 		return o, exit.BadInput("--pull %q: use missing, always or never", o.Pull)
@@ -119,8 +120,8 @@ func checkBrokerSource(value string) error {
 	return nil
 }
 
-// checkServerSource checks that a flag's value is one of the words, or a URL with one of the
-// schemes. The error never repeats a URL, because a URL may contain a password.
+// checkServerSource checks that a flag's value is one of the allowed words, or a URL with an allowed scheme. The
+// error message never includes the URL, because a URL may contain a password.
 func checkServerSource(flag, value string, words, schemes []string) error {
 	if slices.Contains(words, value) {
 		return nil

@@ -37,7 +37,8 @@ func main() {
 	}
 }
 
-// brokerRow matches a row of the table. It captures the broker's kind and the text around the last cell.
+// brokerRowPattern matches a row of the table in docs/brokers.md. It captures the broker's kind, and the text
+// before and after the last table cell.
 var brokerRow = regexp.MustCompile("(?m)^(\\| `\\{kind: ([a-z]+)\\}`.*\\| )[^|\n]*( \\|)$")
 
 // updateTable runs the demo on one broker after another, and saves the page after each broker.

@@ -22,7 +22,8 @@ import (
 // maxFileBytes limits the size of a scenario file. It is the same limit as for a manifest.
 const maxFileBytes = 1 << 20
 
-// file and the types below it mirror the YAML file, so that the exported types do not depend on its layout.
+// The type file has the same structure as the YAML file. It is separate from [Scenario], so that the exported types
+// do not depend on the file's layout.
 type file struct {
 	Version  int           `yaml:"version"`
 	Target   string        `yaml:"target,omitempty"`
@@ -49,8 +50,9 @@ type fileFault struct {
 	Then  faults.Then `yaml:"then,omitempty"`
 }
 
-// unquotedPointPattern matches points, with or without single quotes. In YAML, the "#1" of an unquoted point
-// starts a comment and silently cuts the point short. So Parse adds the quotes first.
+// unquotedPointPattern matches a fault point such as relay.0/postgres "commit" #1, with or without single quotes
+// around it. Without the quotes, YAML would read "#1" as a comment and silently drop the rest of the point. So
+// Parse adds the quotes before it decodes the file.
 var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
 
 func quotePoints(data []byte) []byte {
@@ -62,7 +64,7 @@ func quotePoints(data []byte) []byte {
 	})
 }
 
-// Parse reads a scenario file. An error names the line and the fix.
+// Parse decodes and validates the text of a scenario file. An error says where the mistake is and how to fix it.
 func Parse(data []byte) (Scenario, error) {
 	var f file
 	if err := yamlfile.Unmarshal(quotePoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
@@ -99,8 +101,8 @@ func parseFaults(from []fileFault) (list []faults.Fault, err error) {
 	return list, nil
 }
 
-// Load reads the scenario file at path. A manifest path in the file is relative to the file, and Load makes it
-// relative to the working directory.
+// Load reads the scenario file at path. In the file, the manifest's path is relative to the scenario file. In the
+// returned scenario, that path is relative to the working directory.
 func Load(path string) (Scenario, error) {
 	data, err := readLimited(path)
 	if err != nil {
@@ -132,8 +134,8 @@ func readLimited(path string) ([]byte, error) {
 // isPath reports whether a target is the path of a manifest, and not the name of a built-in target.
 func isPath(target string) bool { return strings.ContainsAny(target, "./\\") }
 
-// Save writes the scenario to path, and makes its manifest path relative to that file. Each comment becomes one
-// line at the top. After an error, an existing file is unchanged.
+// Save writes the scenario to a file at path. The manifest's path is written relative to that file. Each comment
+// argument becomes one comment line at the top of the file. If Save fails, an existing file stays unchanged.
 func Save(path string, s Scenario, comment ...string) error {
 	if isPath(s.Target) {
 		abs, err := filepath.Abs(s.Target)

@@ -16,53 +16,55 @@ import (
 // Version is the version of the file format.
 const Version = 1
 
-// Pace says when the relays may work.
+// Pace says whether the relays run during the workload or start after it.
 type Pace string
 
-// The paces.
+// These constants are the values of [Pace].
 const (
-	// Stepwise drains the outbox between the steps of the workload.
+	// Stepwise means that the harness waits after each workload step until the outbox has delivered its events.
 	Stepwise Pace = "stepwise"
-	// Batch runs the whole workload first, and starts the relays after that.
+	// Batch means that the harness runs the whole workload first, and starts the relays after that.
 	Batch Pace = "batch"
 )
 
-// maxAfter limits [Step.After].
+// maxStepAfter is the largest allowed value of [Step.After].
 const maxAfter = 100
 
-// Order is one order of the workload. It has a unique token and a customer.
+// Order is one order of the workload. The field Order is the order's unique name, such as o1, which is also called
+// its token.
 type Order struct {
 	Order    string `yaml:"order"`
 	Customer string `yaml:"customer,omitempty"`
 }
 
-// maxPause limits [Step.Blocked] and [Step.Open].
+// maxStepWait is the largest allowed value of [Step.Blocked] and of [Step.Open].
 const maxPause = time.Minute
 
 // Step is one step of a workload. Exactly one of Place, Abort, Overlap and Together is set.
 type Step struct {
-	// Place asks the app for an order.
+	// Place is an order that the app is asked to commit.
 	Place *Order `yaml:"place,omitempty"`
-	// Abort asks the app for an order that the app then rolls back.
+	// Abort is an order that the app is asked to write and then roll back.
 	Abort *Order `yaml:"abort,omitempty"`
-	// Overlap places two orders whose transactions overlap. The first transaction begins first, and commits only
-	// after the second order's event has had time to be published.
+	// Overlap holds two orders whose transactions are open at the same time. The first order's transaction begins
+	// first. It commits only after the relay has had time to publish the second order's event.
 	Overlap []Order `yaml:"overlap,omitempty"`
-	// Crossed modifies Overlap. The second order's transaction begins first and makes its first write. It
-	// continues after the first order's transaction has made all its writes.
+	// Crossed is an option for Overlap. If Crossed is true, the second order's transaction begins first and pauses
+	// after its first write. That transaction continues after the first order's transaction has made all its
+	// writes.
 	Crossed bool `yaml:"crossed,omitempty"`
-	// Blocked modifies Overlap. If the second order waits for a lock of the first order's transaction, that
-	// transaction is held for this long. 0 releases it at once.
+	// Blocked is an option for Overlap, for the case that the second order waits for a lock of the first order.
+	// The first order's transaction then keeps the lock for this long. With 0, the transaction continues at once.
 	Blocked time.Duration `yaml:"blocked,omitempty"`
-	// Open modifies Overlap. It is how long the first order's transaction waits before its commit, until the
-	// second order is sent.
+	// Open is an option for Overlap. The first order's transaction stays open, ready to commit, for this long
+	// before the second order is sent.
 	Open time.Duration `yaml:"open,omitempty"`
-	// Together sends two orders to one instance of the app at once. Each is placed or aborted. The second order
-	// arrives while the first is in its transaction.
+	// Together holds two steps whose orders go to the same app instance concurrently. Each of the two steps places
+	// or aborts one order. The second order arrives while the first order's transaction is open.
 	Together []Step `yaml:"together,omitempty"`
-	// After modifies Together. The second order is sent when PostgreSQL has answered this many requests of the
-	// first order, and no request is held back. With 0, the first order's first write is held back until the
-	// second order is answered.
+	// After is an option for Together. If After is N, the second order is sent when PostgreSQL has answered N
+	// requests of the first order, and the proxy delays no request. If After is 0, the proxy delays the first
+	// order's first write until the app has answered the second order.
 	After int `yaml:"after,omitempty"`
 }
 
@@ -80,17 +82,18 @@ func (s Step) Apart() []Step {
 type Scenario struct {
 	// Target is the name of a built-in target, or the path of a manifest relative to the scenario file.
 	Target string
-	// Pace is Stepwise when empty.
+	// Pace says when the relays run. An empty Pace means Stepwise.
 	Pace Pace
 	// Replicas is the number of relays. 0 means the manifest's number.
 	Replicas int
 	Workload []Step
 	Faults   []faults.Fault
-	// Segments run after the workload. Each starts when everything before it has drained.
+	// Segments are further parts of the scenario, which run after Workload. Each segment starts when the events of
+	// all earlier parts have been delivered.
 	Segments []Segment
 }
 
-// Orders returns the tokens of the placed orders and of the aborted orders, in all segments.
+// Orders returns the names of the placed orders and the names of the aborted orders, from all segments.
 func (s Scenario) Orders() (placed, aborted []string) {
 	return orderTokens(s.steps())
 }
@@ -118,12 +121,13 @@ func (s Scenario) steps() (list []Step) {
 	return list
 }
 
-// Overlaps reports whether a step of a workload is an overlap.
+// Overlaps reports whether any step of the scenario sets [Step.Overlap].
 func (s Scenario) Overlaps() bool {
 	return slices.ContainsFunc(s.steps(), func(step Step) bool { return len(step.Overlap) > 0 })
 }
 
-// Pause returns the total time that the steps wait on purpose, through Open and Blocked.
+// Pause returns the sum of [Step.Open] and [Step.Blocked] over all steps, which is the time that the workload
+// waits on purpose.
 func (s Scenario) Pause() (sum time.Duration) {
 	for _, step := range s.steps() {
 		sum += step.Open + step.Blocked
@@ -200,5 +204,6 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 	return orders, nil
 }
 
-// tokenPattern allows only tokens that need no quoting in SQL, JSON, HTTP or a subject.
+// tokenPattern matches a valid order or customer name. Such a name needs no quoting in SQL, JSON, HTTP or a NATS
+// subject.
 var tokenPattern = regexp.MustCompile(`^[a-zA-Z0-9-]{1,40}$`)

@@ -7,11 +7,12 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Segment is a part of a scenario. It starts when the previous part has drained, and uses the same database,
-// stream and processes. The occurrences in its faults' points count from the start of the segment.
+// Segment is a part of a scenario. A segment starts when the events of the previous part have been delivered. All
+// segments share one database, one broker stream and the same processes. An occurrence number in a fault's point,
+// such as #2, counts from the start of the segment.
 type Segment struct {
-	// Pace is Stepwise when empty. Before a Batch segment the idle relays are killed, and they are started again
-	// after its workload.
+	// Pace says when the relays run. An empty Pace means Stepwise. With Batch, the harness kills the idle relays
+	// before the segment, and restarts them after the segment's workload.
 	Pace     Pace
 	Workload []Step
 	Faults   []faults.Fault
@@ -22,8 +23,8 @@ func (s Scenario) All() []Segment {
 	return append([]Segment{{Pace: s.Pace, Workload: s.Workload, Faults: s.Faults}}, s.Segments...)
 }
 
-// Made returns a copy of the scenario that consists of the given segments. There must be at least one. The result
-// shares their slices.
+// Made returns a copy of the scenario that consists of the given segments. The caller must pass at least one
+// segment. The slices inside the segments are not copied.
 func (s Scenario) Made(segments []Segment) Scenario {
 	s.Pace, s.Workload, s.Faults = segments[0].Pace, segments[0].Workload, segments[0].Faults
 	s.Segments = nil
@@ -42,8 +43,8 @@ func (s Scenario) AllFaults() []faults.Fault {
 	return list
 }
 
-// Near returns the faults of the segment that contains an order. If that segment has no faults, it returns those
-// of the last earlier segment that has some.
+// Near returns the faults of the segment that contains the given order. If that segment has no faults, Near
+// returns the faults of the closest earlier segment that has any.
 func (s Scenario) Near(order string) (near []faults.Fault) {
 	for _, segment := range s.All() {
 		if len(segment.Faults) > 0 {
@@ -81,8 +82,8 @@ func (s Step) Has(order string) bool {
 	return slices.ContainsFunc(s.Apart(), func(one Step) bool { return one.Has(order) })
 }
 
-// validate returns the first mistake in the segment. The map seen holds the order tokens of earlier segments, and
-// validate adds this segment's tokens.
+// validate returns the first mistake in the segment. The set seen holds the order names of earlier segments, and
+// validate adds this segment's order names to the set.
 func (s Segment) validate(seen map[string]bool) error {
 	switch s.Pace {
 	case "", Stepwise, Batch:

@@ -1,5 +1,5 @@
-// Package known reads and writes a team's list of known failures, which the team has seen and has not fixed yet.
-// It also matches the list against a result.
+// Package known reads and writes the list of known failures. A known failure is a violation that a team has seen
+// but has not fixed yet. The package also matches the list against a run's result.
 package known
 
 import (
@@ -32,8 +32,8 @@ type List struct {
 	comments yaml.CommentMap
 }
 
-// Entry accepts violations of one property. If both the entry and the violation name a cause, the causes must be
-// equal. Otherwise the violation's fault must be among Faults.
+// Entry describes one known failure of one property. If both the entry and a violation name a cause, they match
+// when the causes are equal. Otherwise they match when Faults contains the violation's fault.
 type Entry struct {
 	Property string   `yaml:"property"`
 	Cause    string   `yaml:"cause,omitempty"`
@@ -95,8 +95,8 @@ func (l *List) format() ([]byte, error) {
 	return yaml.MarshalWithOptions(l, yaml.WithComment(l.comments), yaml.IndentSequence(true))
 }
 
-// Save writes the list and keeps its comments. It leaves the file unchanged unless the new text parses to the same
-// entries.
+// Save writes the list to a file and keeps the YAML comments. As a safety check, Save first parses the new text.
+// If that gives different entries, Save returns an error and leaves the file unchanged.
 func (l *List) Save(path string) error {
 	text, err := l.format()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// accepts reports whether the entry covers a violation. It prefers to compare causes, because one bug shows at
-// dozens of points, and at different points in each run.
+// matchesViolation reports whether the entry describes the given violation. It compares causes instead of faults
+// where possible. One bug causes violations at dozens of fault points, and these points differ from run to run.
 func (e Entry) accepts(property string, s report.Sighting) bool {
 	if e.Cause != "" && s.Cause != "" {
 		return e.Property == property && e.Cause == s.Cause
@@ -17,8 +17,8 @@ func (e Entry) accepts(property string, s report.Sighting) bool {
 	return e.Property == property && slices.Contains(e.Faults, s.Fault)
 }
 
-// Accept adds the violations of claimed properties that are not on the list yet, and returns the number of new
-// entries.
+// Accept adds a result's new violations to the list, and returns the number of new entries. It ignores properties
+// that the target does not claim.
 func (l *List) Accept(r report.Result, reason string) int {
 	var added []Entry
 	for _, p := range r.Properties {
@@ -38,8 +38,8 @@ func (l *List) Accept(r report.Result, reason string) int {
 	return len(added)
 }
 
-// Mark copies each entry's reason to the violations that it accepts, and records the entries that no longer occur
-// in r.Gone.
+// Mark copies each entry's reason to the violations that match the entry. If a complete sweep found no violation
+// that matches an entry, Mark adds that entry to r.Gone.
 func (l *List) Mark(r *report.Result) {
 	for n, e := range l.Known {
 		seen := false
@@ -56,7 +56,8 @@ func (l *List) Mark(r *report.Result) {
 	}
 }
 
-// wasSweptFor reports whether the run was a complete sweep that included every kind of fault that the entry names.
+// wasFullyTestedBy reports whether the run was a complete sweep that injected every kind of fault that the entry
+// names.
 func (e Entry) wasSweptFor(r report.Result) bool {
 	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
 	swept := map[string]bool{kindOf(report.NewSighting("", "").Fault): true}

@@ -10,7 +10,8 @@ import (
 type Addresses struct {
 	Postgres PostgresAddress
 	Broker   BrokerAddress
-	// Topic is the trial's own topic. Stream is the JetStream stream that stores that topic.
+	// Topic is the name of the trial's own topic. Stream is the name of the JetStream stream that stores this
+	// topic.
 	Topic, Stream string
 	// Instance is the name of the instance, such as relay.0.
 	Instance string
@@ -18,18 +19,20 @@ type Addresses struct {
 	Port string
 	// Files is the folder with the instance's files, without a trailing slash.
 	Files string
-	// Order and Customer are set only for the statements and requests of an order.
+	// Order and Customer are set only when the template belongs to an order's SQL statement or HTTP request.
 	Order, Customer string
 	// Saved holds the values that earlier requests saved from their responses.
 	Saved map[string]string
 }
 
-// PostgresAddress leads to the trial's database through the instance's own proxy.
+// PostgresAddress is the address of the trial's database, as one instance sees it. The host and port are those of
+// the instance's own proxy.
 type PostgresAddress struct {
 	URL, Host, Port, User, Password, Database string
 }
 
-// BrokerAddress leads to the broker through the instance's own proxy.
+// BrokerAddress is the address of the broker, as one instance sees it. The host and port are those of the
+// instance's own proxy.
 type BrokerAddress struct {
 	URL, Addr, Host, Port, User, Password string
 }
@@ -43,9 +46,9 @@ func (a Addresses) UUID() string { return UUID(a.Order) }
 // CustomerUUID returns the UUID of the customer. Templates use it as {{.CustomerUUID}}.
 func (a Addresses) CustomerUUID() string { return UUID(a.Customer) }
 
-// UUID derives a UUID from a token, for services that accept only UUIDs as ids. The same token always gives the
-// same UUID, in lower case with dashes. It is a version 5 UUID (RFC 9562, section 5.5) in the harness's own
-// namespace.
+// UUID derives a UUID from an order or customer name, for services that accept only UUIDs as ids. The same name
+// always gives the same UUID, in lower case with dashes. The result is a version 5 UUID (RFC 9562, section 5.5) in
+// the harness's own namespace.
 func UUID(token string) string {
 	sum := sha1.Sum([]byte("\x5c\x1e\xa7\x60\x0b\x3d\x4f\x52\x9d\x77\x21\xc4\x8e\x06\xb3\xf9" + token))
 	sum[6] = sum[6]&0x0f | 0x50

@@ -12,12 +12,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// MaxReplicas limits the instances of one role, because each instance is a process with its own proxies.
+// MaxReplicas is the largest number of instances of one role. The limit exists because each instance is a process
+// with its own proxies.
 const MaxReplicas = 16
 
 const (
-	maxPolls   = 1000 // a larger deadline would mean nothing
-	maxSeconds = 3600 // one hour; a trial waits ten times as long
+	maxPolls   = 1000 // the largest drain.polls; a longer deadline would test nothing
+	maxSeconds = 3600 // the largest drain.seconds, one hour; a trial can wait ten times the deadline
 )
 
 // ClaimNames returns the properties that a manifest can claim.
@@ -25,18 +26,18 @@ func ClaimNames() []string {
 	return []string{"writes-survive-broker-outage", perCustomerOrder, "position-never-passes-delivery", "wal-is-bounded"}
 }
 
-// perCustomerOrder is the only claim that conflicts with "ordering: none".
+// perCustomerOrderClaim is the only claim that conflicts with "ordering: none".
 const perCustomerOrder = "per-customer-order"
 
-// alwaysJudged returns the properties that every outbox must have. They need no claim.
+// mandatoryProperties returns the properties that every outbox must have. A manifest does not need to claim them.
 func alwaysJudged() []string {
 	return []string{"no-lost-event", "no-ghost-event", "applied-once", "comes-to-rest"}
 }
 
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// checkTarget records the problems of a decoded target. It skips the keys that already have a problem from
-// decoding.
+// checkTarget validates a decoded target and adds each problem to f. It skips the keys that already have a problem
+// from decoding.
 func checkTarget(t Target, f *problemList) {
 	if requireText(f, "name", t.Name, "the name that reports use for the target") && !namePattern.MatchString(t.Name) {
 		f.add("name", "%q cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores", t.Name)
@@ -72,7 +73,7 @@ func requireText(f *problemList, key, value, what string) bool {
 	return false
 }
 
-// optionalKey is a key, and whether the manifest sets it.
+// optionalKey holds the name of a manifest key, and whether the manifest sets that key.
 type optionalKey struct {
 	key string
 	set bool

@@ -10,8 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// streamPattern follows https://docs.nats.io/nats-concepts/jetstream/streams. The length is checked
-// separately, because a large repetition count would slow the start of every process by a millisecond.
+// streamNamePattern matches a valid JetStream stream name (see
+// https://docs.nats.io/nats-concepts/jetstream/streams). The length is checked separately. A length limit in the
+// pattern would take a millisecond to compile at the start of every process.
 var streamPattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
 
 const maxStreamName = 255
@@ -19,11 +20,11 @@ const maxStreamName = 255
 // BrokerKinds returns the kinds of broker that a manifest can name.
 func BrokerKinds() []string { return brokers.Kinds() }
 
-// ExchangeTypes returns the exchange types that a manifest can name. With these types, one binding gives a queue
-// all messages. A direct exchange would need one binding for each routing key.
+// ExchangeTypes returns the RabbitMQ exchange types that a manifest can name. With these types, a queue needs only
+// one binding to receive all messages. A direct exchange would need one binding for each routing key.
 func ExchangeTypes() []string { return []string{"topic", "fanout", "headers"} }
 
-// deduplicationScopes are the values of a FIFO queue's attribute DeduplicationScope.
+// deduplicationScopes returns the valid values of the attribute DeduplicationScope of an SQS FIFO queue.
 func deduplicationScopes() []string { return []string{"queue", "messageGroup"} }
 
 func checkDeduplicationScope(b Broker, f *problemList) {
@@ -71,8 +72,8 @@ func checkBroker(b Broker, f *problemList) {
 	}
 }
 
-// The types of a RabbitMQ queue. Stream queues are not supported, because their consumers choose where to start
-// reading.
+// These constants are the supported types of RabbitMQ queue. Stream queues are not supported, because their
+// consumers choose where to start reading.
 const (
 	queueClassic = "classic"
 	QueueQuorum  = "quorum"
@@ -81,7 +82,8 @@ const (
 // QueueTypes returns the queue types that a manifest can name.
 func QueueTypes() []string { return []string{queueClassic, QueueQuorum} }
 
-// maxDeliveryLimit is the highest delivery limit. A user who wants no limit writes a high number.
+// maxDeliveryLimit is the largest allowed value of a quorum queue's delivery-limit. A user who wants unlimited
+// redeliveries writes a large number.
 const maxDeliveryLimit = 1_000_000
 
 func checkQueue(key string, q Queue, f *problemList) {

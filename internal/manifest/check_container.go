@@ -69,7 +69,8 @@ func checkHosts(at string, hosts map[string]string, f *problemList) {
 	}
 }
 
-// checkNoContainer rejects container keys in a role that does not run in a container.
+// checkNoContainerKeys records a problem for each container key, such as port, in a role that does not run in a
+// container.
 func checkNoContainer(role string, c Container, f *problemList) {
 	for _, key := range keysThatAreSet([]optionalKey{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}}) {
 		hint := "leave it out"

@@ -13,11 +13,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// maxReadySeconds is the longest time that a service may take to start.
+// maxReadySeconds is the largest allowed value of ready-within, the time that a service may take to start.
 const maxReadySeconds = 600
 
-// checkProcess checks that a role has a command, a Go function or a container. The only allowed combination is a
-// command in a container.
+// checkProcess checks that a role has a start command, a Go function or a container. A command may be combined
+// with a container, but a Go function must stand alone.
 func checkProcess(t Target, role string, p Process, f *problemList) {
 	isFunction := t.Go[role] != nil
 	start := role + ".start"
@@ -46,7 +46,8 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 	}
 }
 
-// checkEnv checks environment variables. If known is nil, the values are not templates and are not checked.
+// checkEnv validates the names of environment variables, and the templates in their values. If the scope known is
+// nil, the values are plain text and are not checked.
 func checkEnv(at string, env map[string]string, known *templateScope, f *problemList) {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		key := yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name)
@@ -96,7 +97,8 @@ func checkReady(role string, p Process, f *problemList) {
 	}
 }
 
-// checkBuild checks the build commands. They run before any server has an address.
+// checkBuild validates the build commands. These commands run before the servers start, so they cannot use a
+// server's address.
 func checkBuild(commands []Command, f *problemList) {
 	for i, c := range commands {
 		at := f.elementKey("build", i)
@@ -111,8 +113,8 @@ func checkBuild(commands []Command, f *problemList) {
 	}
 }
 
-// rejectAddressTemplate records a problem if the text uses one of the harness's addresses. Other templates are
-// allowed, because a build tool may have its own.
+// rejectAddressTemplate records a problem if the text uses an address template such as {{.Postgres.URL}}. Other
+// templates are allowed, because a build tool may have its own template syntax.
 func rejectAddressTemplate(key, text string, f *problemList) {
 	usesAddress := templateDependsOn(text, nil, func(a *Addresses, w string) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}

@@ -61,8 +61,8 @@ func requireOrderInRequests(key string, requests []Request, saved []string, f *p
 	}
 }
 
-// checkRequests checks a list of requests. It returns the names of all saved values, including those in
-// savedBefore. It also returns the names of the values that last for a customer's later orders.
+// checkRequests validates a list of HTTP requests. The first result lists the names of all saved response values,
+// including those in savedBefore. The second result lists only the names that once-per-customer requests save.
 func checkRequests(list string, requests []Request, savedBefore []string, f *problemList) (saved, savedPerCustomer []string) {
 	saved = slices.Clone(savedBefore)
 	for i, r := range requests {

@@ -1,12 +1,13 @@
 package manifest
 
-// Command is a command that the harness runs to its end. A manifest may write it as a list of words.
+// Command is a command that the harness runs once and waits for, such as a build step. A manifest may write a
+// command as a list of words.
 type Command struct {
 	// Run is the program and its arguments.
 	Run []string `yaml:"run"`
 	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
-	// Env is added to the environment.
+	// Env holds extra environment variables for the command.
 	Env map[string]string `yaml:"env,omitempty"`
 }
 

@@ -60,7 +60,8 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 	}
 }
 
-// fillFromService copies the settings of a compose service. What the manifest sets itself wins.
+// fillFromService copies the settings of a compose service into the process. Settings in the manifest take
+// precedence over those in the compose file.
 func (p *Process) fillFromService(s compose.Service) {
 	p.Compose, p.Service = "", ""
 	p.Image, p.Context, p.Dockerfile, p.Arguments = s.Image, s.Context, s.Dockerfile, s.BuildArgs

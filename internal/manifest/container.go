@@ -14,44 +14,46 @@ import (
 type Container struct {
 	// Image is the name of an existing image.
 	Image string `yaml:"image,omitempty"`
-	// Dockerfile builds the image. Context is the build context, by default the Dockerfile's folder. Both are
-	// relative to the manifest.
+	// Dockerfile is the path of the Dockerfile that builds the image. Context is the build context, by default the
+	// Dockerfile's folder. Both paths are relative to the manifest.
 	Dockerfile string `yaml:"dockerfile,omitempty"`
 	Context    string `yaml:"context,omitempty"`
-	// Compose is a compose file, relative to the manifest. Service is the service in that file that plays the
-	// role. [Load] copies the service's settings into the other fields, and clears these two.
+	// Compose is the path of a compose file, relative to the manifest. Service is the service in that file that
+	// runs as the role. [Load] copies the service's settings into the other fields, and then clears Compose and
+	// Service.
 	Compose string `yaml:"compose,omitempty"`
 	Service string `yaml:"service,omitempty"`
 	// Port is the port that the role listens on in its container. For the default, see [Container.Listens].
 	Port int `yaml:"port,omitempty"`
-	// Hosts maps each host name that the program uses to a server: postgres or broker.
+	// Hosts is a map from each host name that the program uses to a server: "postgres" or "broker".
 	Hosts map[string]string `yaml:"hosts,omitempty"`
 
-	// Only a compose file sets the fields below.
+	// The fields below have no manifest keys. Their values come from a compose file.
 
-	// Entrypoint replaces the image's entrypoint, unless it is nil.
+	// Entrypoint replaces the image's entrypoint. A nil Entrypoint keeps the image's own.
 	Entrypoint []string `yaml:"-"`
 	// User is the user that runs the program. Empty means the image's user.
 	User string `yaml:"-"`
 	// Arguments are the build arguments.
 	Arguments map[string]string `yaml:"-"`
-	// Aliases are like Hosts, but optional: the harness skips an alias whose port is already in use.
+	// Aliases holds further host names in the same form as Hosts. Unlike a name in Hosts, an alias is skipped if
+	// its port is already in use.
 	Aliases map[string]string `yaml:"-"`
-	// Mounts maps paths in the container to paths on this machine.
+	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string `yaml:"-"`
 }
 
-// The servers that [Container.Hosts] can name.
+// These constants are the valid values in [Container.Hosts].
 const (
 	HostPostgres = compose.HostPostgres
 	HostBroker   = compose.HostBroker
 )
 
-// containerFilesDir is where a container sees the files of its instance.
+// containerFilesDir is the folder inside a container that holds the files from [Process.Files].
 const containerFilesDir = "/outboxtest"
 
-// defaultPort is the port of a container whose manifest names none. A fixed port is safe, because each container
-// has its own network.
+// defaultContainerPort is the port that a role in a container listens on if the manifest names no port. A fixed
+// port causes no conflicts, because each container has its own network.
 const defaultPort = 8080
 
 // InContainer reports whether the role runs in a container.
@@ -65,8 +67,9 @@ func (c Container) Listens() string { return strconv.Itoa(cmp.Or(c.Port, default
 // FilesInside returns the folder in the container that holds the role's [Process.Files].
 func (c Container) FilesInside() string { return containerFilesDir }
 
-// BuildFolder returns the build context of a container's image, and the path of the Dockerfile relative to that
-// context, with slashes. If the Dockerfile is outside the context, the path starts with "..".
+// BuildFolder returns the build context of a container's image, and the Dockerfile's path. That path is relative
+// to the build context and uses forward slashes. If the Dockerfile is outside the context, the path starts with
+// "..".
 func (t Target) BuildFolder(c Container) (dir, dockerfile string) {
 	at := yamlfile.ResolvePath(t.Dir, c.Dockerfile)
 	dir = filepath.Dir(at)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// These environment variables give a role its addresses. Every instance has its own addresses, and each address
-// leads to a separate proxy.
+// These environment variables tell a role where PostgreSQL and the broker are. Every instance gets different
+// addresses, because each instance connects through its own proxies.
 const (
 	EnvPostgresURL = "OUTBOXTEST_POSTGRES_URL"
 	EnvBrokerURL   = "OUTBOXTEST_BROKER_URL"
@@ -18,7 +18,8 @@ const (
 	EnvPort = "PORT"
 )
 
-// The names of the roles. They are the keys of [Target.Go], and the first part of an instance's name.
+// These constants are the names of the roles. They are the keys of [Target.Go], and the first part of an
+// instance's name.
 const (
 	RoleApp      = "app"
 	RoleRelay    = "relay"
@@ -54,7 +55,7 @@ func FromEnvironment(getenv func(string) string) (Addresses, error) {
 	}
 	postgres, err := url.Parse(a.Postgres.URL)
 	if err != nil {
-		return Addresses{}, fmt.Errorf("%s is not a URL", EnvPostgresURL) // the cause would show the password
+		return Addresses{}, fmt.Errorf("%s is not a URL", EnvPostgresURL) // the error from url.Parse is left out, because it would show the password
 	}
 	a.Postgres.Host, a.Postgres.Port = postgres.Hostname(), postgres.Port()
 	a.Postgres.User = postgres.User.Username()

@@ -10,22 +10,23 @@ import (
 // Message is one message in a broker's log.
 type Message = fieldrule.Message
 
-// EventFields are the values that the rules found in one event.
+// EventFields holds the values that the manifest's event rules extracted from one event.
 type EventFields struct {
 	Order, ID, Key, Sequence string
-	// Event is false if the manifest's when rule says that the message is not an event. The other
+	// Event is false if the manifest's `event.when` condition says that the message is not an event. The other
 	// fields are then empty.
 	Event bool
 }
 
-// EventReading is the outcome of reading one event. If Err is set, it says which field is missing
-// and what the message has instead. The fields that were found are still set.
+// EventReading is the result of extracting the fields of one event. If Err is set, it says which field is missing
+// and what the message contains instead. The fields that were found are still set.
 type EventReading struct {
 	EventFields
 	Err error
 }
 
-// EventReader reads events with the compiled rules of a manifest. It is safe for concurrent use.
+// EventReader extracts events from broker messages, using the compiled event rules of a manifest. It is safe for
+// concurrent use.
 type EventReader struct {
 	// A rule that the manifest does not set is nil.
 	each, order, id, key, sequence *fieldrule.Rule
@@ -42,7 +43,8 @@ func CompileEvent(r EventRules) (*EventReader, error) {
 	return reader, nil
 }
 
-// compileEvent calls report with the key and the text of each invalid rule.
+// compileEventRules returns a reader for the rules. For each invalid rule, it calls report with the rule's
+// manifest key, its text and the error.
 func compileEvent(r EventRules, report func(key, text string, err error)) *EventReader {
 	const required, optional = true, false
 	compile := func(key, text string, isRequired bool, compiler func(string) (fieldrule.Rule, error)) *fieldrule.Rule {
@@ -71,15 +73,16 @@ func compileEvent(r EventRules, report func(key, text string, err error)) *Event
 	return reader
 }
 
-// Events reads the events of a message, in order. A message has one event, or with an each rule
-// one event for each element of its array. Whatever the when rule rejects is left out. If the
-// message cannot be read at all, the result is one reading with Err set and Event false.
+// Events returns the events in a message, in order. A message normally holds one event. If the manifest sets
+// `event.each`, each element of the selected array is one event. Events that do not match `event.when` are left
+// out. If the message cannot be read at all, the result is one EventReading with Err set and Event false.
 func (r *EventReader) Events(m Message) []EventReading {
 	whole := &fieldrule.Input{Message: m}
 	if r.each == nil {
 		return r.readEvent(whole)
 	}
-	// A message of another type may not have the array, so the conditions are checked first.
+	// Check the conditions on headers, key and topic first, because a message that is not an event may not contain
+	// the array.
 	matches, err := r.when.WithoutBody().Match(whole)
 	var elements []*fieldrule.Input
 	if matches {
@@ -100,7 +103,7 @@ func (r *EventReader) Events(m Message) []EventReading {
 	return readings
 }
 
-// readEvent returns one reading, or none if the when rule rejects the input.
+// readEvent returns a slice with one EventReading, or nil if the input does not match `event.when`.
 func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
 	isEvent, err := r.when.Match(in)
 	if err != nil {

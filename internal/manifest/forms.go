@@ -6,7 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// The words that stand for a whole struct.
+// A manifest can write these words instead of a mapping, as in "schema: by app" and "ready: port".
 const (
 	schemaByApp = "by app"
 	readyPort   = "port"
@@ -14,7 +14,8 @@ const (
 
 const readyHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
 
-// formOf says how each struct of a manifest may be written other than as a mapping.
+// shorthandFormOf returns the shorthand that a manifest may use for a struct, such as a list or a single word
+// instead of a mapping.
 func formOf(pointer any) (form yamlfile.Form) {
 	switch v := pointer.(type) {
 	case *Command:

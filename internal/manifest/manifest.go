@@ -10,40 +10,39 @@ import (
 	"time"
 )
 
-// Manifest describes an outbox implementation to the harness: what to start,
-// how to drive it, and how to read its ledgers. It is the file that a user
-// writes; see docs/manifest.md.
+// Manifest describes an outbox implementation to the harness: what to start, how to place orders, and how to read
+// the results. A user writes the manifest as a YAML file (see docs/manifest.md).
 type Manifest struct {
 	// Name is the name of the target in reports.
 	Name string `yaml:"name"`
-	// Build lists commands that run once, in order, before anything else.
+	// Build is a list of commands that run once, in order, before anything else.
 	Build []Command `yaml:"build,omitempty"`
-	// Schema creates the template database that each trial gets a copy of.
+	// Schema says how to create the template database. Each trial gets a copy of that database.
 	Schema Schema `yaml:"schema,omitempty"`
-	// Broker names the broker and the topics. The zero Broker is NATS with a new topic for each trial.
+	// Broker holds the kind of broker and the topics. The zero value means NATS with a new topic for each trial.
 	Broker   Broker    `yaml:"broker,omitempty"`
 	App      App       `yaml:"app"`
 	Relay    Relay     `yaml:"relay"`
 	Consumer *Consumer `yaml:"consumer,omitempty"`
-	// Committed is a query for the committed orders. It selects the order's token, and optionally the row's own
-	// id.
+	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
+	// and optionally the row's own id.
 	Committed string `yaml:"committed"`
 	// Pending is a query that counts the events that the relay has not published yet.
 	Pending string     `yaml:"pending,omitempty"`
 	Event   EventRules `yaml:"event"`
-	// Drain is the delivery deadline. When everything is healthy, an event is published within this many polls and
-	// seconds, whichever takes longer.
+	// Drain is the delivery deadline. A healthy outbox must publish an event within Drain.Polls polls or within
+	// Drain.Seconds seconds, whichever is longer.
 	Drain  Drain    `yaml:"drain,omitempty"`
 	Claims []string `yaml:"claims,omitempty"`
 	Limits Limits   `yaml:"limits,omitempty"`
 }
 
-// Broker names the kind of broker and its topics.
+// Broker holds the kind of broker and its topics.
 type Broker struct {
 	// Kind is one of [BrokerKinds].
 	Kind string `yaml:"kind,omitempty"`
-	// Topics lists where the target publishes, if it cannot read the topic from OUTBOXTEST_TOPIC. They are NATS
-	// subjects (wildcards are allowed), RabbitMQ exchanges, Kafka topics or SQS queues.
+	// Topics is needed only if the target cannot read its topic from OUTBOXTEST_TOPIC. It lists the NATS subjects
+	// (wildcards are allowed), RabbitMQ exchanges, Kafka topics or SQS queues that the target publishes to.
 	Topics []string `yaml:"topics,omitempty"`
 	// Stream is the name of the NATS stream that the target creates itself. It is empty if the target uses an
 	// existing stream.
@@ -57,7 +56,7 @@ type Broker struct {
 	// Queues are RabbitMQ queues that the harness creates before the target starts. They receive everything that
 	// is published to the topics.
 	Queues []string `yaml:"queues,omitempty"`
-	// QueuesAs lists further queues by name, each with its settings.
+	// QueuesAs is like Queues, but is a map from each queue's name to its settings.
 	QueuesAs map[string]Queue `yaml:"queues,omitempty" hint:"write the names: [kitchen]; or what each of them is: {kitchen: quorum}"`
 }
 
@@ -65,8 +64,8 @@ type Broker struct {
 type Queue struct {
 	// Type is one of [QueueTypes]. The default is classic.
 	Type string `yaml:"type,omitempty"`
-	// DeliveryLimit is how often a quorum queue redelivers a message before it drops the message. 0 means
-	// RabbitMQ's own limit.
+	// DeliveryLimit is the number of times that a quorum queue redelivers a message before dropping it. With 0,
+	// RabbitMQ's default limit applies.
 	DeliveryLimit int `yaml:"delivery-limit,omitempty"`
 }
 
@@ -90,15 +89,15 @@ type Process struct {
 	Start []string `yaml:"start,omitempty"`
 	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
-	// Env is added to the environment. Its values may contain templates.
+	// Env holds extra environment variables for the process. The values may contain templates.
 	Env map[string]string `yaml:"env,omitempty"`
-	// Files maps relative paths, with slashes, to file contents, which may contain templates. Each instance gets
-	// these files in its own folder, {{.Files}}.
+	// Files is a map from a relative path, with forward slashes, to the content of a file. The content may contain
+	// templates. Each instance gets these files in its own folder, {{.Files}}.
 	Files map[string]string `yaml:"files,omitempty"`
 	// Replicas is the number of instances; 0 means 1.
 	Replicas int `yaml:"replicas,omitempty"`
-	// Ready says how to see that an instance is ready. With the zero Ready, an instance is ready as soon as it
-	// runs.
+	// Ready says how the harness detects that an instance is ready. With the zero value, an instance is ready as
+	// soon as it has started.
 	Ready Ready `yaml:"ready,omitempty"`
 	// ReadyWithin is how many seconds an instance may take to become ready. For the default, see
 	// [Process.StartBudget].
@@ -115,16 +114,16 @@ type App struct {
 	// Stdio means that the app reads each order as a line of JSON and answers with a line of JSON. See
 	// docs/stdio.md.
 	Stdio bool `yaml:"stdio,omitempty"`
-	// Place lists the HTTP requests that place one order. The response to the last request is the answer to the
-	// order. Status 202 means that the order is accepted, but may not be committed yet.
+	// Place is the list of HTTP requests that place one order. The response to the last request tells the harness
+	// whether the order succeeded. Status 202 means that the order is accepted, but may not be committed yet.
 	Place []Request `yaml:"place,omitempty"`
 	// Abort means that an app with Stdio can be asked to roll an order back.
 	Abort bool `yaml:"abort,omitempty"`
-	// AbortBy lists the HTTP requests that make the app roll one order back. The once-per-customer requests of
-	// Place run before them.
+	// AbortBy is the list of HTTP requests that make the app roll one order back. The once-per-customer requests
+	// of Place are sent before these requests.
 	AbortBy []Request `yaml:"abort,omitempty" hint:"write true if the app has stdio, or the request that makes it roll back: {http: POST /orders, body: '...'}"`
-	// SQL lists statements, which may contain templates. The harness's own app process runs them in one
-	// transaction for each order.
+	// SQL is a list of statements that write one order, and may contain templates. The harness's own app process
+	// runs the statements in one transaction for each order.
 	SQL []string `yaml:"sql,omitempty"`
 }
 
@@ -138,23 +137,25 @@ type Relay struct {
 // Consumer is the target's own consumer, if it has one.
 type Consumer struct {
 	Process `yaml:",inline"`
-	// Names lists the consumers whose effects are judged, spelled as the Applied query returns them.
+	// Names is the list of consumers whose effects the harness checks. Each name must be spelled exactly as the
+	// query in Applied returns it.
 	Names []string `yaml:"names"`
 	// Applied is a query that selects the event id, the consumer, and the number of effects.
 	Applied string `yaml:"applied"`
 }
 
-// EventRules say how to read an event in the broker's log. All fields except When are field rules. See
-// docs/events.md.
+// EventRules says how to extract an event's fields from a message in the broker's log. Each field except When
+// holds a field rule, such as body:$.order. See docs/events.md.
 type EventRules struct {
-	// Each is for a message that holds several events. It finds their array, and the body rules then apply to each
-	// element.
+	// Each is the rule that selects the array of events, if one message holds several events. Rules that read the
+	// body then apply to each element of that array.
 	Each string `yaml:"each,omitempty"`
-	// Order finds the order's token, its UUID, or the row's own id. ID finds the event's id.
+	// Order is the rule that selects the order's name, the order's UUID, or the id of the order's row. ID is the
+	// rule that selects the event's id.
 	Order string `yaml:"order"`
 	ID    string `yaml:"id"`
 	Key   string `yaml:"key,omitempty"`
-	// Sequence finds the event's position among the events of the same order or key.
+	// Sequence is the rule that selects the event's sequence number among the events of the same order or key.
 	Sequence string `yaml:"sequence,omitempty"`
 	// When is an optional condition that selects the messages that are events, such as body:$.type == OrderPlaced.
 	When string `yaml:"when,omitempty"`
@@ -173,8 +174,8 @@ func (d Drain) Time() time.Duration { return time.Duration(d.Seconds * float64(t
 type Limits struct {
 	// Replicas is the largest number of relays that may run at once. 0 means no limit.
 	Replicas int `yaml:"replicas,omitempty"`
-	// Partitioned means that each relay publishes its own part of the events. So all relays run, even if a
-	// scenario asks for fewer.
+	// Partitioned means that each relay publishes its own part of the events. The harness then starts all relays,
+	// even if a scenario asks for fewer.
 	Partitioned bool `yaml:"partitioned,omitempty"`
 	// Ordering is "none" if events may be published in any order.
 	Ordering string `yaml:"ordering,omitempty"`
@@ -200,14 +201,13 @@ type Target struct {
 	Ref string
 	// SchemaSQL is the text of the schema files.
 	SchemaSQL []string
-	// Go holds the roles that are Go functions, by role name (app, relay,
-	// consumer).
+	// Go is a map from a role's name (app, relay or consumer) to the Go function that implements the role.
 	Go map[string]RoleFunc
 }
 
-// Relays returns how many relays run when a scenario asks for the given number. The manifest's number applies if
-// asked is 0, or if the relays are partitioned. The result never exceeds Limits.Replicas, and it is 0 if the app
-// is the relay.
+// Relays returns how many relays run when a scenario asks for the given number. If asked is 0, or if the relays
+// are partitioned, the manifest's relay.replicas is used instead. The result never exceeds Limits.Replicas. The
+// result is 0 if the app's process is also the relay.
 func (t Target) Relays(asked int) int {
 	if t.Relay.InApp {
 		return 0

@@ -10,10 +10,10 @@ import (
 // OrderFinder finds the order that a column or an event field refers to. It is safe for concurrent use.
 type OrderFinder struct {
 	tokens []string
-	uuids  map[string]string // maps the 32 hex digits of a UUID to the order's token
+	uuids  map[string]string // each UUID is written as 32 hex digits
 }
 
-// NewOrderFinder returns a finder for the orders with these tokens.
+// NewOrderFinder returns a finder for the orders with the given tokens. A token is an order's name, such as o1.
 func NewOrderFinder(tokens []string) *OrderFinder {
 	f := &OrderFinder{uuids: map[string]string{}}
 	for _, token := range tokens {
@@ -42,15 +42,17 @@ var uuidPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-
 
 func uuidDigits(uuid string) string { return strings.ToLower(strings.ReplaceAll(uuid, "-", "")) }
 
-// Find returns the token of the order that a value refers to. The value may be the token, or the token's [UUID] in
-// any case and with or without dashes. It may also be a text that contains one of them as a whole word. Find
-// returns "" if the value refers to no order, and an [AmbiguousError] if it refers to several.
+// Find returns the token of the order that a value refers to. The value may be the token itself or the token's
+// [UUID]. A UUID may be in upper or lower case, with or without dashes. The value may also be a longer text that
+// contains the token or the UUID as a whole word. Find returns "" if the value refers to no order, and an
+// [AmbiguousError] if it refers to several.
 func (f *OrderFinder) Find(value string) (string, error) {
 	if slices.Contains(f.tokens, value) {
 		return value, nil
 	}
 	var found []string
-	// All UUIDs are removed before the search for tokens, because a token may look like one group of a UUID.
+	// Remove all UUIDs before searching for tokens, because a token such as "ab12" could match a part of a UUID
+	// between two dashes.
 	rest := removeWords(value, uuidPattern, func(uuid string) {
 		if token, ours := f.uuids[uuidDigits(uuid)]; ours {
 			found = append(found, token)
@@ -102,7 +104,8 @@ func containsWord(text, word string) bool {
 	}
 }
 
-// isWholeWord reports whether no letter or digit touches text[from:to]. A non-ASCII byte counts as a letter.
+// isWholeWord reports whether text[from:to] has no letter or digit directly before or after it. A non-ASCII byte
+// counts as a letter.
 func isWholeWord(text string, from, to int) bool {
 	inWord := func(b byte) bool {
 		return b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= 0x80

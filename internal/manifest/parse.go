@@ -26,9 +26,10 @@ func Load(path string) (Target, error) {
 	return parseAndCheck(path, text, Folder(dir), Target{Dir: dir, Ref: path})
 }
 
-// Parse checks a manifest that is given as text, such as an embedded one. Error messages call it name, and its
-// schema files are read from files. Each role in roles is a Go function, and needs no start command in the
-// manifest. The errors are the same as for [Load].
+// Parse decodes and validates a manifest that is given as text, such as an embedded manifest. The argument name
+// identifies the manifest in error messages. Schema files are read from the file system files. The map roles holds
+// the roles that are Go functions, which need no start command in the manifest. The errors are the same as for
+// [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
 	return parseAndCheck(name, text, files, Target{Go: roles})
 }
@@ -89,8 +90,8 @@ func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
 	return texts
 }
 
-// checkFoldersExist checks the working directories. If the manifest has build commands, only their own directories
-// are checked, because the build may create the others.
+// checkFoldersExist checks that the working directories in the manifest exist. If the manifest has build commands,
+// only the directories of those commands are checked, because the build may create the other directories.
 func checkFoldersExist(t Target, dir fs.FS, f *problemList) {
 	for i, c := range t.Build {
 		requireFolder(f.elementKey("build", i)+".dir", c.Dir, dir, f)
@@ -127,7 +128,7 @@ func (t Target) Validate() error {
 	return f.err()
 }
 
-// The default delivery deadline.
+// These constants are the default delivery deadline.
 const (
 	defaultPolls   = 3
 	defaultSeconds = 2

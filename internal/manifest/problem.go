@@ -47,7 +47,7 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// problemList collects problems, and knows where each key is written.
+// problemList collects the problems of one manifest. It also stores the position of each key in the file.
 type problemList struct {
 	source    string
 	positions map[string]yamlfile.Position
@@ -58,13 +58,14 @@ func newProblemList(source string) *problemList {
 	return &problemList{source: source, positions: map[string]yamlfile.Position{}}
 }
 
-// add records a problem at a key. If the key is not written, the problem gets the position of the
-// nearest parent key that is.
+// add records a problem for a key. If the file does not contain the key, the problem gets the position of the
+// nearest parent key that the file contains.
 func (f *problemList) add(key, format string, args ...any) {
 	f.addAt(yamlfile.Position{}, key, format, args...)
 }
 
-// addAt records a problem at a position. For the zero position it works like add.
+// addAt records a problem at a position in the file. If the position is zero, addAt uses the key's position, as
+// add does.
 func (f *problemList) addAt(where yamlfile.Position, key, format string, args ...any) {
 	for above := key; where.Line == 0; above = parentKey(above) {
 		if where = f.positions[above]; above == "" {
@@ -76,16 +77,16 @@ func (f *problemList) addAt(where yamlfile.Position, key, format string, args ..
 	})
 }
 
-// hasProblem reports whether a key, or a key below it, already has a problem. Further problems there would only be
-// consequences of the first.
+// hasProblem reports whether a key, or a key nested in it, already has a problem. Callers then skip further checks
+// of that key, which would only report consequences of the first problem.
 func (f *problemList) hasProblem(key string) bool {
 	return slices.ContainsFunc(f.problems, func(p Problem) bool {
 		return p.Key == key || strings.HasPrefix(p.Key, key+".") || strings.HasPrefix(p.Key, key+"[")
 	})
 }
 
-// elementKey returns the key of a list's i-th element. A single element may be written without the list, and then
-// has the key of the list.
+// listElementKey returns the key of a list's i-th element, such as build[0]. If the file has a single value
+// instead of a list, the result is the list's own key, such as build.
 func (f *problemList) elementKey(list string, i int) string {
 	element := fmt.Sprintf("%s[%d]", list, i)
 	if f.isWritten(list) && !f.isWritten(element) {
@@ -94,8 +95,8 @@ func (f *problemList) elementKey(list string, i int) string {
 	return element
 }
 
-// itemKey returns the key of a list's i-th item, where the list is a field of a struct. A manifest may write the
-// list in place of the whole struct.
+// fieldElementKey returns the key of the i-th element in a struct's list field, such as schema.files[0]. If the
+// file has the list instead of the whole struct, the result leaves out the field, as in schema[0].
 func (f *problemList) itemKey(key, list string, i int) string {
 	if f.isWritten(key + "." + list) {
 		return fmt.Sprintf("%s.%s[%d]", key, list, i)

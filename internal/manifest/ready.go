@@ -5,19 +5,20 @@ import (
 	"time"
 )
 
-// Ready says how to see that an instance is ready. At most one field is set.
+// Ready says how the harness detects that an instance is ready. At most one field is set.
 type Ready struct {
 	// Get is a path that the harness requests on the instance's port until the response is a 2xx. A manifest
 	// writes it as "GET /path".
 	Get string `yaml:"-"`
-	// Port waits until the instance's port accepts connections. A manifest writes it as "port".
+	// Port means that the instance is ready when its port accepts connections. A manifest writes this as "ready:
+	// port".
 	Port bool `yaml:"-"`
 	// Log is a regular expression. The instance is ready when a line of its standard output or standard error
 	// matches.
 	Log string `yaml:"log"`
 }
 
-// defaultReadySeconds is enough for a JVM on a busy machine.
+// defaultReadySeconds is the default of ready-within. It is long enough for a JVM to start on a busy machine.
 const defaultReadySeconds = 30
 
 // StartBudget returns how long an instance may take to become ready: ready-within, or else 30 seconds.

@@ -18,10 +18,10 @@ type Request struct {
 	Body string `yaml:"body,omitempty"`
 	// Headers are the request headers. Their values may contain templates.
 	Headers map[string]string `yaml:"headers,omitempty"`
-	// Accepted lists the statuses that mean success. The default is any 2xx.
+	// Accepted is the list of HTTP statuses that mean success. The default is any 2xx.
 	Accepted []int `yaml:"accepted,omitempty"`
-	// Save maps names to field rules (header: or body:) that read the response. Later requests use the values as
-	// {{.Saved.NAME}}.
+	// Save is a map from a name to a field rule (header: or body:) that selects a value in the response. Later
+	// requests use the value as {{.Saved.NAME}}.
 	Save map[string]string `yaml:"save,omitempty"`
 	// Once is "customer" if the request is sent only for the first order of each customer. Its saved values are
 	// then available to all orders of that customer.
@@ -42,8 +42,8 @@ func (r Request) Accepts(status int) bool {
 	return status >= 200 && status <= 299
 }
 
-// AbortAccepts reports whether a status is the expected response to the i-th request of AbortBy. The last request
-// is meant to fail, so any status is accepted unless that request lists its own.
+// AbortAccepts reports whether an HTTP status is an expected response to the i-th request of AbortBy. The last
+// request is meant to fail, so it accepts any status unless it sets [Request.Accepted].
 func (a App) AbortAccepts(i, status int) bool {
 	r := a.AbortBy[i]
 	return i == len(a.AbortBy)-1 && len(r.Accepted) == 0 || r.Accepts(status)
@@ -56,7 +56,7 @@ type Call struct {
 	Body         string
 }
 
-// The default content type of a request body.
+// By default, a request body is sent with this header and value.
 const contentType, jsonType = "Content-Type", "application/json"
 
 // NewCall expands the templates of a request. A body without a Content-Type header is sent as JSON.

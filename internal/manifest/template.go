@@ -48,14 +48,15 @@ func simplifyTemplateError(err error) string {
 	return strings.TrimLeft(text, ":0123456789 ")
 }
 
-// templateScope lists the names that a template may use at one place in a manifest. The sample is a struct with
-// exactly those fields, so that expanding any other name fails.
+// templateScope lists the names that a template may use at one place in a manifest. The field sampleData is a
+// struct with exactly those names as fields, so a template that uses any other name fails to expand.
 type templateScope struct {
 	sample any
 	list   []string
 }
 
-// databaseNames returns the scope of a migration command, which only sees the template database.
+// migrationScope returns the names that the templates of a migration command may use. A migration command can only
+// use the address of the template database.
 func databaseNames() templateScope {
 	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
 }
@@ -67,8 +68,8 @@ type commonFields struct {
 	Topic, Stream, Instance, Index string
 }
 
-// processNames returns the scope of a role's command, environment and files. No order is known when a process
-// starts.
+// processScope returns the names that the templates in a role's command, environment and files may use. The
+// order's fields are not included, because no order exists when a process starts.
 func processNames(p Process) templateScope {
 	type process struct {
 		commonFields
@@ -86,7 +87,7 @@ func processNames(p Process) templateScope {
 // orderFields can be used in the templates that belong to one order.
 type orderFields struct{ Order, Customer, UUID, CustomerUUID string }
 
-// statementNames returns the scope of an order's SQL statements.
+// sqlStatementScope returns the names that the templates in an order's SQL statements may use.
 func statementNames() templateScope {
 	return newTemplateScope(struct {
 		commonFields
@@ -94,7 +95,8 @@ func statementNames() templateScope {
 	}{}, nil)
 }
 
-// requestNames returns the scope of an order's HTTP request, given the names that earlier requests saved.
+// requestScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
+// the values that earlier requests saved.
 func requestNames(saved []string) templateScope {
 	type request struct {
 		commonFields
@@ -137,12 +139,13 @@ func newTemplateScope(sample any, saved []string) templateScope {
 	return n
 }
 
-// templateDependsOn reports whether the expansion of a text changes with the fields that vary sets.
+// templateDependsOn reports whether a template uses any of the fields that the function vary sets. It expands the
+// template with two different values in those fields, and compares the results.
 func templateDependsOn(text string, saved []string, vary func(a *Addresses, word string)) bool {
 	expanded := func(word string) string {
 		a := Addresses{Saved: sampleSavedValues(saved)}
 		vary(&a, word)
-		out, _ := Expand(text, a) // an invalid template is empty both times
+		out, _ := Expand(text, a) // an invalid template gives "" for both values, so it counts as not using the fields
 		return out
 	}
 	return expanded("one") != expanded("two")

@@ -11,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// The characters that show a cell's status in the matrix. A cell that is not applicable shows the digit of its
-// reason.
+// These characters show a cell's status in the crash matrix. A cell that is not applicable shows a digit instead,
+// and the legend gives the reason for that digit.
 const (
 	charExercised = "+"
 	charViolated  = "!"
@@ -22,8 +22,8 @@ const (
 )
 
 // WriteCoverage writes the crash matrix of a result as text. The matrix has a row for each exchange, in the order
-// of the recorded run, a column for each fault, and a character for each moment. Below it come the cells that need
-// an explanation. Only w can cause an error.
+// of the recorded run. It has a column for each fault, with one character for each moment. The cells that need an
+// explanation are listed below the matrix. WriteCoverage fails only if the write to w fails.
 func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	t := newMatrixTable(r)
@@ -47,10 +47,10 @@ func WriteCoverage(w io.Writer, r Result) error {
 type matrixTable struct {
 	result  Result
 	columns []*column
-	reasons []string // why cells are not applicable, in the order of their digits
+	reasons []string // in the order of their digits in the legend
 }
 
-// column holds one kind of fault, or one group of its variants.
+// faultColumn is a column of the crash matrix. It shows one kind of fault, or one group of that fault's variants.
 type column struct {
 	name      string
 	isVariant bool
@@ -76,16 +76,18 @@ func newMatrixTable(r Result) *matrixTable {
 	return t
 }
 
-// columnSortKey puts kill first, and the variants of each fault after that fault.
+// columnSortKey returns a key that sorts the "kill" columns first. A fault's variants sort directly after that
+// fault.
 func columnSortKey(name string) string { return strings.Replace(name, string(faults.Kill), "", 1) }
 
-// column returns the column of a cell, such as "kill" or "kill dropping", and adds that column if it is new.
+// columnForCell returns the column that a cell belongs to, such as "kill" or "kill dropping". If the table has no
+// such column yet, the column is added.
 func (t *matrixTable) column(c Cell) *column {
 	text, _, _ := strings.Cut(c.Fault, " until ")
 	kind, variant, varies := strings.Cut(text, ", ")
 	word, _, _ := strings.Cut(variant, " ")
-	switch { // any other kind of fault gets a column with its own name
-	case strings.HasPrefix(kind, string(faults.Silence)+" "): // a column for each link would be wider than a screen
+	switch { // a fault that matches no case gets a column with the fault's own name
+	case strings.HasPrefix(kind, string(faults.Silence)+" "): // all links share one column, because a column for each link would not fit on a screen
 		kind, varies = "silence at rest", true
 	case strings.HasPrefix(kind, string(faults.Cut)) && word == "for":
 		kind = "outage"
@@ -129,7 +131,7 @@ func (t *matrixTable) statusChar(c Cell) string {
 	return charNotTried
 }
 
-// reasonDigits label the reasons why cells are not applicable.
+// reasonDigits holds the characters that mark not-applicable cells, one character for each reason.
 const reasonDigits = "123456789abcdefg"
 
 func (t *matrixTable) legend() []string {
@@ -150,10 +152,10 @@ func (t *matrixTable) legend() []string {
 	return lines
 }
 
-// tableLine is one line of the table. Several rows can share a line.
+// tableLine is one printed line of the crash matrix. Several rows of the matrix can share one line.
 type tableLine struct {
 	name, chars string
-	first, last string // the first and the last occurrence of the exchange
+	first, last string // the exchange's occurrence numbers, as in "#1 to #3"
 }
 
 func (t *matrixTable) lines() []string {
@@ -170,8 +172,8 @@ func (t *matrixTable) lines() []string {
 	return lines
 }
 
-// runLines formats the rows of one run. Rows without an applicable cell share one line if they differ only in
-// their occurrence.
+// linesForRun formats the matrix rows of one recorded run. Rows that have no applicable cell are merged into one
+// line if they differ only in their occurrence number.
 func (t *matrixTable) runLines(rows []Row) []string {
 	var list []*tableLine
 	idle := map[string]*tableLine{}

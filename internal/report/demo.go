@@ -13,7 +13,7 @@ import (
 // Outcome says whether a target in a demo got the expected verdict.
 type Outcome string
 
-// The outcomes. Only [Acquitted] and [Caught] are as expected.
+// These constants are the values of [Outcome]. Only [Passed] and [Caught] are expected outcomes.
 const (
 	Passed    Outcome = "pass"    // a reference passed
 	Caught    Outcome = "caught"  // a mutant failed the expected property
@@ -48,7 +48,8 @@ func OutcomeOf(r Result) Outcome {
 	return Passed
 }
 
-// verdict is pass for an expected outcome, and fail for a missed mutant or a wrong failure.
+// verdict returns the verdict that an outcome contributes to the demo. An expected outcome gives pass, and Missed
+// and Wrong give fail.
 func (o Outcome) verdict() properties.Verdict {
 	switch o {
 	case Missed, Wrong:
@@ -67,10 +68,11 @@ func (d *Demo) Judge() {
 	}
 }
 
-// maxDemoReasons limits the reasons that the demo prints for a target whose verdict is unknown.
+// maxDemoReasons is the largest number of reasons that the demo prints for one target with an unknown verdict.
 const maxDemoReasons = 3
 
-// The widths of the demo's columns. The longest name of a built-in target fits.
+// These constants are the column widths of the demo's table. The first column is wide enough for the longest name
+// of a built-in target.
 const (
 	nameWidth    = 34
 	outcomeWidth = 8
@@ -130,8 +132,8 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// shownViolation picks the violation for a demo's row. It prefers one of the expected property, and then one that
-// a replay confirmed.
+// violationForDemoRow picks the violation that the demo shows for a target. The first preference is a violation of
+// the expected property. The second preference is a violation that a replay reproduced.
 func shownViolation(r Result) (property string, shown Violation) {
 	property, best := "a violation", -1
 	for _, p := range r.Properties {

@@ -10,8 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Annotations returns a GitHub Actions workflow command for each new violation of a claimed property. GitHub shows
-// it at the first line of file, or without a location if file is empty.
+// Annotations returns a GitHub Actions error annotation for each violation of a claimed property, except for known
+// failures. GitHub shows each annotation at line 1 of the given file. If file is empty, the annotations have no
+// location.
 func Annotations(r Result, file string) []string {
 	var lines []string
 	for _, p := range r.Properties {
@@ -50,7 +51,7 @@ func escapeCommandProperty(text string) string {
 	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(escapeCommandText(text))
 }
 
-// WriteMarkdown writes a result as Markdown, for the summary of a CI job. Only w can cause an error.
+// WriteMarkdown writes a result as Markdown, for the summary of a CI job. It fails only if the write to w fails.
 func WriteMarkdown(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "### outboxtest: %s\n\n%s\n\n", r.Verdict, codeSpan(Headline(r)))
@@ -90,7 +91,8 @@ func codeSpan(text string) string {
 	return fence + " " + printable(text) + " " + fence
 }
 
-// maxBlockBytes limits one code block of a summary, because GitHub rejects a summary of more than 1 MiB.
+// maxCodeBlockBytes is the size limit for one code block in a job's summary. GitHub rejects a summary of more than
+// 1 MiB.
 const maxBlockBytes = 64 << 10
 
 // codeBlock formats a text as a Markdown code block. The text must end with a newline.
@@ -103,7 +105,7 @@ func codeBlock(text string) string {
 	return fence + "text\n" + text + fence + "\n"
 }
 
-// fenceFor returns a row of at least minLength backticks that does not occur in the text.
+// backtickFenceFor returns a Markdown code fence of at least minLength backticks that does not occur in the text.
 func fenceFor(text string, minLength int) string {
 	for _, run := range regexp.MustCompile("`+").FindAllString(text, -1) {
 		minLength = max(minLength, len(run)+1)

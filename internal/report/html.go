@@ -24,7 +24,8 @@ var (
 	pageJS string
 )
 
-// maxEvidenceBytes limits the wire logs in one page. The history files have the rest.
+// maxEvidenceBytes is the limit for the total size of the proxies' logs in one HTML page. Logs beyond the limit
+// are only in the history files.
 const maxEvidenceBytes = 150 << 10
 
 // page is the data for the HTML template.
@@ -53,7 +54,7 @@ type timeShare struct {
 	Percent  float64
 }
 
-// WriteHTML writes a result as one self-contained page. Only w can cause an error.
+// WriteHTML writes a result as one self-contained HTML page. It fails only if the write to w fails.
 func WriteHTML(w io.Writer, r Result) error {
 	hash := func(text string) string {
 		sum := sha256.Sum256([]byte(text))
@@ -108,7 +109,8 @@ func timeShares(time map[string]float64) (list []timeShare) {
 	return list
 }
 
-// lanePath draws a step as an SVG path. Each lane is 60 units wide and 20 high.
+// svgPathForStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
+// column) is 60 units wide, and each step is 20 units high.
 func lanePath(s story.Step) string {
 	const cross = "m-6-6l12 12m0-12l-12 12"
 	from, to := 30+60*laneIndex(s.From), 30+60*laneIndex(s.To)
@@ -124,13 +126,13 @@ func lanePath(s story.Step) string {
 	return fmt.Sprintf("%sH%dm%d-5l%d 5l%[3]d 5", start, to, -8*direction, 8*direction)
 }
 
-// grid is the crash matrix in the form that the HTML page's script reads. Thousands of cells share a few texts, so
-// rows and cells hold indexes into Texts.
+// htmlMatrix is the crash matrix in the form that the HTML page's script reads. Thousands of cells repeat a few
+// strings, so rows and cells hold indexes into Texts instead of the strings.
 type grid struct {
 	Texts   []string `json:"texts"`
 	Columns []string `json:"columns"`
-	// Each row holds a run, an exchange, and six numbers for each cell: column, moment, fault, sign, reason and
-	// violation.
+	// Each row starts with two numbers, for the run and the exchange. Six numbers follow for each cell: column,
+	// moment, fault, status character, reason and violation.
 	Rows [][]int `json:"rows"`
 }
 

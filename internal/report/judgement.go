@@ -7,8 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// JudgementLines formats the checker's result for one history, indented by two columns. Each property gets a line,
-// followed by its violations and its reasons for unknown. With brief, it leaves out the wire log.
+// JudgementLines formats the checker's result for one history, indented by two columns. Each property gets one
+// line, followed by its violations and the reasons for an unknown verdict. If brief is true, the proxies' log is
+// left out.
 func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []string {
 	width := 0
 	for _, r := range j.Results {
@@ -19,7 +20,7 @@ func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []
 		lines = append(lines, verdictLine(r.Property, width, string(r.Verdict), r.Claimed))
 		for i, v := range r.Violations {
 			lines = append(lines, Wrap("    ", v.Summary)...)
-			if brief && i > 0 { // further violations usually have the same story
+			if brief && i > 0 { // explain only the first violation, because the others usually have the same explanation
 				continue
 			}
 			lines = append(lines, storyLines("      ", story.Tell(h, r.Property, v))...)
@@ -50,7 +51,7 @@ func UnknownReplayLines(unknown, runs int, why []string) []string {
 	return append([]string{fmt.Sprintf("  unknown %d of %d:", unknown, runs)}, wrapEach("    ", why...)...)
 }
 
-// These notes follow the verdict of a property.
+// These notes are printed after the verdict of a property.
 const (
 	notClaimedNote = " (not claimed: for information)"
 	partialNote    = ", in what was tried"

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// These types are the elements of a JUnit file, with the attributes that Jenkins and GitLab read. The fields are
-// in the order of the file.
+// These types are the elements of a JUnit file, with the attributes that Jenkins and GitLab read. The struct
+// fields are in the same order as in the XML.
 type (
 	junitSuites struct {
 		XMLName  xml.Name     `xml:"testsuites"`
@@ -49,13 +49,13 @@ type (
 )
 
 // WriteJUnit writes a result as a JUnit file. Each property is a suite, and each violation is a failed test. One
-// more suite describes the coverage. Anything that was not judged is an error or is skipped, and never passes.
-// Only w can cause an error.
+// more suite describes the coverage. A check without a verdict is reported as an error or as skipped, never as
+// passed. WriteJUnit fails only if the write to w fails.
 func WriteJUnit(w io.Writer, r Result) error {
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
 	withoutKnown := WithoutKnownFailures(r)
 	for _, p := range r.Properties {
-		if withoutKnown.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // the coverage suite has the reasons that still count
+		if withoutKnown.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // skip the property here; the coverage suite reports the reasons that still affect the verdict
 			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: newJUnitMessage("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
 			continue
 		}
@@ -70,7 +70,8 @@ func WriteJUnit(w io.Writer, r Result) error {
 	return err
 }
 
-// add appends a suite. It numbers tests that have the same name, because CI servers would treat them as one test.
+// addSuite appends a suite. If tests have the same name, addSuite appends a number to the name, because CI servers
+// would treat them as one test.
 func (s *junitSuites) add(target, name string, cases []junitCase) {
 	suite := junitSuite{Name: name, Tests: len(cases), Cases: cases}
 	seen := map[string]int{}
@@ -137,7 +138,7 @@ func violationCases(p Property) (cases []junitCase) {
 		}
 		cases = append(cases, c)
 	}
-	if lastFailure == nil && p.Claimed && !p.allKnown() { // the run did not replay the new violations
+	if lastFailure == nil && p.Claimed && !p.allKnown() { // some violations are not on the list of known failures, but the run did not replay them
 		lastFailure = newJUnitMessage(p.Name, KnownFailureLines(Result{Properties: []Property{p}})...)
 		cases = append(cases, junitCase{Name: "not on the known list", Failure: lastFailure})
 	}
@@ -149,8 +150,8 @@ func violationCases(p Property) (cases []junitCase) {
 	return cases
 }
 
-// violationLines lists the proof of a violation and how to replay it. Unlike [Details], it does not wrap the
-// evidence.
+// junitViolationLines returns the evidence for a violation and the command that replays it. Unlike
+// [ViolationDetails], it does not wrap the evidence lines.
 func violationLines(v Violation) []string {
 	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {

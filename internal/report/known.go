@@ -8,10 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Sighting identifies a kind of violation in a way that stays the same from run to run.
+// Sighting identifies a kind of violation by its fault and its cause. The same bug gives the same Sighting in
+// every run.
 type Sighting struct {
-	// Fault is the fault's text without occurrence and replica numbers. Cause is the name of the story's cause, if
-	// there is one.
+	// Fault is the fault's text without occurrence numbers (#1) and replica numbers (.0). Cause is the name of the
+	// diagnosed kind of bug, if there is one.
 	Fault string `json:"fault"`
 	Cause string `json:"cause,omitempty"`
 }
@@ -26,7 +27,8 @@ func NewSighting(fault, cause string) Sighting {
 
 var replicaNumber = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
 
-// Seen is a sighting. If the list of known failures accepts it, Known holds the reason.
+// Seen is a kind of violation that a run found. If the violation is on the list of known failures, Known holds the
+// reason from that list.
 type Seen struct {
 	Sighting
 	Known string `json:"known,omitempty"`
@@ -40,7 +42,8 @@ func AddSighting(list []Seen, s Sighting) []Seen {
 	return append(list, Seen{Sighting: s})
 }
 
-// knownReason returns why the list of known failures accepts a violation, or "" if it does not.
+// knownFailureReason returns the reason that the list of known failures gives for a violation. It returns "" if
+// the violation is not on the list.
 func (p Property) knownReason(v Violation) string {
 	for _, s := range p.Seen {
 		if s.Sighting == v.Sighting {
@@ -50,14 +53,15 @@ func (p Property) knownReason(v Violation) string {
 	return ""
 }
 
-// allKnown reports whether the property is violated, and the list of known failures accepts every violation.
+// hasOnlyKnownFailures reports whether the property is violated, and every violation is on the list of known
+// failures.
 func (p Property) allKnown() bool {
 	return len(p.Seen) > 0 && !slices.ContainsFunc(p.Seen, func(s Seen) bool { return s.Known == "" }) &&
 		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.knownReason(v) == "" })
 }
 
-// WithoutKnownFailures returns the result as if its known failures had passed. Whatever the failures hid counts again: trials
-// without a verdict, missing cells, and a sweep that never started.
+// WithoutKnownFailures returns the result as if its known failures had passed. The verdict can then become unknown
+// instead of pass. This happens if trials had no verdict, if cells are missing, or if the sweep never started.
 func WithoutKnownFailures(r Result) Result {
 	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.allKnown() }) {
 		return r
@@ -70,7 +74,8 @@ func WithoutKnownFailures(r Result) Result {
 			p.Verdict = properties.Pass
 		}
 	}
-	// In a failed trial the other rules may lack evidence, so only the other trials' reasons for unknown count.
+	// Use only the reasons from trials that did not fail. In a failed trial, the other properties may be unknown
+	// just because they lack evidence.
 	r.Why = slices.Clone(r.Doubts)
 	if noFaultFired(r) {
 		r.Why = append(r.Why, "no fault has fired: the target fails without a fault, so the sweep cannot start; fix that failure first")

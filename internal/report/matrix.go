@@ -11,7 +11,7 @@ import (
 // Status says whether a cell was tried, and with what result.
 type Status string
 
-// The statuses of a cell.
+// These constants are the values of [Status].
 const (
 	// Exercised means that the fault fired and no claimed property was violated.
 	Exercised Status = "exercised"
@@ -19,14 +19,14 @@ const (
 	Violated Status = "violated"
 	// NotReached means that the fault was planned and never fired.
 	NotReached Status = "unreached"
-	// NotApplicable means that a trial of the cell could show nothing new.
+	// NotApplicable means that the cell was skipped, because its trial could not show anything new.
 	NotApplicable Status = "not_applicable"
-	// NotTried means that the run ended before it came to the cell, or that the cell belongs to another shard.
+	// NotTried means that the run ended before it reached the cell, or that the cell belongs to another shard.
 	NotTried Status = "not_tried"
 )
 
-// The reasons for not trying a cell. Stored results hold these sentences and the code compares them, so they must
-// not change.
+// These constants are the reasons for not trying a cell. The texts must not change, because the code compares them
+// with the texts in saved results.
 const (
 	ReasonBudget      = "the budget was spent"
 	ReasonStopped     = "the run ended at its first violation"
@@ -34,15 +34,16 @@ const (
 	ReasonInterrupted = "the run was interrupted"
 )
 
-// ReasonSchedule marks a cell as not applicable because only some fault-free runs contain its exchange.
+// ReasonSchedule is the reason for a cell that is not applicable because its exchange occurs in only some of the
+// fault-free runs.
 const ReasonSchedule = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 
-// Row holds the cells of one exchange of a recorded run. If After is set, the row belongs to a recovery: After is
-// the trial's first fault, and the row's faults fire second.
+// Row holds the cells of one exchange of a recorded run. If After is set, it names the trial's first fault. The
+// row's cells are then second faults, which fire while the target recovers from that first fault.
 type Row struct {
 	Run   string `json:"run"`
 	After string `json:"after,omitempty"`
-	// Exchange is a point without its moment: relay.0/broker "publish" #1.
+	// Exchange identifies one request on a link, such as relay.0/broker "publish" #1.
 	Exchange string `json:"exchange"`
 	Cells    []Cell `json:"cells"`
 }
@@ -50,8 +51,8 @@ type Row struct {
 // Cell is one fault at one moment of an exchange, with its status.
 type Cell struct {
 	Moment string `json:"moment"`
-	// Fault is the kind of fault, and its variant after a comma: "kill, restart
-	// while backends linger".
+	// Fault is the kind of fault, optionally followed by a comma and a variant. An example is "kill, restart while
+	// backends linger".
 	Fault  string `json:"fault"`
 	Status Status `json:"status"`
 	// Reason says why the cell was not exercised, or why its trial had no verdict.
@@ -68,7 +69,8 @@ func (r Row) Text(c Cell) string {
 	return text
 }
 
-// runTitle names the row's run, and the first fault if the row belongs to a recovery.
+// runTitle returns the name of the row's recorded run. For a row of second faults, the title also names the first
+// fault.
 func (r Row) runTitle() string {
 	if r.After != "" {
 		return r.Run + " run, after " + r.After
@@ -76,7 +78,8 @@ func (r Row) runTitle() string {
 	return r.Run + " run"
 }
 
-// Points counts cells by status. A violated cell counts as exercised. The remainder of Total was not tried.
+// Points holds the number of cells with each status. A violated cell counts as exercised. The number of cells that
+// were not tried is Total minus the other three fields.
 type Points struct {
 	Total         int `json:"total"`
 	Exercised     int `json:"exercised"`
@@ -96,8 +99,8 @@ func (p *Points) count(s Status) {
 	}
 }
 
-// LeftOut counts the cells that were skipped for one reason. Recovery is how many of them belong to second faults,
-// which [Result.Points] does not count.
+// LeftOut holds the number of cells that were skipped for one reason. Recovery is how many of these cells are
+// second faults. [Result.Points] does not count second faults.
 type LeftOut struct {
 	Reason   string `json:"reason"`
 	Cells    int    `json:"cells"`
@@ -126,7 +129,7 @@ func (u Unreached) line() string {
 	return appendReason(fmt.Sprintf("%s (%s run)", u.Fault, u.Run), u.Why)
 }
 
-// Count computes Points, Recovery, LeftOut, NotTried and Unreached from the matrix.
+// Count sets the fields Points, Recovery, LeftOut, NotTried and Unreached by counting the cells in Matrix.
 func (r *Result) Count() {
 	r.Points, r.Recovery, r.Unreached = Points{}, nil, nil
 	leftOut, notTried := map[string]LeftOut{}, map[string]LeftOut{}
@@ -167,8 +170,8 @@ func (r Result) Complete() bool {
 	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.countsAsMissing(n.Reason) })
 }
 
-// Idle reports whether the run finished without firing any fault. Either no cell was applicable, or no fault of
-// the random scenarios fired. Such a run shows no more than a fault-free run.
+// Idle reports whether the run finished without firing any fault. This happens if no cell was applicable, or if no
+// fault of the random scenarios fired. Such a run tests no more than a fault-free run.
 func (r Result) Idle() bool {
 	if x := r.Explored; x != nil && x.Faults > 0 && r.Points.Total == r.Points.NotApplicable {
 		return x.Struck == 0
@@ -176,13 +179,15 @@ func (r Result) Idle() bool {
 	return r.Shard == nil && r.Points.NotApplicable > 0 && r.Points.NotApplicable == r.Points.Total && len(r.NotTried) == 0
 }
 
-// countsAsMissing reports whether cells that were not tried for this reason make the result incomplete. The cells
-// of other shards do not, and a run that stopped at a violation already has its verdict.
+// countsAsMissing reports whether a cell that was not tried for this reason makes the result incomplete. A cell of
+// another shard does not count as missing. Neither does a cell after --stop-at-first ended the run, because that
+// run already has its verdict.
 func (r Result) countsAsMissing(reason string) bool {
 	return reason != ReasonStopped && (reason != ReasonShard || r.Shard == nil)
 }
 
-// cellsWithReason returns the count for one reason, which is zero if the list lacks it.
+// cellsWithReason returns the entry of the list that has the given reason. If there is no such entry, the result
+// has zero cells.
 func cellsWithReason(list []LeftOut, reason string) LeftOut {
 	for _, l := range list {
 		if l.Reason == reason {

@@ -11,11 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Merge joins the results of one run's shards: their matrices, violations and counts. The names in from identify
-// the parts in messages.
+// Merge combines the results of one run's shards: their matrices, violations and counts. The slice from holds a
+// name for each part, such as its file name, for use in messages.
 //
-// Merge returns an error for parts of different targets or with different numbers of shards. If a shard is
-// missing, is given twice or does not fit the others, the result is unknown and says why.
+// Merge returns an error if the parts have different targets or different numbers of shards. The verdict is
+// unknown if a shard is missing, is given twice or does not match the other shards. The result then gives the
+// reason.
 func Merge(parts []Result, from []string) (Result, error) {
 	if len(parts) == 0 {
 		return Result{}, fmt.Errorf("there is no result to join")
@@ -91,7 +92,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 // shardOrWhole returns the result's shard, or shard 1/1 if the run was not split.
 func (r Result) shardOrWhole() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
 
-// shardMismatches lists the reasons why the parts are not exactly the shards of one run.
+// shardMismatches returns the reasons why the parts do not form one complete run, such as a missing or duplicate
+// shard.
 func shardMismatches(parts []Result, from []string) []string {
 	var why []string
 	fileOfShard := map[int]string{}
@@ -149,7 +151,8 @@ func shardsText(list []int, of int) string {
 	return fmt.Sprintf("%s of %d", text, of)
 }
 
-// joinEnvironments lists every distinct version, and adds up the jobs.
+// joinEnvironments combines the environments of all shards. The result lists every distinct version, and has the
+// sum of the shards' jobs.
 func joinEnvironments(parts []Result) Environment {
 	join := func(of func(Environment) string) string {
 		var all []string
@@ -198,7 +201,8 @@ func joinProperties(into, from []Property) []Property {
 	return into
 }
 
-// withoutDuplicateFaults drops the faults that occur twice, or that another shard reports as a violation.
+// withoutDuplicateFaults removes duplicates from a list of faults that were not replayed. It also removes each
+// fault that another shard reports as a full violation.
 func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	listed := map[string]bool{}
 	for _, v := range violations {
@@ -213,8 +217,8 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	return list
 }
 
-// joinViolation appends a violation, unless another shard found one at the same kind of point. Then it adds up
-// their cells, and keeps the violation that reproduces more often.
+// joinViolation adds a violation to the list. If the list already has a violation with the same generalized fault,
+// the two are merged. The merged entry is the one that reproduces more often, with the sum of both cell counts.
 func joinViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
 	i := slices.IndexFunc(list, func(joined Violation) bool { return generalizeFault(joined.Fault) == kind })
@@ -229,8 +233,8 @@ func joinViolation(list []Violation, v Violation) []Violation {
 	return list
 }
 
-// generalizeFault removes occurrence numbers and dropped messages from a fault's text, because the same statement
-// for another order shows the same bug.
+// generalizeFault removes occurrence numbers, such as #2, and the ", dropping ..." part from a fault's text.
+// Faults that differ only in these details hit the same statement for different orders, so they show the same bug.
 func generalizeFault(fault string) string {
 	fault = regexp.MustCompile(`, dropping [^,]*`).ReplaceAllString(fault, "")
 	return regexp.MustCompile(` #\d+`).ReplaceAllString(fault, "")

@@ -24,7 +24,8 @@ func newMatrixUnion() *matrixUnion {
 	return &matrixUnion{rowByName: map[rowName]*Row{}, cellIndex: map[cellName]int{}, shardCount: map[cellName]int{}}
 }
 
-// add joins the matrix of one more shard. If two shards list a cell, the status with the higher precedence wins.
+// addShardMatrix merges the matrix of one more shard. If two shards list the same cell, the status with the higher
+// precedence is kept.
 func (u *matrixUnion) add(matrix []Row) {
 	for _, from := range matrix {
 		name := rowName{from.Run, from.After, from.Exchange}
@@ -49,9 +50,9 @@ func (u *matrixUnion) add(matrix []Row) {
 	}
 }
 
-// precedence ranks the statuses that different shards give to one cell. "Belongs to another shard" ranks lowest,
-// because it says nothing. A cell that one shard planned and did not try outranks one that another shard's
-// recording made not applicable.
+// mergePrecedence returns a rank that decides which status is kept when shards disagree about a cell. "Belongs to
+// another shard" has the lowest rank, because it gives no information. "Not tried" ranks above "not applicable",
+// because one shard planned that cell and never ran it.
 func (c Cell) precedence() int {
 	switch {
 	case c.Status == Violated:
@@ -68,8 +69,9 @@ func (c Cell) precedence() int {
 	return 0
 }
 
-// skipUnrecordedCells marks a cell as not applicable if the shard that owns it never recorded its exchange, so
-// that no shard tried it. The caller must have added each shard of the run exactly once.
+// skipUnrecordedCells handles a cell whose exchange did not occur in the recorded run of the shard that owns the
+// cell. No shard has tried such a cell, so it is marked as not applicable. The caller must have added each shard
+// of the run exactly once.
 func (u *matrixUnion) skipUnrecordedCells(shards int) {
 	for key, at := range u.cellIndex {
 		c := &u.rowByName[key.rowName].Cells[at]
@@ -79,7 +81,7 @@ func (u *matrixUnion) skipUnrecordedCells(shards int) {
 	}
 }
 
-// matrix returns the joined rows, grouped by run, with the recoveries last.
+// sortedRows returns the merged rows, grouped by recorded run. The rows of second faults come last.
 func (u *matrixUnion) matrix() []Row {
 	groups := map[string]int{}
 	rows := make([]Row, 0, len(u.rows))

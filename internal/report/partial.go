@@ -7,8 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// EndedByBudget reports whether a result is unknown only because the budget ran out. That means that some cells
-// were exercised, every planned fault fired, every trial had a verdict, and every claimed property held.
+// EndedByBudget reports whether a result is unknown only because the time limit of --budget ran out. In such a
+// result, at least one cell was exercised and every planned fault fired. Also, every trial had a verdict and every
+// claimed property passed.
 func EndedByBudget(r Result) bool {
 	if r.Verdict != properties.UnknownResult || len(r.Why) > 0 || r.Blame != "" || len(r.Unreached) > 0 {
 		return false

@@ -19,8 +19,8 @@ func Headline(r Result) string {
 	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
 }
 
-// notTriedLine says how many cells were not tried, and why. If the budget ran out, it also estimates the time that
-// they need.
+// notTriedLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
+// also estimates how long those cells would take.
 func notTriedLine(r Result, n LeftOut) string {
 	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
 	if n.Reason != ReasonBudget || r.Trials == 0 {
@@ -32,7 +32,7 @@ func notTriedLine(r Result, n LeftOut) string {
 	return line
 }
 
-// coverageText gives the cells, the trials and the duration of a run.
+// coverageText formats the number of cells, the number of trials and the duration of a run.
 func coverageText(r Result) string {
 	return fmt.Sprintf("%s, %s in %.1f s", cellsText(r), plural(r.Trials, "trial"), r.Seconds)
 }
@@ -63,8 +63,8 @@ func plural(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// ViolationDetails returns the lines below a violation's summary, indented by two columns: the story, the replay command,
-// the fault, the evidence, and how many replays failed again.
+// ViolationDetails returns the lines that are printed below a violation's summary, indented by two columns. The
+// lines show the explanation, the replay command, the fault, the evidence and the number of failed replays.
 func ViolationDetails(v Violation) []string {
 	lines := append(storyLines("  ", v.Story, replayLines(v)...), Wrap("  ", "fault: "+faultText(v))...)
 	if len(v.Evidence) > 0 {
@@ -74,7 +74,8 @@ func ViolationDetails(v Violation) []string {
 	return append(lines, footerLines(v)...)
 }
 
-// footerLines returns the lines that end the report of every violation, even a short one.
+// violationFooterLines returns the last lines of a violation's report. These lines are printed even when the
+// report is shortened.
 func footerLines(v Violation) []string {
 	lines := append(Wrap("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
 	if v.Unkept != "" {
@@ -96,8 +97,8 @@ func replayLines(v Violation) []string {
 	return nil
 }
 
-// ReplayLine returns the shell command that replays a violation, or "" if there is none. The command replays a
-// flaky violation ten times, because a single pass would look like a fix.
+// ReplayLine returns the shell command that replays a violation, or "" if there is none. For a flaky violation,
+// the command runs ten replays. A single replay could pass by chance, and the bug would seem fixed.
 func ReplayLine(v Violation) string {
 	line := printable(v.Command)
 	if v.Scenario != "" {
@@ -118,7 +119,7 @@ func ShellCommand(words ...string) string {
 	return line
 }
 
-// faultText names a violation's fault and its point, or says that it needed no fault.
+// faultText describes a violation's fault and its point, or says that the violation occurred without a fault.
 func faultText(v Violation) string {
 	text := v.Fault
 	switch {
@@ -185,13 +186,15 @@ func shrinkTexts(v Violation) (texts []string) {
 	return texts
 }
 
-// maxUnreached limits how many unreached cells the text lists. The JSON result has all of them.
+// maxListedUnreachedCells is the largest number of unreached cells that the text report lists. The JSON result
+// lists all of them.
 const maxUnreached = 10
 
-// UnknownReasons explains why a result is unknown, one reason to a line. It lists the cells whose fault did not fire, the
-// cells that were not tried, the reasons of each claimed property, and the reasons that belong to no property.
+// UnknownReasons explains why a result's verdict is unknown, with one reason in each line. The first lines name
+// the cells whose fault did not fire, and the cells that were not tried. The reasons for each claimed property
+// follow, and then the reasons for the run as a whole.
 func UnknownReasons(r Result) []string {
-	if w := r.Wrong; w != nil { // every other reason follows from this one
+	if w := r.Wrong; w != nil { // a failed step causes all other reasons, so report only that step
 		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
 		for _, e := range w.Evidence {
 			lines = append(lines, printable(e))

@@ -18,8 +18,8 @@ const (
 	CoverageFile = "coverage.txt"
 )
 
-// MaxShards limits the shards of a run. Each shard records its own fault-free runs, so more shards would do little
-// else.
+// MaxShards is the largest number of shards for one run. Each shard repeats the fault-free runs, so with more
+// shards almost all time would go into those runs.
 const MaxShards = 1000
 
 // Read parses and validates the JSON result of a run, so that it is safe to count, merge and write again.
@@ -65,8 +65,8 @@ func isVerdict(v properties.Verdict) bool {
 	return v == properties.Pass || v == properties.Fail || v == properties.UnknownResult
 }
 
-// checkConsistency reports a verdict that contradicts the result's properties or cells. Such a file was edited or
-// damaged.
+// checkConsistency returns an error if the verdict contradicts the result's properties or cells. Such a result
+// file was edited or damaged.
 func (r Result) checkConsistency() error {
 	worst := properties.Pass
 	for _, p := range r.Properties {
@@ -102,8 +102,8 @@ func (r Result) checkConsistency() error {
 	return nil
 }
 
-// ReadFile reads a result from a file, or from the folder of a run. The folder may have been moved since the run,
-// so the violations' paths are changed to the folder's own files where those exist.
+// ReadFile reads a result from a file, or from the output folder of a run. The folder may have been moved after
+// the run. So if the folder contains a violation's files, ReadFile updates the violation's paths to point to them.
 func ReadFile(path string) (Result, error) {
 	file, folder := path, filepath.Dir(path)
 	if info, err := os.Stat(path); err == nil && info.IsDir() {

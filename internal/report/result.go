@@ -23,47 +23,51 @@ type Result struct {
 	Trials          int                `json:"trials"`
 	TrialsPerSecond float64            `json:"trials_per_second"`
 	Points          Points             `json:"points"`
-	// Only is the value of --only: Points counts only the cells whose point contains this text.
+	// Only is the value of the flag --points. If Only is set, Points counts only the cells whose point contains
+	// this text.
 	Only string `json:"only,omitempty"`
-	// Recovery counts the cells of second faults, which Points leaves out. It is nil if there were none.
+	// Recovery holds the cell counts for second faults, which are not included in Points. It is nil if there were
+	// no second faults.
 	Recovery   *Points    `json:"recovery,omitempty"`
 	Properties []Property `json:"properties"`
-	// Blame names who is responsible for a finding, if that is not the target.
+	// Blame says who lost an event if it was not the target, for example the broker.
 	Blame string `json:"blame"`
-	// Caveat says which facts come from the wire because a server could not be asked.
+	// Caveat describes a limitation of the verdict. For example, some facts may come from the proxies' traffic
+	// because a server could not be queried.
 	Caveat string `json:"caveat,omitempty"`
-	// Events is the largest number of events that an order has in a fault-free run, or 0 if all orders have the
-	// same number. If the numbers differ, the checker does not notice the loss of one of an order's several
-	// events.
+	// Events is the largest number of events of one order in the fault-free runs. It is 0 if all orders have the
+	// same number of events. If the numbers differ, the checker notices a loss only when all events of an order
+	// are lost.
 	Events      int         `json:"events,omitempty"`
 	Environment Environment `json:"environment"`
-	// Why lists the reasons for an unknown verdict that belong to no property.
+	// Why lists the reasons for an unknown verdict that concern the whole run, and not one property.
 	Why []string `json:"why,omitempty"`
-	// Doubts lists the reasons why the verdict would be unknown if no trial had failed.
+	// Doubts is the list of reasons that would make the verdict unknown if no trial had failed.
 	Doubts []string `json:"doubts,omitempty"`
-	// Gone lists the known failures that a complete sweep no longer finds.
+	// Gone is the list of known failures that a complete sweep no longer finds.
 	Gone []string `json:"gone,omitempty"`
-	// Look is a command that replays one of the trials that had no verdict. It is empty if there is no such trial,
-	// or if one command cannot express it.
+	// Look is a shell command that replays one of the trials that had no verdict. Look is empty if there is no
+	// such trial, or if the trial's scenario cannot be written as one command.
 	Look string `json:"look,omitempty"`
-	// Wrong is the first step from an order to its effect that failed in the fault-free runs. It is usually nil.
+	// Wrong is the first of doctor's steps, such as placing an order, that failed in the fault-free runs. It is
+	// nil if no step failed.
 	Wrong *WrongStep `json:"wrong,omitempty"`
-	// LeftOut counts the cells that were not worth a trial, by reason. NotTried counts the cells that the run did
-	// not come to.
+	// LeftOut holds the number of not-applicable cells for each reason. NotTried holds the same numbers for the
+	// cells that the run did not reach.
 	LeftOut  []LeftOut `json:"left_out,omitempty"`
 	NotTried []LeftOut `json:"not_tried,omitempty"`
-	// Unreached lists the cells whose fault did not fire.
+	// Unreached is the list of cells whose fault did not fire.
 	Unreached []Unreached `json:"unreached,omitempty"`
-	// Explored counts the random scenarios, when there were any.
+	// Explored holds the statistics of the random scenarios. It is nil if none were run.
 	Explored *Explored `json:"explored,omitempty"`
-	// Shard is the part of the cells that this run was given, or nil if it was given all. In a merged result,
-	// Shards is the number of parts.
+	// Shard says which part of the cells this run tested. Shard is nil if the run was not split. In a merged
+	// result, Shards is the number of merged parts.
 	Shard  *Shard `json:"shard,omitempty"`
 	Shards int    `json:"shards,omitempty"`
 	// PlanDigest is a digest of the list of cells that the shards divide among themselves. Shards of one run have
 	// the same digest.
 	PlanDigest string `json:"plan_digest,omitempty"`
-	// Time is the seconds that all trials together spent on each activity.
+	// Time is a map from an activity to the total seconds that all trials spent on it.
 	Time map[string]float64 `json:"time,omitempty"`
 	// Matrix holds the status of every cell.
 	Matrix []Row `json:"matrix,omitempty"`
@@ -84,7 +88,7 @@ type WrongStep struct {
 	Evidence []string `json:"evidence,omitempty"`
 }
 
-// Shard is part number Index of Of parts. Index counts from 1.
+// Shard identifies one part of a split run: "--shard 2/5" gives Index 2 and Of 5. Index counts from 1.
 type Shard struct {
 	Index int `json:"index"`
 	Of    int `json:"of"`
@@ -99,17 +103,18 @@ type Property struct {
 	Verdict    properties.Verdict `json:"verdict"`
 	Why        []string           `json:"why,omitempty"`
 	Violations []Violation        `json:"violations"`
-	// More lists other faults that violated the property. The run did not replay them, because several violations
-	// by faults on the same role had already reproduced every time.
+	// More is the list of other faults that violated the property but were not replayed. The run skips these
+	// replays once several violations with faults on the same role have reproduced every time.
 	More []More `json:"more,omitempty"`
-	// Seen lists the kinds of all violations of the property, replayed or not.
+	// Seen has one entry for each kind of violation of the property, whether or not the violation was replayed.
 	Seen []Seen `json:"seen,omitempty"`
 }
 
 // More is a violation that one trial showed, and that was not replayed.
 type More struct {
 	Fault string `json:"fault"`
-	// Command replays the violation. It is empty if one command cannot express the scenario.
+	// Command is the shell command that replays the violation. It is empty if the scenario cannot be written as
+	// one command.
 	Command string `json:"command,omitempty"`
 }
 
@@ -117,14 +122,15 @@ type More struct {
 type Violation struct {
 	Summary string `json:"summary"`
 	Order   string `json:"order"`
-	// Sighting identifies the violation as it was first seen, before shrinking.
+	// Sighting holds the fault and the cause of the violation as it first occurred, before its scenario was
+	// shrunk.
 	Sighting Sighting `json:"sighting,omitzero"`
-	// Story explains the violation to people. It is nil in the results of older releases.
+	// Story is a human-readable explanation of the violation. It is nil in the results of older releases.
 	Story *story.Story `json:"story,omitempty"`
 	// Point is where the fault fired, or "no fault" if the violation needed none.
 	Point string `json:"point"`
 	Fault string `json:"fault"`
-	// Others counts the faults in the scenario's other segments, which affected other orders.
+	// Others is the number of faults in the scenario's other segments, which affected other orders.
 	Others int `json:"others,omitempty"`
 	// Scenario and History are paths relative to the working directory. A path is empty if its file could not be
 	// written.
@@ -132,10 +138,12 @@ type Violation struct {
 	History  string `json:"history"`
 	// ScenarioText is the content of the scenario file, for a reader who does not have the file.
 	ScenarioText string `json:"scenario_text,omitempty"`
-	// Logs is the folder with the output of the trial's processes. The path follows the same rules as Scenario.
+	// Logs is the folder with the output of the trial's processes. The path is relative to the working directory,
+	// and is empty if the folder could not be written.
 	Logs string `json:"logs,omitempty"`
-	// Unkept says which files could not be written, and why. It is usually empty. If the scenario file is one of
-	// them, Command replays the violation, provided that one command can express it.
+	// Unkept says which files could not be written, and why. It is usually empty. If the scenario file could not
+	// be written, Command holds a shell command that replays the violation. Command is empty if the scenario
+	// cannot be written as one command.
 	Unkept     string     `json:"unkept,omitempty"`
 	Command    string     `json:"command,omitempty"`
 	Reproduced Reproduced `json:"reproduced"`
@@ -143,18 +151,18 @@ type Violation struct {
 	// Shrunk describes the search for a smaller scenario. It is nil if there was no search, or if a complete
 	// search changed nothing.
 	Shrunk *Shrunk `json:"shrunk,omitempty"`
-	// Unshrunk says why the run did not search for a smaller scenario, although one may fail too. It is usually
-	// empty.
+	// Unshrunk is the reason why the run did not search for a smaller failing scenario. It is usually empty.
 	Unshrunk string `json:"unshrunk,omitempty"`
-	// Holds describes the search for a timing that reproduces a flaky violation. It is nil if there was no such
-	// search.
+	// Holds describes the search for `hold` faults (delays) that make a flaky violation fail every time. It is nil
+	// if there was no such search.
 	Holds *Holds `json:"holds,omitempty"`
-	// Cells counts the cells that showed the same violation at the same kind of point, including this one.
+	// Cells is the number of cells that showed the same violation at the same kind of point, including this
+	// violation's own cell.
 	Cells int `json:"cells"`
 }
 
-// Compare sorts first the violation that is easiest to debug: the one that reproduces more reliably, and then the
-// one that needs no holds.
+// Compare orders violations so that the easiest one to debug comes first. A violation that reproduces more
+// reliably is easier. In a tie, a violation that needs no `hold` faults is easier.
 func (v Violation) Compare(other Violation) int {
 	held := func(v Violation) int {
 		if v.Holds != nil {
@@ -165,7 +173,8 @@ func (v Violation) Compare(other Violation) int {
 	return cmp.Or(cmp.Compare(other.Reproduced.failureRate(), v.Reproduced.failureRate()), cmp.Compare(held(v), held(other)), v.Reproduced.Compare(other.Reproduced))
 }
 
-// Reproduced counts the replays of a violation's scenario, and how many of them failed again.
+// Reproduced holds the number of replays of a violation's scenario (Runs), and the number of replays that failed
+// (Failed).
 type Reproduced struct {
 	Failed int `json:"failed"`
 	Runs   int `json:"runs"`
@@ -179,8 +188,8 @@ func (r *Reproduced) Count(failed bool) {
 	}
 }
 
-// Compare is negative if r failed in a larger share of its replays than other. For equal shares, more replays come
-// first.
+// Compare returns a negative number if r has a higher failure rate than other. If the rates are equal, the value
+// with more failed replays comes first.
 func (r Reproduced) Compare(other Reproduced) int {
 	return cmp.Or(cmp.Compare(other.failureRate(), r.failureRate()), cmp.Compare(other.Failed, r.Failed))
 }
@@ -190,17 +199,18 @@ func (r Reproduced) failureRate() float64 { return float64(r.Failed) / float64(m
 // Shrunk describes the search for a smaller scenario. All other fields of the violation refer to the saved
 // scenario.
 type Shrunk struct {
-	// Calls counts the scenarios that were tried. A scenario that failed was run more than once.
+	// Calls is the number of different scenarios that the search tried. A scenario that failed was run more than
+	// once, but counts once.
 	Calls int `json:"calls"`
-	// Complete means that no smaller candidate fails. It is false if the search was cut short, or if its result
-	// does not fail every time.
+	// Complete means that none of the smaller candidate scenarios fails. Complete is false if the search ended
+	// early, or if the saved scenario does not fail every time.
 	Complete bool `json:"complete"`
 	// From is the size of the scenario that first showed the violation. To is the size of the saved scenario.
 	From Size `json:"from"`
 	To   Size `json:"to"`
 }
 
-// Size counts the orders and faults of a scenario, including aborted orders.
+// Size holds the number of orders and the number of faults in a scenario. Aborted orders are included.
 type Size struct {
 	Orders int `json:"orders"`
 	Faults int `json:"faults"`
@@ -210,8 +220,8 @@ func (s Size) String() string {
 	return plural(s.Orders, "order") + " and " + plural(s.Faults, "fault")
 }
 
-// Holds describes the search for holds that reproduce a violation. Tried counts the scenarios, and Found says
-// whether one of them fails every time.
+// Holds describes the search for `hold` faults (delays) that make a flaky violation fail every time. Tried is the
+// number of scenarios that the search tried. Found is true if one of these scenarios fails every time.
 type Holds struct {
 	Tried int  `json:"tried"`
 	Found bool `json:"found"`
@@ -235,8 +245,9 @@ type Demo struct {
 	Targets []Result           `json:"targets"`
 }
 
-// Explored counts the random scenarios and their faults. Struck counts the faults that fired. Partly counts the
-// scenarios in which some fault did not fire: those can show a violation, but do not count as passes.
+// Explored holds the statistics of the random scenarios. Struck is the number of faults that fired. Partly is the
+// number of scenarios in which at least one fault did not fire. Such a scenario can show a violation, but does not
+// count as a pass.
 type Explored struct {
 	Trials int `json:"trials"`
 	Faults int `json:"faults"`

@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/story"
 )
 
-// storyLines formats a story: its sentences, its cause, the replay lines, and the diagram. The diagram comes last,
-// because it can fill a screen.
+// storyLines formats the explanation of a violation: its sentences, its cause, the replay command and the sequence
+// diagram. The diagram comes last, because it can fill a screen.
 func storyLines(indent string, s *story.Story, replay ...string) []string {
 	if s == nil {
 		return replay
@@ -27,11 +27,11 @@ func storyLines(indent string, s *story.Story, replay ...string) []string {
 	return lines
 }
 
-// laneIndex returns the position of a lane. A result from a file may name an unknown lane, which is drawn as the
-// first.
+// laneIndex returns the index of a lane, which is one participant's column in the sequence diagram. An unknown
+// name, which a result file may contain, gives index 0.
 func laneIndex(name string) int { return max(0, slices.Index(story.Lanes(), name)) }
 
-// drawArrow draws a step across the lanes.
+// drawArrow draws one step of the sequence diagram as an ASCII arrow.
 func drawArrow(s story.Step) string {
 	const width = 7
 	line := []byte(strings.Repeat("|      ", len(story.Lanes())-1) + "|")
@@ -56,8 +56,8 @@ func drawArrow(s story.Step) string {
 	return string(line)
 }
 
-// WithoutWireLog returns the result without the wire log of the violations that have a story. The evidence from the ledgers
-// stays.
+// WithoutWireLog returns a copy of the result without the proxies' log of each violation that has a Story. The
+// evidence about committed orders, broker messages and effects is kept.
 func WithoutWireLog(r Result) Result {
 	r.Properties = slices.Clone(r.Properties)
 	for i := range r.Properties {

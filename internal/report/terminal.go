@@ -12,8 +12,8 @@ import (
 // maxLineWidth is the width at which reports wrap their text.
 const maxLineWidth = 100
 
-// printable replaces control characters. Reports quote targets and servers, whose output must not control the
-// terminal.
+// replaceControlChars makes a text safe to print. Reports include output from targets and servers, which could
+// otherwise send escape sequences to the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -26,8 +26,8 @@ func printable(text string) string {
 	}, text)
 }
 
-// Wrap makes a text printable and wraps it at spaces into indented lines of at most 100 columns. Continuation
-// lines are indented by two more columns. A word that is longer than a line stays whole.
+// Wrap breaks a text at spaces into indented lines of at most 100 columns, and replaces control characters.
+// Continuation lines are indented by two more columns. A word that is longer than a line is not split.
 func Wrap(indent, text string) []string {
 	var lines []string
 	line, width := indent, len(indent)
@@ -46,7 +46,7 @@ func Wrap(indent, text string) []string {
 	return append(lines, line)
 }
 
-// wrapEach wraps several texts, each from a new line.
+// wrapEach wraps several texts, and starts each text on a new line.
 func wrapEach(indent string, texts ...string) (lines []string) {
 	for _, text := range texts {
 		lines = append(lines, Wrap(indent, text)...)
@@ -54,7 +54,8 @@ func wrapEach(indent string, texts ...string) (lines []string) {
 	return lines
 }
 
-// wrapNested wraps texts two columns earlier, because the caller indents the lines once more.
+// wrapNested is like wrapEach, but makes the lines two columns shorter. The caller uses that space to indent the
+// lines further.
 func wrapNested(indent string, texts ...string) []string {
 	lines := wrapEach(indent+"  ", texts...)
 	for i := range lines {
@@ -73,7 +74,7 @@ func shellQuote(path string) string {
 	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
-// The escape sequences for a terminal's styles.
+// These constants are the ANSI escape sequences for text styles.
 const (
 	red        = "\x1b[31m"
 	green      = "\x1b[32m"

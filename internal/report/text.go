@@ -11,11 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// maxDetailedViolations limits how many violations of one property are printed with their story and evidence. The
-// others show their fault and their replay command.
+// maxDetailedViolations is the number of violations of one property that are printed with their explanation and
+// evidence. Further violations are printed with only their fault and their replay command.
 const maxDetailedViolations = 2
 
-// Write writes the full text report of a run. Set color for a terminal. Only w can cause an error.
+// Write writes the full text report of a run. If color is true, the text contains terminal colours. Write fails
+// only if the write to w fails.
 func Write(w io.Writer, r Result, color bool) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color), coverageText(r))
@@ -67,7 +68,8 @@ func Write(w io.Writer, r Result, color bool) error {
 	return err
 }
 
-// isPartial reports whether the run left out cells for any reason, was limited by --only, or swept nothing.
+// isPartialRun reports whether a run has unreached or untried cells, was limited by --points, or has no cells at
+// all.
 func isPartial(r Result) bool {
 	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
 }
@@ -97,7 +99,8 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partial, color
 	writeOtherFaults(b, property.More)
 }
 
-// maxOtherFaults limits how many faults that were not replayed the text lists. The JSON result has all of them.
+// maxListedOtherFaults is the largest number of entries of [Property.More] that the text report lists. The JSON
+// result lists all of them.
 const maxOtherFaults = 3
 
 func writeOtherFaults(b *bytes.Buffer, more []More) {
@@ -114,7 +117,7 @@ func writeOtherFaults(b *bytes.Buffer, more []More) {
 	}
 }
 
-// recoveryText gives the coverage of the second faults.
+// secondFaultsText returns a line that says how many cells of second faults were exercised.
 func recoveryText(p Points) string {
 	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, plural(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
@@ -123,7 +126,8 @@ func recoveryText(p Points) string {
 	return text + "; they are not in the total above"
 }
 
-// FormatTrialRate formats a rate of trials. A slow rate is given per minute, so that it does not round to zero.
+// FormatTrialRate formats a number of trials per second. A rate below 1 is shown per minute, so that it does not
+// round to zero.
 func FormatTrialRate(perSecond float64) string {
 	if perSecond < 1 {
 		return fmt.Sprintf("%.2g trials/min", 60*perSecond)

@@ -18,18 +18,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// question is one numbered question. It has a prompt for each part of the manifest that it covers.
+// question is one numbered question that init asks. A question can cover several parts of the manifest, and has
+// one prompt for each part.
 type question struct {
 	text, explanation string
 	prompts           []prompt
 }
 
-// prompt asks for one part of the manifest.
+// A prompt asks the user for one part of the manifest.
 type prompt struct {
 	part propose.Part
 	// text is empty if the text of the question already asks for this part.
 	text string
-	// format describes what the user can type.
+	// answerFormat describes what the user can type.
 	format string
 	// optional is true if the user may type a dash to leave the part out.
 	optional bool
@@ -70,7 +71,8 @@ type dialogue struct {
 	proposal *propose.Proposal
 }
 
-// Ask completes a proposal with the user's answers. It skips each part for which setByFlag is true.
+// Ask asks the user about each part of a proposed manifest, and stores the answers in the proposal. It skips each
+// part for which setByFlag returns true.
 func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Proposal, setByFlag func(propose.Part) bool) error {
 	d := dialogue{&lineReader{file: terminal}, out, p}
 	list := questions()
@@ -95,10 +97,11 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 
 func (d dialogue) print(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
 
-// needsNoAnswer reports whether the service's folder or an earlier answer has made a part unnecessary.
+// needsNoAnswer reports whether the prompt for a part can be skipped, because of the service's files or an earlier
+// answer.
 func (d dialogue) needsNoAnswer(part propose.Part) bool {
 	switch part {
-	case propose.Start: // the harness runs the SQL statements itself
+	case propose.Start: // no start command is needed if the harness runs the SQL statements itself
 		return strings.HasPrefix(d.proposal.Value(propose.Order), "sql ")
 	case propose.Broker:
 		return d.proposal.Seen(part)

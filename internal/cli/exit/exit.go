@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// The exit statuses. Pipelines depend on these numbers.
+// These constants are the exit statuses of outboxtest. CI pipelines depend on these numbers.
 const (
 	StatusPass        = 0
 	StatusViolated    = 1
@@ -32,8 +32,8 @@ func ForVerdict(v properties.Verdict) int {
 	return StatusUnknown
 }
 
-// ForError returns the exit status of a command that ended with an error. An error that is
-// neither bad input nor an interruption is blamed on the environment.
+// ForError returns the exit status of a command that ended with an error. Any error other than bad input or an
+// interruption gives StatusEnvironment.
 func ForError(ctx context.Context, err error) int {
 	switch {
 	case ctx.Err() != nil:

@@ -18,12 +18,12 @@ import (
 	"unicode/utf8"
 )
 
-// Log writes to the log of a job. It inserts a space into any text that the runner would
-// execute as a workflow command.
+// Log is a writer for the log of a GitHub Actions job. If a text looks like a workflow command, Log inserts a
+// space so that the runner does not execute it.
 type Log struct {
 	mu sync.Mutex
 	w  io.Writer
-	// visibleCount counts the visible characters of the current line.
+	// visibleCharsInLine is the number of visible characters in the current line so far.
 	visibleCount int
 	lastTwo      [2]rune
 }
@@ -54,8 +54,8 @@ func (l *Log) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// completesCommand takes the next character, and reports whether it turns the line into a
-// command. A command starts with "::" or contains "##[". The runner ignores invisible characters.
+// completesCommand records the next character, and reports whether that character turns the line into a workflow
+// command. A line is a command if it starts with "::" or contains "##[". The runner ignores invisible characters.
 func (l *Log) completesCommand(r rune) bool {
 	if r == '\n' || r == '\r' {
 		l.visibleCount, l.lastTwo = 0, [2]rune{}
@@ -80,8 +80,9 @@ func (l *Log) WriteCommands(lines ...string) error {
 	return nil
 }
 
-// jsonLog writes JSON to the log of a job, where an inserted space would change the data. No
-// line of JSON starts with a colon, and "##[" can only be in a string, where JSON has an escape for it.
+// jsonLog is a writer for JSON in a job's log. It cannot insert spaces as [Log] does, because that would change
+// the data. Instead it replaces the bracket in "##[" with a JSON escape, which is safe because "##[" can only
+// occur inside a string. The prefix "::" needs no escaping, because no line of JSON starts with a colon.
 type jsonLog struct{ w io.Writer }
 
 func (j jsonLog) Write(text []byte) (int, error) {
@@ -91,7 +92,8 @@ func (j jsonLog) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// ForJSON takes a result of [Wrap], and returns a writer to the same stream that keeps JSON intact.
+// ForJSON returns a writer to the same stream as w that does not insert spaces into JSON. The argument w is a
+// writer that [Wrap] returned.
 func ForJSON(w io.Writer) io.Writer {
 	if log, ok := w.(*Log); ok {
 		return jsonLog{log.w}

@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Evidence is the value of --evidence. It decides whether the proxies' log is printed below the
-// story of each violation. Type, String and Set make it a flag value.
+// Evidence is the value of the flag --evidence. The flag decides whether the proxies' log is printed below the
+// explanation of each violation. The methods Type, String and Set implement pflag.Value.
 type Evidence struct{ full bool }
 
 // AddFlag adds --evidence to a command.
@@ -35,7 +35,7 @@ func (e *Evidence) Set(text string) error {
 	return nil
 }
 
-// trim removes from a result the evidence that the user did not ask for.
+// trimToLevel removes the proxies' log from a result, unless the user passed "--evidence full".
 func (e *Evidence) trim(r report.Result) report.Result {
 	if e.full {
 		return r

@@ -19,8 +19,8 @@ type reportFile struct {
 	write                           func(io.Writer, report.Result) error
 }
 
-// prepareReportFiles checks the paths that the flags name, and deletes the reports of an earlier
-// run. A pipeline collects these files even after a run that ended without a result.
+// prepareReportFiles checks the paths that the flags name, and deletes the reports of an earlier run. Otherwise a
+// CI pipeline would collect the old reports if this run ended without a result.
 func prepareReportFiles(f Flags) (files []reportFile, err error) {
 	flagByPath := map[string]string{}
 	for _, file := range []reportFile{
@@ -63,8 +63,8 @@ func checkFilePath(flag, file string) error {
 	return nil
 }
 
-// CheckOutFolder checks that the folder of --out can be created or written to. A long run must
-// not find a violation and then have no place to save it. The check leaves nothing on the disk.
+// CheckOutFolder checks that the folder given by --out can be created or written to. Without this check, a long
+// run could find a violation and then be unable to save it. The check leaves nothing on the disk.
 func CheckOutFolder(dir string) error {
 	if err := probeFolder(dir); err != nil {
 		return exit.BadInput("--out %s: %v; name another folder", dir, err)

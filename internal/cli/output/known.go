@@ -13,7 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/report"
 )
 
-// KnownFailures holds the flags --known and --accept, and the list that --known names.
+// KnownFailures holds the values of the flags --known and --accept, and the list of known failures from the
+// --known file.
 type KnownFailures struct {
 	// File is the value of --known.
 	File         string
@@ -48,8 +49,8 @@ func (k *KnownFailures) load() (err error) {
 	return nil
 }
 
-// apply marks the known violations in a result. With --accept it first adds the new violations
-// to the list. It returns the lines to print at the end of the report.
+// applyToResult marks each violation that is on the list of known failures. With --accept, the new violations are
+// first added to that list. The returned lines belong at the end of the report.
 func (k *KnownFailures) apply(r *report.Result) (lines []string, err error) {
 	if k.list == nil {
 		return nil, nil

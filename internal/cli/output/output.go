@@ -49,17 +49,17 @@ type Stream struct {
 	Color bool
 }
 
-// Output is where the text and the files of one command go.
+// Output holds the destinations of one command's result: a text stream, and the files that the flags name.
 type Output struct {
-	// Text receives the report for people.
+	// Text is the stream for the human-readable report.
 	Text        Stream
 	jsonStream  io.Writer // nil unless the JSON goes to standard output
 	reportFiles []reportFile
 	flags       Flags
 }
 
-// Open checks the files that the flags name, so that a mistake shows before a long run. The
-// files are written later, when there is a result.
+// Open validates the file paths in the flags, so that the user sees a mistake before a long run starts. The files
+// are written later, when there is a result.
 func (f Flags) Open(stdout, stderr Stream) (o Output, err error) {
 	o = Output{Text: stdout, flags: f}
 	if f.jsonFile == "-" {
@@ -99,7 +99,7 @@ func (o Output) WriteJSON(v any) error {
 	return wrap("write the result as JSON to standard output", err)
 }
 
-// wrap adds to an error what was being done. It returns nil for a nil error.
+// wrapError prefixes an error with the action that failed. It returns nil for a nil error.
 func wrap(action string, err error) error {
 	if err == nil {
 		return nil

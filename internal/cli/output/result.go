@@ -58,8 +58,7 @@ func (o Output) exitVerdict(r report.Result) properties.Verdict {
 	return r.Verdict
 }
 
-// saveResult writes the two files that every run leaves: the coverage matrix for people, and the
-// result for the merge command.
+// saveResult writes two files into dir: coverage.txt for people, and result.json for the merge command.
 func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make the folder for the result: %w", err), nil
@@ -72,8 +71,8 @@ func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
 	return wrap("write the coverage", coverageErr), wrap("write the result", resultErr)
 }
 
-// RemoveOldResult deletes the result of an earlier run from dir. Otherwise, if this run ends
-// without a result, a reader would take the old result for the new one.
+// RemoveOldResult deletes the result of an earlier run from dir. Otherwise, if this run ended without a result, a
+// user could mistake the old result for the new one.
 func RemoveOldResult(dir string) error {
 	for _, name := range []string{report.ResultFile, report.CoverageFile} {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !os.IsNotExist(err) {

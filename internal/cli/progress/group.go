@@ -15,7 +15,8 @@ type Group struct {
 	targetsDone int
 }
 
-// NewGroup returns a group of the given number of targets. The group passes each new total to show.
+// NewGroup returns a group for the given number of targets. Whenever the total progress changes, the group calls
+// show with the new total.
 func NewGroup(show func(harness.Progress), targets int) *Group {
 	return &Group{show: show, latest: make([]harness.Progress, targets)}
 }

@@ -1,4 +1,4 @@
-// Package progress shows on standard error how far a run is.
+// Package progress prints the progress of a run to standard error.
 package progress
 
 import (
@@ -15,10 +15,11 @@ import (
 const (
 	// redrawInterval is how often the status line of a terminal is redrawn.
 	redrawInterval = 100 * time.Millisecond
-	// Without a terminal, the interval between two lines doubles from minLogInterval to maxLogInterval.
+	// If the output is not a terminal, the meter prints separate lines. The interval between lines starts at
+	// minLogInterval, and doubles until it reaches maxLogInterval.
 	minLogInterval = 5 * time.Second
 	maxLogInterval = time.Minute
-	// statusWidth keeps the status line from wrapping.
+	// maxStatusLineWidth is small enough that the status line does not wrap in an 80-column terminal.
 	statusWidth = 79
 	// eraseLine moves a terminal's cursor to the start of the line and erases the line.
 	eraseLine = "\r\x1b[2K"
@@ -46,7 +47,8 @@ func NewMeter(w io.Writer, useStatusLine bool) *Meter {
 	return &Meter{w: w, useStatusLine: useStatusLine, now: time.Now, lastPrint: time.Now()}
 }
 
-// DisableStatusLine makes the meter print whole lines. Call it when a log writes to the same terminal.
+// DisableStatusLine makes the meter print a new line for each update, instead of redrawing one line. Call it when
+// log messages go to the same terminal.
 func (m *Meter) DisableStatusLine() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -78,7 +80,7 @@ func (m *Meter) show(target string, p harness.Progress) {
 		fmt.Fprintln(m.w, strings.TrimSuffix(text+"; "+p.Slow, "; "))
 		return
 	}
-	if p.Slow != "" && !m.slowReasonShown { // the reason is too long for the status line
+	if p.Slow != "" && !m.slowReasonShown { // the reason for a slow run is too long for the status line, so it gets its own line
 		fmt.Fprintf(m.w, eraseLine+"%s: %s\n", target, p.Slow)
 		m.slowReasonShown = true
 	}
@@ -96,7 +98,8 @@ func (m *Meter) Clear() {
 	}
 }
 
-// formatProgress returns one line of progress. Both trials and elapsed count from the start of the current phase.
+// formatProgress returns one line of progress. The arguments trials and elapsed are both measured from the start
+// of the current phase.
 func formatProgress(target string, p harness.Progress, trials int, elapsed time.Duration) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s %d", target, p.Phase, p.Done)
@@ -120,14 +123,14 @@ func formatProgress(target string, p harness.Progress, trials int, elapsed time.
 	return b.String()
 }
 
-// formatTimeLeft estimates the remaining time from the speed of the phase so far. There is no
-// estimate at the start of a phase, or near its end, where the slowest cells are.
+// formatTimeLeft estimates the remaining time from the speed of the phase so far. It returns "" at the start of a
+// phase. It also returns "" near the end, because the slowest cells finish last.
 func formatTimeLeft(p harness.Progress, elapsed time.Duration) string {
 	if elapsed < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
 		return ""
 	}
 	left, qualifier := elapsed/time.Duration(p.Done)*time.Duration(p.Total-p.Done), "about"
-	if p.Violations > 0 { // replays of violations do not count as cells, and may take longer than all cells
+	if p.Violations > 0 { // the estimate leaves out the replays of violations, which may take longer than all cells together
 		qualifier = "over"
 	}
 	if left > 90*time.Second {

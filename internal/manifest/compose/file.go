@@ -1,9 +1,9 @@
-// Package compose reads a service from a Docker Compose file, so that the harness can run it as
-// a role. It redirects the service's environment from the file's PostgreSQL and broker to the
-// harness's own servers.
+// Package compose reads a service from a Docker Compose file, so that the harness can run the service as a role.
+// The package rewrites the service's environment variables to use the harness's PostgreSQL and broker instead of
+// those in the file.
 //
-// Docker's library has a complete loader. Linking it would more than double the start time of
-// every process that the harness starts from its own binary.
+// The package does not use the complete loader in Docker's library. That loader would more than double the start
+// time of the outboxtest binary, which the harness starts for many child processes.
 package compose
 
 import (
@@ -27,7 +27,8 @@ import (
 type File struct {
 	dir    string
 	lookup template.Mapping
-	// sections maps "services", "secrets" and "configs" to their entries, by name.
+	// entriesBySection is a map from a section ("services", "secrets" or "configs") to that section's entries, by
+	// name.
 	sections map[string]map[string]any
 }
 
@@ -35,7 +36,7 @@ type File struct {
 // process, and then from the file .env in the same folder.
 func Read(path string) (c *File, err error) {
 	defer func() {
-		if p := recover(); p != nil { // the file can contain anything
+		if p := recover(); p != nil { // the YAML library may panic on malformed input
 			c, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
 		}
 	}()
@@ -64,7 +65,8 @@ func Read(path string) (c *File, err error) {
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return nil, errors.New(yaml.FormatError(err, false, false))
 	}
-	// Sections that start with x- only hold anchors, which the parser has already resolved.
+	// Top-level sections that start with x- are skipped. They only hold YAML anchors, which the parser has already
+	// resolved.
 	for _, key := range []string{"services", "secrets", "configs"} {
 		all, err := c.substitute(root[key])
 		if err != nil {
@@ -83,7 +85,7 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// substitute replaces the variables in every string below v.
+// substituteVariables replaces variables such as ${PORT} in every string that v contains, at any depth.
 func (c *File) substitute(v any) (any, error) {
 	var err error
 	switch v := v.(type) {
@@ -108,7 +110,7 @@ func (c *File) substitute(v any) (any, error) {
 // ServiceNames returns the names of the services, sorted.
 func (c *File) ServiceNames() []string { return slices.Sorted(maps.Keys(c.sections["services"])) }
 
-// serviceMapping returns the keys of a service, and whether the service exists.
+// serviceMapping returns the YAML mapping of a service, and whether the service exists.
 func (c *File) serviceMapping(name string) (s *mapping, ok bool) {
 	v, ok := c.sections["services"][name]
 	keys, _ := v.(map[string]any)
@@ -125,7 +127,8 @@ func (c *File) resolvePath(path string) string {
 	return yamlfile.ResolvePath(c.dir, path)
 }
 
-// mapping is a service, or a mapping inside a service. It collects the keys that have an invalid value.
+// yamlMapping is a YAML mapping in a compose file: a service, or a mapping inside a service. Its methods read
+// values, and record each key whose value is invalid.
 type mapping struct {
 	file        *File
 	keys        map[string]any
@@ -140,7 +143,7 @@ func (s *mapping) markInvalid(key string) {
 	}
 }
 
-// text returns a scalar value, or "" if the key is missing.
+// stringValue returns the scalar value of a key, or "" if the key is missing.
 func (s *mapping) text(key string) string {
 	switch v := s.keys[key].(type) {
 	case nil:
@@ -153,7 +156,7 @@ func (s *mapping) text(key string) string {
 	}
 }
 
-// list returns a list. A single value counts as a list of one.
+// listValue returns the value of a key as a list. A single value becomes a list with one element.
 func (s *mapping) list(key string) []any {
 	switch v := s.keys[key].(type) {
 	case nil:
@@ -165,7 +168,8 @@ func (s *mapping) list(key string) []any {
 	}
 }
 
-// words returns a command, which is written as a list or as a shell line. It returns nil if the key is missing.
+// commandWords returns the words of a command, which the file may write as a list or as one shell line. It returns
+// nil if the key is missing.
 func (s *mapping) words(key string) []string {
 	if line, ok := s.keys[key].(string); ok {
 		words, err := shellwords.Parse(line)
@@ -181,8 +185,8 @@ func (s *mapping) words(key string) []string {
 	return words
 }
 
-// variables returns a mapping, or a list of NAME=value, as a map. A name without a value gets its
-// value from the environment, if it is set there.
+// variableMap returns the variables under a key, which the file may write as a mapping or as a list of NAME=value.
+// A name without a value gets its value from the environment, if the variable is set there.
 func (s *mapping) variables(key string) map[string]string {
 	variables := map[string]string{}
 	set := func(name string, value any) {

@@ -9,21 +9,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
-// The two servers that the harness provides.
+// These constants name the two servers that the harness provides.
 const (
 	HostPostgres = "postgres"
 	HostBroker   = "broker"
 )
 
-// server is a PostgreSQL or a broker in the compose file. The harness's own server replaces it.
+// composeServer is a PostgreSQL server or a broker that the compose file defines. The harness runs its own server
+// instead.
 type server struct {
 	kind      string   // HostPostgres or HostBroker
 	hostNames []string // the names under which other services reach the server
-	// schemes lists the URL schemes for which the harness's broker URL replaces the whole URL.
+	// urlSchemes lists the schemes of the broker's client URLs. A URL with such a scheme is replaced with the
+	// harness's broker URL.
 	schemes []string
-	// These are the settings that a client needs. For a broker, database is the virtual host.
+	// These fields are the connection settings that a client needs. For a broker, database is the virtual host.
 	port, user, password, database string
-	// variablePrefixes are the prefixes of the variables for this server; see withVariablePrefixes.
+	// variablePrefixes lists the prefixes of the environment variables that refer to this server, such as SHOP in
+	// SHOP_HOST.
 	variablePrefixes []string
 }
 
@@ -105,7 +108,7 @@ func flagValue(command []string, name string) string {
 // urlPattern matches a connection URL. Its groups are the scheme, the user, the host, the path and the query.
 var urlPattern = regexp.MustCompile(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
 
-// template returns the template for a field of the harness's server, such as {{.Postgres.Host}}.
+// templateForField returns the template for a field of the harness's server, such as {{.Postgres.Host}}.
 func (s server) template(field string) string {
 	return map[string]string{HostPostgres: "{{.Postgres.", HostBroker: "{{.Broker."}[s.kind] + field + "}}"
 }
@@ -114,7 +117,8 @@ func containsAny(text string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }
 
-// redirectURL rewrites a URL of this server to the harness's server. It returns false for any other value.
+// redirectURL rewrites a URL that points to this compose server, so that it points to the harness's server. It
+// returns false if the value is not such a URL.
 func (s server) redirectURL(value string) (string, bool) {
 	m := urlPattern.FindStringSubmatch(value)
 	if m == nil || !slices.Contains(s.hostNames, m[3]) {
@@ -157,8 +161,8 @@ func redirectQuery(query string) string {
 	return "?" + strings.Join(parts, "&")
 }
 
-// isAddressList reports whether the value is a list of host:port that all name this server. Any
-// port matches, because a compose file chooses the ports of Kafka freely.
+// isOwnAddressList reports whether the value is a list of host:port pairs in which every host is this server. The
+// ports are not compared, because a compose file can give Kafka any ports.
 func (s server) isAddressList(value string) bool {
 	for _, one := range strings.Split(value, ",") {
 		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")

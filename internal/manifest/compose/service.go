@@ -11,7 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// Service is a service of a compose file, in the terms of a manifest. Command and Env are templates.
+// Service holds the settings of a compose service, converted to the form that a manifest uses. The values of
+// Command and Env are templates.
 type Service struct {
 	// Image is empty if the image is built from Dockerfile.
 	Image               string
@@ -20,17 +21,18 @@ type Service struct {
 	Entrypoint, Command []string
 	User, Dir           string
 	Env                 map[string]string
-	// Aliases maps the host names of the file's servers to [HostPostgres] or [HostBroker].
+	// Aliases is a map from the host name of each server in the compose file to [HostPostgres] or [HostBroker].
 	Aliases map[string]string
-	// Mounts maps paths in the container to paths on this machine.
+	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string
 	Ports  []int
 	// Unsupported lists the keys that the harness does not know, or whose values it cannot use.
 	Unsupported []string
 }
 
-// Service returns a service, and whether it exists. The kind of broker decides which of the file's
-// servers is replaced. The keys in overridden are not read, because the manifest replaces them.
+// Service returns the service with the given name, and whether it exists. The argument brokerKind decides which
+// broker in the file is replaced with the harness's broker. The keys listed in overridden are not read, because
+// the manifest sets their values.
 func (c *File) Service(name, brokerKind string, overridden ...string) (Service, bool) {
 	s, ok := c.serviceMapping(name)
 	s.keys = maps.Clone(s.keys)
@@ -60,7 +62,8 @@ func (c *File) Service(name, brokerKind string, overridden ...string) (Service, 
 	return out, ok
 }
 
-// readBuild reads the key build. A service that has this key is built, even if it also names an image.
+// readBuild reads a service's "build" key. If the key is present, the image is built, even if the service also has
+// an "image" key.
 func (s *mapping) readBuild(into *Service) {
 	build := &mapping{file: s.file, keys: map[string]any{"context": s.keys["build"]}}
 	if keys, ok := s.keys["build"].(map[string]any); ok {
@@ -70,7 +73,8 @@ func (s *mapping) readBuild(into *Service) {
 	into.Dockerfile = yamlfile.ResolvePath(into.Context, cmp.Or(build.text("dockerfile"), "Dockerfile"))
 	into.BuildArgs = build.variables("args")
 	for key := range build.keys {
-		// The keys after args are ignored, because they do not change what is in the image.
+		// Only context, dockerfile and args are used. The other keys in this list are ignored, because they do not
+		// change the image's content.
 		if !slices.Contains([]string{"context", "dockerfile", "args", "tags", "cache_from", "cache_to", "labels", "no_cache", "pull", "platforms"}, key) {
 			build.markInvalid(key)
 		}
@@ -88,8 +92,8 @@ func supportedKeys() []string {
 	}
 }
 
-// ignoredKeys returns the keys of a service that the harness ignores. Either the harness does that
-// job itself, or the key changes nothing that a trial observes.
+// ignoredKeys returns the keys of a service that the harness ignores. Each of these keys either controls something
+// that the harness manages itself, such as restarts, or has no effect on a trial.
 func ignoredKeys() []string {
 	return []string{
 		"annotations", "attach", "cap_drop", "container_name", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota",
@@ -101,8 +105,8 @@ func ignoredKeys() []string {
 	}
 }
 
-// unknownKeys returns the keys that are neither supported nor ignored. So a new feature of compose
-// files is reported, and not silently skipped.
+// unknownKeys returns the keys that are neither supported nor ignored. The harness reports these keys, so that it
+// never silently skips a new feature of compose files.
 func (s *mapping) unknownKeys() []string {
 	var unknown []string
 	for key := range s.keys {
@@ -136,8 +140,9 @@ func (s *mapping) ports() []int {
 	return slices.Compact(list)
 }
 
-// mounts maps paths in the container to files and folders on this machine. A named volume is not
-// mounted: its data stays in the container, so it is new for each trial and survives restarts.
+// bindMounts returns a map from paths in the container to files and folders on this machine. Named volumes are not
+// mounted, so their data stays inside the container. That data is new in each trial, and survives a restart of the
+// container.
 func (s *mapping) mounts() map[string]string {
 	mounts := map[string]string{}
 	for _, entry := range s.list("volumes") {

@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
-// redirect rewrites a variable's value so that it points to the harness's servers. Those have
-// other addresses, users, passwords and databases than the servers of the compose file. A value
-// that does not clearly refer to a server is only escaped.
+// redirectVariable rewrites an environment variable's value so that it points to the harness's servers. The
+// harness's servers have different addresses, users, passwords and databases from those in the compose file. A
+// value that does not clearly refer to a server keeps its text, escaped for use as a template.
 func redirect(name, value string, servers []server) string {
 	if value == "" {
 		return ""
@@ -64,9 +64,9 @@ func (s server) isHost(name, value string) bool {
 
 func isVirtualHost(name string) bool { return containsAny(name, "VHOST", "VIRTUAL") }
 
-// candidateServers returns the servers that a variable may refer to. The first choice is the server
-// whose host is in a variable with the same prefix. The second choice is a server that the name
-// mentions. A name without a prefix, such as PASSWORD, may refer to any server.
+// candidateServers returns the servers that an environment variable may refer to. For SHOP_USER, the first choice
+// is the server whose host name is in SHOP_HOST. The second choice is a server that the variable's name mentions,
+// as in POSTGRES_USER. A name without a prefix, such as PASSWORD, may refer to any server.
 func candidateServers(name string, servers []server) []server {
 	prefix, isSetting := settingPrefix(name)
 	for _, matches := range []func(server) bool{
@@ -81,8 +81,8 @@ func candidateServers(name string, servers []server) []server {
 	return nil
 }
 
-// isNamedIn reports whether a variable's name contains a usual word for this kind of server, or
-// one of the server's host names.
+// isMentionedInName reports whether a variable's name mentions this server. A mention is one of the server's host
+// names, or a typical word such as DB or BROKER.
 func (s server) isNamedIn(variable string) bool {
 	usual := []string{"POSTGRES", "PG", "PSQL", "DB", "DATABASE", "DATASOURCE", "JDBC", "SQL"}
 	if s.kind == HostBroker {
@@ -93,7 +93,7 @@ func (s server) isNamedIn(variable string) bool {
 	}
 	words := upperWords(variable)
 	for _, word := range words {
-		// Only a prefix counts, because MONGODB and MYSQL are other databases.
+		// Match only at the start of a word, so that MONGODB does not match DB and MYSQL does not match SQL.
 		if slices.ContainsFunc(usual, func(u string) bool { return strings.HasPrefix(word, u) }) {
 			return true
 		}
@@ -111,7 +111,8 @@ func upperWords(name string) []string {
 // settingPattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
 var settingPattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
 
-// settingPrefix returns SHOP for SHOP_USER. The settings for one server usually share that prefix.
+// settingPrefix returns the prefix of a variable's name, such as SHOP for SHOP_USER. The variables for one server
+// usually share a prefix.
 func settingPrefix(name string) (prefix string, isSetting bool) {
 	m := settingPattern.FindStringSubmatch(name)
 	if m == nil {

@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// condition compares one field with a value.
+// A condition compares one field of a message with a fixed value.
 type condition struct {
 	left    Rule
 	negated bool
 	right   string
 }
 
-// Conditions are a compiled when rule. A message matches if it meets all of them.
+// Conditions is the compiled form of the manifest's `event.when`. A message matches if it meets all conditions.
 type Conditions []condition
 
 const (
@@ -23,8 +23,8 @@ const (
 	andSeparator  = " and "
 )
 
-// CompileConditions parses comparisons that are joined by "and". If no comparison follows an
-// "and", that word is part of the value before it.
+// CompileConditions parses comparisons that are joined by "and". An "and" that is not followed by a comparison is
+// part of the preceding value, as in `body:$.dish == fish and chips`.
 func CompileConditions(text string) (Conditions, error) {
 	var list Conditions
 	for rest, more := text, true; more; {
@@ -95,8 +95,8 @@ func compileCondition(text string) (condition, error) {
 	return c, nil
 }
 
-// Match reports whether a message meets all conditions. It stops at the first condition that is
-// false. Before that, a body that cannot be parsed is an error.
+// Match reports whether a message meets all conditions. It stops at the first condition that is false. It returns
+// an error if a condition that it evaluates needs the body, and the body is not valid JSON.
 func (list Conditions) Match(m *Input) (bool, error) {
 	for _, c := range list {
 		if matched, err := c.matches(m); err != nil || !matched {
@@ -106,7 +106,7 @@ func (list Conditions) Match(m *Input) (bool, error) {
 	return true, nil
 }
 
-// matches treats a missing field as different from every value.
+// matches reports whether the input meets the condition. A missing field is not equal to any value.
 func (c condition) matches(m *Input) (bool, error) {
 	value, err := c.left.Find(m)
 	if errors.Is(err, errAbsent) {
@@ -118,7 +118,8 @@ func (c condition) matches(m *Input) (bool, error) {
 	return (value == c.right) != c.negated, nil
 }
 
-// WithoutBody returns the conditions on the headers, the key and the topic, which all events of a message share.
+// WithoutBody returns only the conditions on the headers, the key and the topic. These fields are the same for all
+// events in one message.
 func (list Conditions) WithoutBody() Conditions {
 	return slices.DeleteFunc(slices.Clone(list), func(c condition) bool { return c.left.source == fromBody || c.left.source == fromPath })
 }

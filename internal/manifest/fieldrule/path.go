@@ -12,20 +12,21 @@ import (
 	"strings"
 )
 
-// path is a compiled JSON path: the steps from the document to one value.
+// jsonPath is a compiled JSON path, such as $.items[0].id.
 type path []step
 
-// step is a key of an object or an index of an array.
+// pathStep is one element of a JSON path: an object key or an array index.
 type step struct {
 	key     string
 	index   int
 	isIndex bool
 }
 
-// maxIndex limits an index. No real event has an array that long.
+// maxArrayIndex is the largest array index that a path may contain. No real event has an array that long.
 const maxIndex = 1 << 20
 
-// compilePath parses $ followed by .name, ["name"] and [0].
+// compilePath parses a JSON path. A path is $ followed by any number of steps in the forms .name, ["name"] and
+// [0].
 func compilePath(text string) (path, error) {
 	const hint = `write $ and then .name, [0] or ["a name"]`
 	rest, ok := strings.CutPrefix(text, "$")
@@ -74,7 +75,8 @@ func cutBeforeAny(text, stops string) (before, rest string) {
 	return text, ""
 }
 
-// find follows the path and returns the value as text. A number or a boolean keeps its JSON spelling.
+// findString returns the value at the path as a string. A number or a boolean is returned exactly as the JSON text
+// writes it.
 func (p path) find(document any) (string, error) {
 	value, err := p.walk(document)
 	if err != nil {
@@ -94,7 +96,7 @@ func (p path) find(document any) (string, error) {
 	return "", fmt.Errorf("%s is %s: %w", p.describe(), kindOf(value), errAbsent)
 }
 
-// describe names the end of the path for an error message.
+// describe returns the path as an error message shows it. The empty path is shown as "the body".
 func (p path) describe() string {
 	if len(p) == 0 {
 		return "the body"
@@ -102,7 +104,7 @@ func (p path) describe() string {
 	return p.String()
 }
 
-// walk follows the path to a value of any kind.
+// findValue returns the JSON value at the path, whatever its type is.
 func (p path) walk(document any) (any, error) {
 	value := document
 	for i, s := range p {
@@ -181,7 +183,7 @@ func kindOf(value any) string {
 	return "a boolean"
 }
 
-// parseJSON parses exactly one JSON document. Numbers keep their spelling.
+// parseJSON parses exactly one JSON document. Numbers are kept as json.Number, so that their text does not change.
 func parseJSON(data []byte) (any, error) {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()

@@ -1,5 +1,5 @@
-// Package fieldrule compiles and applies the rules that find a value in a message, such as
-// body:$.order or header:Event-Id, and the conditions that compare such values.
+// Package fieldrule compiles and applies field rules. A field rule selects a value in a message, for example
+// body:$.order or header:Event-Id. The package also evaluates conditions that compare such values.
 //
 // Errors about a message are stored in histories, so their wording must stay stable.
 package fieldrule
@@ -19,7 +19,7 @@ import (
 // ruleHint tells the user how to write a rule.
 const ruleHint = `write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group`
 
-// The parts of a message that a rule can read.
+// These constants name the parts of a message that a rule can read.
 const (
 	fromBody   = "body"
 	fromPath   = "path"
@@ -34,14 +34,14 @@ type Rule struct {
 	source string
 	header string
 	path   path
-	// pattern is optional. Its one group selects a part of the field.
+	// pattern is an optional regular expression. Its single capture group selects a part of the field's value.
 	pattern *regexp.Regexp
 }
 
 // errAbsent means that a field is missing. A body that cannot be parsed is a different error.
 var errAbsent = errors.New("not there")
 
-// Compile parses FIELD or FIELD ~ REGEXP.
+// Compile parses a rule of the form FIELD or FIELD ~ REGEXP.
 func Compile(text string) (Rule, error) {
 	field, expression, hasPattern := cutOutsideQuotes(text, " ~ ")
 	r, err := compileField(strings.TrimSpace(field))
@@ -112,7 +112,7 @@ func compileField(text string) (Rule, error) {
 	return r, nil
 }
 
-// cutOutsideQuotes is like strings.Cut, but skips the ["..."] parts of a path.
+// cutOutsideQuotes is like strings.Cut, but ignores a separator inside a quoted path step such as ["a == b"].
 func cutOutsideQuotes(text, separator string) (before, after string, found bool) {
 	for i := 0; i < len(text); i++ {
 		if strings.HasPrefix(text[i:], separator) {
@@ -137,8 +137,8 @@ type Message struct {
 	Body   []byte
 }
 
-// Input is a message, or one element of a message, that rules are applied to. It parses the body
-// at most once.
+// Input is what a rule reads from: a whole message, or one array element of a message. An Input parses its JSON
+// body at most once.
 type Input struct {
 	Message
 
@@ -198,7 +198,8 @@ func (r Rule) Find(m *Input) (string, error) {
 	return "", fmt.Errorf("looked for %s, it is %s: %w", r.text, Quote(values[0]), errAbsent)
 }
 
-// fieldValues returns the values of the field. The first value is never empty. Only a header can have several.
+// fieldValues returns the values of the field that the rule selects. The first value is never empty. Only a header
+// can have several values.
 func (r Rule) fieldValues(m *Input) ([]string, error) {
 	single := func(value string) ([]string, error) {
 		if value == "" {
@@ -230,7 +231,8 @@ func (r Rule) fieldValues(m *Input) ([]string, error) {
 	return single(value)
 }
 
-// findHeader looks for the exact name first, and then ignores case.
+// findHeader returns the values of the rule's header. If no header has the exact name, findHeader compares the
+// names case-insensitively.
 func (r Rule) findHeader(header map[string][]string) ([]string, error) {
 	values, ok := header[r.header]
 	names := slices.Sorted(maps.Keys(header)) // sorted, so that the choice does not depend on the map's order

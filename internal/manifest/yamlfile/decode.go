@@ -1,7 +1,6 @@
-// Package yamlfile decodes the YAML files that users write. It is strict, it limits the size and
-// the depth of a file, and it survives a panic of the YAML library.
-//
-// [Decoder] reports every mistake with its line and column. [Unmarshal] stops at the first mistake.
+// Package yamlfile decodes the YAML files that users write. It rejects unknown keys, limits a file's size and
+// nesting depth, and recovers from panics of the YAML library. [Decoder] reports every mistake with its line and
+// column. [Unmarshal] stops at the first mistake.
 package yamlfile
 
 import (
@@ -25,33 +24,35 @@ const MaxBytes = 1 << 20
 // Position is a place in a file. Line and Column count from 1.
 type Position struct{ Line, Column int }
 
-// Form describes the ways to write a struct other than as a mapping.
+// ShorthandForm describes how a file may write a struct as a single word or as a list, instead of as a mapping.
 type Form struct {
 	// SetFromWord fills the struct from one word, and reports whether the word is valid. It may be nil.
 	SetFromWord func(word string) bool
-	// ListKey is set if the struct may be written as a list. The list is then the value of this key.
+	// ListKey is set if the struct may be written as a list. For example, with ListKey "run", [a, b] means {run:
+	// [a, b]}.
 	ListKey string
-	// Hint tells the user what to write after a mistake. The default lists the struct's keys.
+	// Hint is the advice in an error message about this struct. If Hint is empty, the message lists the struct's
+	// keys.
 	Hint string
 }
 
 // Decoder fills a struct from a YAML file, by the struct's yaml tags. It walks the syntax tree
 // itself, because the library's decoder stops at the first mistake and forgets the positions.
 type Decoder struct {
-	// FormOf returns the form of the struct that its argument points to.
+	// ShorthandOf returns the shorthand form of the struct that its argument points to.
 	FormOf func(pointer any) Form
-	// Report receives each mistake. The position is zero if only the key is known.
+	// ReportMistake is called for each mistake. The position is zero if only the key is known.
 	Report func(at Position, key, format string, args ...any)
-	// EmptyHint tells the user what to write into an empty file.
+	// EmptyFileHint is the advice in the error message for an empty file.
 	EmptyHint string
-	// Positions receives the position of each key, such as app.start[1].
+	// PositionByKey is filled by Decode with the position of each key, such as app.start[1].
 	Positions map[string]Position
 
 	anchors map[string]ast.Node
 }
 
-// Decode fills the struct that into points to. It continues after a mistake, so that the user
-// sees all mistakes at once. It returns false if the file is not a mapping at all.
+// Decode fills a struct from a YAML text. The argument into must point to the struct. Decode continues after a
+// mistake, so that the user sees all mistakes at once. It returns false if the file is not a YAML mapping at all.
 func (d *Decoder) Decode(text []byte, into any) bool {
 	text = ToUTF8(text)
 	start := Position{1, 1}
@@ -84,7 +85,8 @@ func (d *Decoder) Decode(text []byte, into any) bool {
 	return isMapping(documents[0].Body)
 }
 
-// parse turns a panic of the YAML library into an error, because the file can contain anything.
+// parseSyntaxTree parses a YAML text. The YAML library may panic on malformed input, so a panic is returned as an
+// error.
 func parse(text []byte) (file *ast.File, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -125,8 +127,8 @@ func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
 	}
 }
 
-// resolve follows anchors and aliases, and rejects tags. An alias can only name an anchor that
-// ended before it, so there are no cycles.
+// resolveAlias returns the node that a YAML anchor or alias stands for, and rejects YAML tags. An alias can only
+// refer to an anchor that is already complete, so cycles are impossible.
 func (d *Decoder) resolve(key string, node ast.Node) (ast.Node, bool) {
 	switch n := node.(type) {
 	case *ast.AnchorNode:
@@ -185,7 +187,8 @@ func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
 	}
 }
 
-// decodeEitherField decodes a key that two fields share. The kind of the value decides which field gets it.
+// decodeSharedKey decodes a key that two struct fields share. The kind of the value (mapping, list or boolean)
+// decides which field is set.
 func (d *Decoder) decodeEitherField(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
 	node, ok := d.resolve(key, node)
 	if !ok {

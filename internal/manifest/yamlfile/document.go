@@ -35,7 +35,7 @@ func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) (err error) 
 	return nil
 }
 
-// ResolvePath returns the path that a file in dir means by name. An absolute name is unchanged.
+// ResolvePath joins dir and a relative name. An absolute name is returned unchanged.
 func ResolvePath(dir, name string) string {
 	if filepath.IsAbs(name) {
 		return name

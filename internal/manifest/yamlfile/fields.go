@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// JoinKey returns the path of the key name below key, such as app.start.
+// JoinKey joins a parent key and a child's name with a dot, as in app.start.
 func JoinKey(key, name string) string {
 	if key == "" {
 		return name

@@ -2,15 +2,15 @@ package yamlfile
 
 import "bytes"
 
-// MaxDepth limits how deeply lists and mappings may be nested. The parser is recursive, and slow
-// for each level. A real manifest or scenario has fewer than ten levels.
+// MaxDepth is the deepest allowed nesting of lists and mappings. The limit is needed because the parser is
+// recursive and slow on deep nesting. A real manifest or scenario has fewer than ten levels.
 const MaxDepth = 100
 
 const tooDeepFormat = "lists and mappings are nested more than %d deep"
 
-// TooDeep reports whether a YAML text is nested deeper than [MaxDepth], and where. It runs before
-// the parser, so it only counts the brackets outside quotes and comments, and the dashes at the
-// start of a line. It rejects no realistic file, and it may accept a text that is not YAML.
+// TooDeep reports whether a YAML text is nested deeper than [MaxDepth], and where. TooDeep does not parse the
+// text. It only counts the brackets outside quotes and comments, and the dashes at the start of a line. This
+// estimate rejects no realistic file, but it may accept a text that is not YAML.
 func TooDeep(text []byte) (line, column int, deep bool) {
 	depth := 0
 	quote := byte(0)

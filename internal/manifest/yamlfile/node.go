@@ -60,8 +60,8 @@ func positionOf(t *token.Token) Position {
 	return Position{t.Position.Line, t.Position.Column}
 }
 
-// positionOfPair returns the position of a pair's value. For a block of several lines it returns
-// the position of the key.
+// positionOfPair returns the position of the value in a key-value pair. If the value is an indented block, the
+// result is the position of the key.
 func positionOfPair(pair *ast.MappingValueNode) Position {
 	key := positionOf(pair.Key.GetToken())
 	switch n := pair.Value.(type) {
@@ -79,8 +79,8 @@ func positionOfPair(pair *ast.MappingValueNode) Position {
 	return positionOf(pair.Value.GetToken())
 }
 
-// isQuoted reports whether a scalar is explicitly a string. The type of the node does not show
-// that, because the library also treats the number 1e9 as a string.
+// isExplicitString reports whether a scalar is written in quotes or as a block string. The node's type is not
+// enough to decide this, because the library also parses the unquoted number 1e9 as a string.
 func isQuoted(node ast.Node) bool {
 	_, isLiteral := node.(*ast.LiteralNode)
 	return isLiteral || node.GetToken().Type == token.SingleQuoteType || node.GetToken().Type == token.DoubleQuoteType

@@ -19,8 +19,8 @@ func Suggest(wrong string, names []string) string {
 	return "known: " + strings.Join(names, ", ")
 }
 
-// editDistance counts the letters to insert, delete or replace to turn a into b. If a is too long
-// to be a typo, it returns a large number at once.
+// editDistance returns the Levenshtein distance between a and b. If a is too long to be a misspelt name, the
+// function returns a large number without computing the distance.
 func editDistance(a, b string) int {
 	if len(a) > 40 {
 		return len(a)
