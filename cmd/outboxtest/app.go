@@ -24,43 +24,43 @@ import (
 
 // cliApp holds what all subcommands share: the standard streams, the progress meter and the interrupt handling.
 // Each subcommand has its own type for its flags and its work.
-type app struct {
+type cliApp struct {
 	stdin          *os.File
 	stdout, stderr output.Stream
-	// interactive is true if a person at a terminal can answer questions.
-	interactive bool
-	meter       *progress.Meter
+	// isInteractive is true if a person at a terminal can answer questions.
+	isInteractive bool
+	progressMeter *progress.Meter
 	// shutdownWaitsFor holds the text that is printed after a second Ctrl-C, such as "the running trials to stop".
-	waitingFor atomic.Value
-	verdict    properties.Verdict
+	shutdownWaitsFor atomic.Value
+	commandVerdict   properties.Verdict
 }
 
-func newApp(stdin, stdout, stderr *os.File) *app {
-	a := &app{stdin: stdin, stdout: newStream(stdout), stderr: newStream(stderr), interactive: isTerminal(stdin) && isTerminal(stderr), verdict: properties.Pass}
-	a.meter = progress.NewMeter(a.stderr, understandsEscapes(stderr))
+func newApp(stdin, stdout, stderr *os.File) *cliApp {
+	a := &cliApp{stdin: stdin, stdout: newOutputStream(stdout), stderr: newOutputStream(stderr), isInteractive: isTerminal(stdin) && isTerminal(stderr), commandVerdict: properties.Pass}
+	a.progressMeter = progress.NewMeter(a.stderr, supportsANSIEscapes(stderr))
 	return a
 }
 
-// newStream returns an output stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
+// newOutputStream returns an output stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
 // no-color.org).
-func newStream(f *os.File) output.Stream {
-	return output.Stream{Writer: github.Wrap(f), Color: understandsEscapes(f) && os.Getenv("NO_COLOR") == ""}
+func newOutputStream(f *os.File) output.Stream {
+	return output.Stream{Writer: github.Wrap(f), UseColor: supportsANSIEscapes(f) && os.Getenv("NO_COLOR") == ""}
 }
 
 func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()) }
 
-func understandsEscapes(f *os.File) bool { return isTerminal(f) && os.Getenv("TERM") != "dumb" }
+func supportsANSIEscapes(f *os.File) bool { return isTerminal(f) && os.Getenv("TERM") != "dumb" }
 
-// execute runs the command line and returns the exit status.
-func (a *app) execute(args []string) int {
+// executeCommandLine runs the command line and returns the exit status.
+func (a *cliApp) executeCommandLine(args []string) int {
 	ctx, stop := a.handleInterrupts(context.Background())
 	defer stop()
-	root := a.rootCommand()
+	root := a.newRootCommand()
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
-	a.meter.Clear()
+	a.progressMeter.ClearStatusLine()
 	if err == nil {
-		return exit.ForVerdict(a.verdict)
+		return exit.ForVerdict(a.commandVerdict)
 	}
 	if strings.HasPrefix(err.Error(), "unknown command") { // cobra has no type for this error
 		err = usageError(root, err)
@@ -68,7 +68,7 @@ func (a *app) execute(args []string) int {
 	status := exit.ForError(ctx, err)
 	a.printError(status, err)
 	//nolint:errorlint // a WriteError that is joined with another error must not match
-	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.verdict == properties.Fail && status != exit.StatusInterrupted {
+	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.commandVerdict == properties.Fail && status != exit.StatusInterrupted {
 		return exit.StatusViolated // exit with the status of the violation, even if a full disk made a write fail
 	}
 	return status
@@ -76,7 +76,7 @@ func (a *app) execute(args []string) int {
 
 // printError prints why the command failed. After an interrupt, printError prints the error only if the clean-up
 // failed.
-func (a *app) printError(status int, err error) {
+func (a *cliApp) printError(status int, err error) {
 	if status == exit.StatusInterrupted {
 		if cleanup, ok := errors.AsType[*cleanupError](err); ok {
 			fmt.Fprintf(a.stderr, "outboxtest: %v\n", cleanup)
@@ -91,7 +91,7 @@ func (a *app) printError(status int, err error) {
 	}
 }
 
-func (a *app) rootCommand() *cobra.Command {
+func (a *cliApp) newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "outboxtest",
 		Short: "Crash-consistency tests for transactional outboxes",
@@ -124,15 +124,15 @@ docs/glossary.md explains words such as target, trial, cell and sweep.`,
 
 // recordVerdict wraps a subcommand's function for cobra's RunE. The wrapper stores the returned verdict, which
 // later decides the exit status.
-func (a *app) recordVerdict(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
+func (a *cliApp) recordVerdict(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) (err error) {
-		a.verdict, err = run(cmd, args)
+		a.commandVerdict, err = run(cmd, args)
 		return err
 	}
 }
 
-// withUsage adds the command's usage line to the error about a wrong number of arguments.
-func withUsage(check cobra.PositionalArgs) cobra.PositionalArgs {
+// withUsageInArgsError adds the command's usage line to the error about a wrong number of arguments.
+func withUsageInArgsError(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {
 			return usageError(cmd, fmt.Errorf("%w: %s", err, cmd.UseLine()))
@@ -154,22 +154,22 @@ func (e *cleanupError) Unwrap() error { return e.err }
 
 // withHarnessSession starts PostgreSQL and the broker, and calls the function use. It always stops the servers
 // afterwards.
-func (a *app) withSession(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
-	a.waitingFor.Store("the servers, which are starting")
-	cancelNotice := a.warnIfStartIsSlow()
+func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
+	a.shutdownWaitsFor.Store("the servers, which are starting")
+	cancelNotice := a.warnIfServersStartSlowly()
 	s, err := harness.Open(ctx, o)
 	cancelNotice()
 	if err != nil {
 		return err
 	}
 	defer func() {
-		a.waitingFor.Store("the servers and processes of this run to stop")
+		a.shutdownWaitsFor.Store("the servers and processes of this run to stop")
 		if closeErr := s.Close(); closeErr != nil {
 			err = errors.Join(err, &cleanupError{closeErr})
 		}
-		a.meter.Clear()
+		a.progressMeter.ClearStatusLine()
 	}()
-	a.waitingFor.Store("the running trials to stop")
+	a.shutdownWaitsFor.Store("the running trials to stop")
 	return use(s)
 }
 
@@ -178,7 +178,7 @@ const slowStartNoticeDelay = 30 * time.Second
 
 // warnIfServersStartSlowly prints a notice if the servers start slowly, for example because they must be
 // downloaded first. After cancel has returned, the notice is never printed.
-func (a *app) warnIfStartIsSlow() (cancel func()) {
+func (a *cliApp) warnIfServersStartSlowly() (cancel func()) {
 	done := make(chan struct{})
 	var printer sync.WaitGroup
 	printer.Go(func() {

@@ -15,11 +15,11 @@ import (
 
 // checkCommand implements the subcommand "outboxtest check".
 type checkCommand struct {
-	app      *app
-	evidence output.Evidence
+	app          *cliApp
+	evidenceFlag output.Evidence
 }
 
-func newCheckCommand(a *app) *cobra.Command {
+func newCheckCommand(a *cliApp) *cobra.Command {
 	c := &checkCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "check HISTORY...",
@@ -31,10 +31,10 @@ files, the worst verdict decides the exit status.
 HISTORY is a file, or - for standard input.`,
 		Example: `  outboxtest check .outboxtest/failures/save-then-send-no-lost-event-1.jsonl
   outboxtest check .outboxtest/failures/*.jsonl`,
-		Args: withUsage(cobra.MinimumNArgs(1)),
+		Args: withUsageInArgsError(cobra.MinimumNArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.evidence.AddFlag(cmd)
+	c.evidenceFlag.AddFlag(cmd)
 	return cmd
 }
 
@@ -49,7 +49,7 @@ func (c *checkCommand) run(_ *cobra.Command, paths []string) (properties.Verdict
 		worst = worst.Worse(j.Verdict)
 		var b bytes.Buffer
 		fmt.Fprintf(&b, "%s: %s\n", path, j.Verdict)
-		c.evidence.PrintJudgement(&b, j, history)
+		c.evidenceFlag.PrintJudgement(&b, j, history)
 		if _, err := c.app.stdout.Write(b.Bytes()); err != nil {
 			return "", fmt.Errorf("write the verdict: %w", err)
 		}

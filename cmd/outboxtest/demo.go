@@ -20,13 +20,13 @@ import (
 
 // demoCommand implements the subcommand "outboxtest demo".
 type demoCommand struct {
-	app     *app
-	servers serverFlags
-	output  output.Flags
-	only    []string
+	app             *cliApp
+	serverFlags     serverFlags
+	outputFlags     output.Flags
+	onlyTargetNames []string
 }
 
-func newDemoCommand(a *app) *cobra.Command {
+func newDemoCommand(a *cliApp) *cobra.Command {
 	c := &demoCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "demo",
@@ -46,55 +46,55 @@ Exit status 0 means that every target had the expected verdict.`,
   outboxtest demo --only polling,save-then-send
   outboxtest demo --only cdc,slot-made-anew
   outboxtest demo --json demo.json`,
-		Args: withUsage(cobra.NoArgs),
+		Args: withUsageInArgsError(cobra.NoArgs),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.servers.addTo(cmd)
-	c.output.AddJSON(cmd)
-	cmd.Flags().StringSliceVar(&c.only, "only", nil, "test only these `TARGETS`, with commas between their names")
+	c.serverFlags.addToCommand(cmd)
+	c.outputFlags.AddJSONFlag(cmd)
+	cmd.Flags().StringSliceVar(&c.onlyTargetNames, "only", nil, "test only these `TARGETS`, with commas between their names")
 	return cmd
 }
 
 func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, error) {
-	o, err := c.servers.options(c.app, cmd)
+	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
 		return "", err
 	}
-	list, err := selectDemoTargets(c.only, c.servers.unchecked.Broker)
+	list, err := selectDemoTargets(c.onlyTargetNames, c.serverFlags.unvalidatedOptions.Broker)
 	if err != nil {
 		return "", err
 	}
-	out, err := c.output.Open(c.app.stdout, c.app.stderr)
+	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
-	if err := report.WriteDemoHeader(out.Text, out.Text.Color); err != nil {
+	if err := report.WriteDemoHeader(out.Text, out.Text.UseColor); err != nil {
 		return "", err
 	}
-	d := &demoRun{meter: c.app.meter, options: o, text: out.Text, start: time.Now(), targets: list, results: make([]harness.Result, len(list))}
-	if err := c.app.withSession(cmd.Context(), o, func(s *harness.Session) error { return d.testAll(cmd.Context(), s) }); err != nil {
+	d := &demoRun{progressMeter: c.app.progressMeter, options: o, textOutput: out.Text, startTime: time.Now(), targets: list, results: make([]harness.Result, len(list))}
+	if err := c.app.withHarnessSession(cmd.Context(), o, func(s *harness.Session) error { return d.testAllTargets(cmd.Context(), s) }); err != nil {
 		return "", err
 	}
-	demo := report.Demo{Version: report.Version, Seconds: time.Since(d.start).Seconds(), Targets: d.results}
+	demo := report.Demo{Version: report.Version, Seconds: time.Since(d.startTime).Seconds(), Targets: d.results}
 	demo.Judge()
-	return demo.Verdict, output.JoinWriteErrors(report.WriteDemoSummary(out.Text, demo, out.Text.Color), out.WriteJSON(demo))
+	return demo.Verdict, output.JoinWriteErrors(report.WriteDemoSummary(out.Text, demo, out.Text.UseColor), out.WriteJSON(demo))
 }
 
 // demoRun is the state of a running demo.
 type demoRun struct {
-	meter   *progress.Meter
-	options harness.Options
-	start   time.Time
-	targets []builtin.Builtin
+	progressMeter *progress.Meter
+	options       harness.Options
+	startTime     time.Time
+	targets       []builtin.Builtin
 
-	mu      sync.Mutex // guards textOutput and results
-	text    output.Stream
-	results []harness.Result // one for each target
+	mu         sync.Mutex // guards textOutput and results
+	textOutput output.Stream
+	results    []harness.Result // one for each target
 }
 
 // testAllTargets tests the mutants in parallel, and then the references one by one. A mutant fails within seconds.
 // A reference needs a whole sweep, so each reference gets all parallel jobs for itself.
-func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
+func (d *demoRun) testAllTargets(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
 	for i, b := range d.targets {
 		if b.Expected != "" {
@@ -103,14 +103,14 @@ func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
 			references = append(references, i)
 		}
 	}
-	group := progress.NewGroup(d.meter.ForTarget("mutants"), len(mutants))
+	group := progress.NewGroup(d.progressMeter.CallbackForTarget("mutants"), len(mutants))
 	err := s.SideBySide(ctx, len(mutants), func(ctx context.Context, part *harness.Session, i int) error {
-		defer group.TargetDone()
-		return d.testTarget(ctx, part, mutants[i], group.ForTarget(i))
+		defer group.CountFinishedTarget()
+		return d.testTarget(ctx, part, mutants[i], group.CallbackForTarget(i))
 	})
 	for _, i := range references {
 		if err == nil {
-			err = d.testTarget(ctx, s, i, d.meter.ForTarget(d.targets[i].Name))
+			err = d.testTarget(ctx, s, i, d.progressMeter.CallbackForTarget(d.targets[i].Name))
 		}
 	}
 	return err
@@ -118,12 +118,12 @@ func (d *demoRun) testAll(ctx context.Context, s *harness.Session) error {
 
 // ordersPerDemoTrial is 1 to keep the demo short. A sweep with one order is as thorough as a sweep with three
 // orders, and has half as many cells.
-const demoOrders = 1
+const ordersPerDemoTrial = 1
 
 // testTarget tests the i-th target and prints its row.
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
-	o.Progress, o.Orders, o.StopAtFirst = showProgress, demoOrders, b.Expected != ""
+	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.Expected != ""
 	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
@@ -135,14 +135,14 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	result.CaughtBy = report.CaughtBy(result)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	result.After = time.Since(d.start).Seconds()
+	result.After = time.Since(d.startTime).Seconds()
 	d.results[i] = result
-	d.meter.Clear()
-	return report.WriteDemoRow(d.text, result, d.text.Color)
+	d.progressMeter.ClearStatusLine()
+	return report.WriteDemoRow(d.textOutput, result, d.textOutput.UseColor)
 }
 
-// demoFamily is the family of built-in targets that the demo tests by default.
-const demoFamily = "polling"
+// defaultDemoTargetFamily is the family of built-in targets that the demo tests by default.
+const defaultDemoTargetFamily = "polling"
 
 // selectDemoTargets returns the built-in targets with the given names, in the order of the
 // built-in list. Without names it returns the default targets for the broker.
@@ -150,7 +150,7 @@ func selectDemoTargets(names []string, broker string) ([]builtin.Builtin, error)
 	all := builtin.All()
 	if names == nil {
 		return slices.DeleteFunc(all, func(b builtin.Builtin) bool {
-			return !b.On(broker) || b.Brokers == nil && b.Family != demoFamily
+			return !b.On(broker) || b.Brokers == nil && b.Family != defaultDemoTargetFamily
 		}), nil
 	}
 	wanted := map[string]bool{}

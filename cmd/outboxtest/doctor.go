@@ -20,13 +20,13 @@ import (
 
 // doctorCommand implements the subcommand "outboxtest doctor".
 type doctorCommand struct {
-	app     *app
-	servers serverFlags
-	output  output.Flags
-	clean   bool
+	app         *cliApp
+	serverFlags serverFlags
+	outputFlags output.Flags
+	cleanUpOnly bool
 }
 
-func newDoctorCommand(a *app) *cobra.Command {
+func newDoctorCommand(a *cliApp) *cobra.Command {
 	c := &doctorCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "doctor [TARGET]",
@@ -52,42 +52,42 @@ they leave processes, folders, containers, networks and images. --clean removes 
   outboxtest doctor my-outbox.yaml
   outboxtest doctor --postgres postgres://me:secret@localhost:5432/postgres
   outboxtest doctor --clean`,
-		Args: withUsage(cobra.MaximumNArgs(1)),
+		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.servers.addTo(cmd)
-	c.output.AddJSON(cmd)
-	cmd.Flags().BoolVar(&c.clean, "clean", false, "only remove the processes, folders and containers that killed runs left behind")
+	c.serverFlags.addToCommand(cmd)
+	c.outputFlags.AddJSONFlag(cmd)
+	cmd.Flags().BoolVar(&c.cleanUpOnly, "clean", false, "only remove the processes, folders and containers that killed runs left behind")
 	return cmd
 }
 
 func (c *doctorCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-	if c.clean {
+	if c.cleanUpOnly {
 		if len(args) > 0 || cmd.Flags().Changed("json") {
 			return "", exit.BadInput("doctor --clean only removes what killed runs left behind: leave out the target and --json")
 		}
 		return properties.Pass, cleanLeftovers(cmd.Context(), notePrinter{c.app.stdout})
 	}
-	found, err := c.examine(cmd, cmd.Flags().Arg(0))
+	found, err := c.examineTarget(cmd, cmd.Flags().Arg(0))
 	return found.Verdict(), err
 }
 
 // examineTarget tries a target step by step and prints the result of each step. An error in a step counts as a
 // mistake in the target. In that case examineTarget returns a bad-input error and the results of the steps so far.
-func (c *doctorCommand) examine(cmd *cobra.Command, targetName string) (found harness.Examination, err error) {
-	o, err := c.servers.options(c.app, cmd)
+func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (found harness.Examination, err error) {
+	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
 		return found, err
 	}
-	out, err := c.output.Open(c.app.stdout, c.app.stderr)
+	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return found, err
 	}
 	notes := notePrinter{out.Text}
-	notes.print("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
+	notes.printLabeledLine("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	if targetName == "" {
 		targetName = builtin.All()[0].Name // the first built-in target is a correct outbox, so it is known to pass
-		notes.print("target", "%s, built in: name your own target to check that instead", targetName)
+		notes.printLabeledLine("target", "%s, built in: name your own target to check that instead", targetName)
 	}
 	target, err := findTarget(targetName)
 	if problems, ok := errors.AsType[targets.Problems](err); ok {
@@ -98,15 +98,15 @@ func (c *doctorCommand) examine(cmd *cobra.Command, targetName string) (found ha
 	if err != nil {
 		return found, err
 	}
-	o.Progress = c.app.meter.ForTarget(target.Ref)
+	o.Progress = c.app.progressMeter.CallbackForTarget(target.Ref)
 	sessionOptions := o
 	sessionOptions.Jobs = cmp.Or(o.Jobs, 1) // parallel trials would disturb the measurements
-	err = c.app.withSession(cmd.Context(), sessionOptions, func(s *harness.Session) error {
+	err = c.app.withHarnessSession(cmd.Context(), sessionOptions, func(s *harness.Session) error {
 		found, err = s.Examine(cmd.Context(), target, o, func(step diagnosis.Step) {
-			c.app.meter.Clear()
+			c.app.progressMeter.ClearStatusLine()
 			notes.printStep(step)
 			if step.Name == diagnosis.Links && step.State == diagnosis.OK {
-				notes.print("next", "the fault-free runs, which measure how fast the target is")
+				notes.printLabeledLine("next", "the fault-free runs, which measure how fast the target is")
 			}
 		})
 		return err

@@ -15,7 +15,7 @@ func cleanLeftovers(ctx context.Context, notes notePrinter) error {
 	containerCount, containerErr := cleanContainers(ctx, notes)
 	err := errors.Join(localErr, containerErr)
 	if err == nil && localCount+containerCount == 0 {
-		notes.print("clean", "no dead run left anything behind")
+		notes.printLabeledLine("clean", "no dead run left anything behind")
 	}
 	return err
 }
@@ -25,16 +25,16 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 	for _, l := range leftovers {
 		if l.Kept != "" {
 			for _, path := range l.Paths {
-				notes.print("kept", "folder %s: %s", path, l.Kept)
+				notes.printLabeledLine("kept", "folder %s: %s", path, l.Kept)
 			}
 			continue
 		}
 		removedRuns++
 		for _, path := range l.Paths {
-			notes.print("removed", "folder %s of a dead run", path)
+			notes.printLabeledLine("removed", "folder %s of a dead run", path)
 		}
 		if l.Running {
-			notes.print("killed", "the processes that a dead run had left")
+			notes.printLabeledLine("killed", "the processes that a dead run had left")
 		}
 	}
 	return removedRuns, err
@@ -44,16 +44,16 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 func cleanContainers(ctx context.Context, notes notePrinter) (removedItems int, err error) {
 	leftovers, err := engine.Clean(ctx)
 	if missing, ok := errors.AsType[*engine.MissingError](err); ok {
-		notes.print("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Tried)
+		notes.printLabeledLine("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Tried)
 		return 0, nil
 	}
 	for _, l := range leftovers {
 		if l.Kept != "" {
-			notes.print("kept", "%s %s of the run %s: %s", l.Kind, l.Name, l.Run, l.Kept)
+			notes.printLabeledLine("kept", "%s %s of the run %s: %s", l.Kind, l.Name, l.Run, l.Kept)
 			continue
 		}
 		removedItems++
-		notes.print("removed", "%s %s of the run %s", l.Kind, l.Name, l.Run)
+		notes.printLabeledLine("removed", "%s %s of the run %s", l.Kind, l.Name, l.Run)
 	}
 	return removedItems, err
 }

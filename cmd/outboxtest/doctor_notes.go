@@ -19,12 +19,12 @@ type notePrinter struct{ out output.Stream }
 
 // These constants are the column widths of doctor's output, in characters.
 const (
-	labelWidth = 11
-	stateWidth = 6
+	labelColumnWidth = 11
+	stateColumnWidth = 6
 )
 
-func (n notePrinter) print(label, format string, args ...any) {
-	n.printWrapped(fmt.Sprintf("%-*s", labelWidth, label), labelWidth, fmt.Sprintf(format, args...))
+func (n notePrinter) printLabeledLine(label, format string, args ...any) {
+	n.printWrapped(fmt.Sprintf("%-*s", labelColumnWidth, label), labelColumnWidth, fmt.Sprintf(format, args...))
 }
 
 // printStep prints one step of doctor, with its state ("ok" or "WRONG") in a separate column.
@@ -32,11 +32,11 @@ func (n notePrinter) printStep(s diagnosis.Step) {
 	state, colored := "-", "-"
 	switch s.State {
 	case diagnosis.OK:
-		state, colored = "ok", report.ColorByVerdict(properties.Pass, "ok", n.out.Color)
+		state, colored = "ok", report.ColorByVerdict(properties.Pass, "ok", n.out.UseColor)
 	case diagnosis.Wrong:
-		state, colored = "WRONG", report.ColorByVerdict(properties.Fail, "WRONG", n.out.Color)
+		state, colored = "WRONG", report.ColorByVerdict(properties.Fail, "WRONG", n.out.UseColor)
 	}
-	n.printWrapped(fmt.Sprintf("%-*s %s%*s", labelWidth, s.Name, colored, stateWidth-len(state), ""), labelWidth+1+stateWidth, s.What)
+	n.printWrapped(fmt.Sprintf("%-*s %s%*s", labelColumnWidth, s.Name, colored, stateColumnWidth-len(state), ""), labelColumnWidth+1+stateColumnWidth, s.What)
 }
 
 // printWrapped prints a text after its heading, and indents the following lines by the heading's width.
@@ -56,7 +56,7 @@ func (n notePrinter) printSummary(target string, e harness.Examination) {
 		n.printFailedStep(target, *wrong)
 		if e.Result != nil && e.Result.Verdict == properties.Fail {
 			n.printVerdicts(*e.Result)
-			n.print("not ready", "the bug is in the outbox: a trial without any fault violates a property")
+			n.printLabeledLine("not ready", "the bug is in the outbox: a trial without any fault violates a property")
 		}
 		return
 	}
@@ -64,39 +64,39 @@ func (n notePrinter) printSummary(target string, e harness.Examination) {
 		return
 	}
 	if t := e.Transaction; t != nil {
-		n.print("transaction", "%s", t.What)
+		n.printLabeledLine("transaction", "%s", t.What)
 		for _, line := range t.Evidence {
-			n.print("", "%s", line)
+			n.printLabeledLine("", "%s", line)
 		}
 	}
 	if e.Result.Caveat != "" {
-		n.print("note", "%s", e.Result.Caveat)
+		n.printLabeledLine("note", "%s", e.Result.Caveat)
 	}
 	n.printVerdicts(*e.Result)
 	n.printTimings(e)
 	switch passed := e.Result.Verdict == properties.Pass; {
 	case passed && e.Pace != nil && e.Pace.Stranded:
-		n.print("ready", "for a verdict, which will be fail: the run shows how and where events are lost: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "for a verdict, which will be fail: the run shows how and where events are lost: outboxtest run %s", e.Result.Target)
 	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.TwoTransactions:
-		n.print("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
 	case passed:
-		n.print("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
 	case e.Result.Verdict == properties.Fail:
-		n.print("not ready", "a property is violated without any fault: fix that first")
+		n.printLabeledLine("not ready", "a property is violated without any fault: fix that first")
 	default:
-		n.print("not ready", "the fault-free runs show too little, so a pass would prove nothing")
+		n.printLabeledLine("not ready", "the fault-free runs show too little, so a pass would prove nothing")
 	}
 }
 
 // printFailedStep prints the fix for a step, and the evidence.
 func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 	if s.Mend != "" {
-		n.print("fix", "%s", s.Mend)
+		n.printLabeledLine("fix", "%s", s.Mend)
 	}
 	for _, e := range s.Evidence {
 		output.PrintLines(n.out, report.Wrap("  ", e))
 	}
-	n.print("not ready", "%s fails at the step %s; the later steps were not tried", target, s.Name)
+	n.printLabeledLine("not ready", "%s fails at the step %s; the later steps were not tried", target, s.Name)
 }
 
 // printVerdicts prints the verdict of each property in the fault-free runs. It also prints the reasons for an
@@ -107,7 +107,7 @@ func (n notePrinter) printVerdicts(r harness.Result) {
 		if !p.Claimed {
 			text += " (not claimed: for information)"
 		}
-		n.print("judged", "%s: %s", p.Name, text)
+		n.printLabeledLine("judged", "%s: %s", p.Name, text)
 		for _, v := range p.Violations {
 			output.PrintLines(n.out, append(report.Wrap("  ", v.Summary), report.ViolationDetails(v)...))
 		}
@@ -123,33 +123,33 @@ func (n notePrinter) printTimings(e harness.Examination) {
 		return
 	}
 	if processors := runtime.NumCPU(); e.Load > 1.5*float64(processors) {
-		n.print("busy", "the load was %.0f on this machine's %d processors before doctor started, so the times below are longer than on an idle machine", e.Load, processors)
+		n.printLabeledLine("busy", "the load was %.0f on this machine's %d processors before doctor started, so the times below are longer than on an idle machine", e.Load, processors)
 	}
 	var starts []string
 	for _, role := range faults.Roles() {
 		if d := e.Pace.Starts[string(role)]; d > 0 {
-			starts = append(starts, fmt.Sprintf("the %s %s", role, roundMeasurement(d)))
+			starts = append(starts, fmt.Sprintf("the %s %s", role, roundDurationForDisplay(d)))
 		}
 	}
 	if len(starts) > 0 {
-		n.print("start", "%s", strings.Join(starts, ", "))
+		n.printLabeledLine("start", "%s", strings.Join(starts, ", "))
 	}
 	if e.Pace.Poll > 0 {
-		n.print("poll", "the relay polls every %s when it is idle", roundMeasurement(e.Pace.Poll))
+		n.printLabeledLine("poll", "the relay polls every %s when it is idle", roundDurationForDisplay(e.Pace.Poll))
 	}
 	if e.Pace.Event > 0 {
-		n.print("drain", "an event is published %s after its order, %s at the latest", roundMeasurement(e.Pace.Event), roundMeasurement(e.Pace.Slowest))
+		n.printLabeledLine("drain", "an event is published %s after its order, %s at the latest", roundDurationForDisplay(e.Pace.Event), roundDurationForDisplay(e.Pace.Slowest))
 	}
 	if e.Pace.Stranded {
-		n.print("recovery", "if the relay is killed while it holds an event, the event is LOST: outboxtest run shows the details")
+		n.printLabeledLine("recovery", "if the relay is killed while it holds an event, the event is LOST: outboxtest run shows the details")
 	} else if e.Pace.Return > 0 {
-		n.print("recovery", "if the relay is killed while it holds an event, the event is published %s later, including the restart", roundMeasurement(e.Pace.Return))
+		n.printLabeledLine("recovery", "if the relay is killed while it holds an event, the event is published %s later, including the restart", roundDurationForDisplay(e.Pace.Return))
 	}
 	if est := e.Estimate; est != nil {
-		n.print("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimateRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
+		n.printLabeledLine("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimateRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
 	}
 	for _, text := range e.Advice {
-		n.print("lower", "%s", text)
+		n.printLabeledLine("lower", "%s", text)
 	}
 }
 
@@ -172,7 +172,7 @@ func formatEstimate(d time.Duration) string {
 	return fmt.Sprintf("%.1f hours", d.Hours())
 }
 
-func roundMeasurement(d time.Duration) time.Duration {
+func roundDurationForDisplay(d time.Duration) time.Duration {
 	if d >= time.Second {
 		return d.Round(100 * time.Millisecond)
 	}

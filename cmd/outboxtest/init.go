@@ -27,17 +27,17 @@ import (
 
 // initCommand implements the subcommand "outboxtest init".
 type initCommand struct {
-	app                 *app
-	notes               notePrinter
-	servers             serverFlags
-	file, name          string
-	force, yes, noTrial bool
-	env                 []string
-	partValues          map[propose.Part]*string
+	app                                                       *cliApp
+	notePrinter                                               notePrinter
+	serverFlags                                               serverFlags
+	manifestFileName, targetName                              string
+	overwriteManifest, acceptAllProposals, skipTryingManifest bool
+	envAssignments                                            []string
+	flagValueByManifestPart                                   map[propose.Part]*string
 }
 
-func newInitCommand(a *app) *cobra.Command {
-	c := &initCommand{app: a, notes: notePrinter{a.stdout}, partValues: map[propose.Part]*string{}}
+func newInitCommand(a *cliApp) *cobra.Command {
+	c := &initCommand{app: a, notePrinter: notePrinter{a.stdout}, flagValueByManifestPart: map[propose.Part]*string{}}
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Write a manifest for a service, and try it",
@@ -55,29 +55,29 @@ step by step, as outboxtest doctor does. docs/init.md lists what init looks for.
 		Example: `  outboxtest init
   outboxtest init services/orders --yes
   outboxtest init --yes --order 'POST /orders {"ref":"{{.Order}}"}' --start 'python3 app.py' --relay app`,
-		Args: withUsage(cobra.MaximumNArgs(1)),
+		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.servers.addTo(cmd)
+	c.serverFlags.addToCommand(cmd)
 	set := cmd.Flags()
-	set.StringVar(&c.file, "file", "outbox.yaml", "write the manifest to the file `NAME` in the folder")
-	set.StringVar(&c.name, "name", "", "call the target `NAME` (default: the name of the folder)")
-	set.BoolVar(&c.force, "force", false, "overwrite an existing manifest")
-	set.BoolVar(&c.yes, "yes", false, "accept all proposals without asking")
-	set.BoolVar(&c.noTrial, "no-trial", false, "do not try the manifest")
-	set.StringArrayVar(&c.env, "env", nil, "set the variable `NAME=VALUE` for the processes; VALUE may contain templates, and the flag may be repeated")
+	set.StringVar(&c.manifestFileName, "file", "outbox.yaml", "write the manifest to the file `NAME` in the folder")
+	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
+	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
+	set.BoolVar(&c.acceptAllProposals, "yes", false, "accept all proposals without asking")
+	set.BoolVar(&c.skipTryingManifest, "no-trial", false, "do not try the manifest")
+	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes; VALUE may contain templates, and the flag may be repeated")
 	for _, part := range propose.Parts() {
-		c.partValues[part] = set.String(string(part), "", helpForPart(part).usage)
+		c.flagValueByManifestPart[part] = set.String(string(part), "", flagHelpForManifestPart(part).usage)
 	}
 	return cmd
 }
 
-// partHelp describes the flag for one part of the manifest, and gives an example value.
-type partHelp struct{ usage, example string }
+// manifestPartFlagHelp describes the flag for one part of the manifest, and gives an example value.
+type manifestPartFlagHelp struct{ usage, example string }
 
-func helpForPart(part propose.Part) partHelp {
+func flagHelpForManifestPart(part propose.Part) manifestPartFlagHelp {
 	kinds := brokers.Kinds()
-	return map[propose.Part]partHelp{
+	return map[propose.Part]manifestPartFlagHelp{
 		propose.Order: {"how to place an order, as `TEXT`: an HTTP request with its body, or sql followed by statements, or stdio",
 			`'POST /orders {"ref":"{{.Order}}"}'   or 'sql INSERT ...; INSERT ...', or stdio`},
 		propose.Start: {"the `COMMAND` that starts the service",
@@ -112,29 +112,29 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict
 	if err != nil {
 		return "", err
 	}
-	if _, err := c.servers.options(c.app, cmd); err != nil {
+	if _, err := c.serverFlags.harnessOptions(c.app, cmd); err != nil {
 		return "", err
 	}
-	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), cmp.Or(c.name, folderName(folder)))
+	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), cmp.Or(c.targetName, folderName(folder)))
 	if err != nil {
 		return "", exit.BadInput("%v", err)
 	}
 	if err := c.applyFlags(cmd, p); err != nil {
 		return "", err
 	}
-	c.notes.print("looked at", "%s", p.Looked())
+	c.notePrinter.printLabeledLine("looked at", "%s", p.Looked())
 	if err := c.completeProposal(cmd, folder, p); err != nil {
 		return "", err
 	}
-	text, err := p.Write(c.file)
+	text, err := p.Write(c.manifestFileName)
 	if err != nil {
-		return "", blameFlags(err)
+		return "", attributeProblemsToFlags(err)
 	}
 	if err := c.saveManifest(path, text); err != nil {
 		return "", err
 	}
-	if c.noTrial {
-		c.notes.print("next", "outboxtest doctor %s", path)
+	if c.skipTryingManifest {
+		c.notePrinter.printLabeledLine("next", "outboxtest doctor %s", path)
 		return properties.Pass, nil
 	}
 	return c.tryManifest(cmd, path, text)
@@ -143,24 +143,24 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict
 // manifestPath returns where the manifest will be written. Without --force, that file must not exist.
 func (c *initCommand) manifestPath(folder string) (string, error) {
 	info, err := os.Stat(folder)
-	switch ext := filepath.Ext(c.file); {
+	switch ext := filepath.Ext(c.manifestFileName); {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", exit.BadInput("there is no folder %s", folder)
 	case err != nil:
 		return "", exit.BadInput("read the folder: %v", err)
 	case !info.IsDir():
 		return "", exit.BadInput("%s is a file: name the service's folder", folder)
-	case c.file != filepath.Base(c.file) || c.file == "." || c.file == "..":
-		return "", exit.BadInput("--file %s: give a name without a folder: the manifest must be in the service's folder, because its paths are relative", c.file)
+	case c.manifestFileName != filepath.Base(c.manifestFileName) || c.manifestFileName == "." || c.manifestFileName == "..":
+		return "", exit.BadInput("--file %s: give a name without a folder: the manifest must be in the service's folder, because its paths are relative", c.manifestFileName)
 	case ext != ".yaml" && ext != ".yml":
-		return "", exit.BadInput("--file %s: the name must end with .yaml", c.file)
+		return "", exit.BadInput("--file %s: the name must end with .yaml", c.manifestFileName)
 	}
-	path := filepath.Join(folder, c.file)
+	path := filepath.Join(folder, c.manifestFileName)
 	info, err = os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
-		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.file, path)
-	case err == nil && !c.force:
+		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.manifestFileName, path)
+	case err == nil && !c.overwriteManifest:
 		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name", path)
 	}
 	return path, nil
@@ -179,11 +179,11 @@ func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error 
 		if !cmd.Flags().Changed(string(part)) {
 			continue
 		}
-		if err := p.Set(part, *c.partValues[part]); err != nil {
+		if err := p.Set(part, *c.flagValueByManifestPart[part]); err != nil {
 			return exit.BadInput("--%v", err)
 		}
 	}
-	for _, variable := range c.env {
+	for _, variable := range c.envAssignments {
 		name, value, ok := strings.Cut(variable, "=")
 		if !ok {
 			return exit.BadInput("--env %s: give NAME=VALUE", variable)
@@ -200,19 +200,19 @@ func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error 
 func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *propose.Proposal) error {
 	unsupported, supported := strings.Join(p.OtherBrokers(), ", "), propose.Brokers("and")
 	if unsupported != "" {
-		c.notes.print("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
+		c.notePrinter.printLabeledLine("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
 	}
 	setByFlag := func(part propose.Part) bool { return cmd.Flags().Changed(string(part)) }
-	if c.app.interactive && !c.yes {
+	if c.app.isInteractive && !c.acceptAllProposals {
 		return dialogue.Ask(cmd.Context(), c.app.stdin, c.app.stderr, p, setByFlag)
 	}
 	if unsupported != "" && !setByFlag(propose.Relay) {
 		return exit.BadInput("nothing was written: the service publishes to %s, and init knows only the clients of %s; if the service also publishes to one of those, name its relay: --relay %s",
-			unsupported, supported, helpForPart(propose.Relay).example)
+			unsupported, supported, flagHelpForManifestPart(propose.Relay).example)
 	}
 	var missing []string
 	for _, lack := range p.Missing() {
-		missing = append(missing, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, helpForPart(lack.Part).example))
+		missing = append(missing, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, flagHelpForManifestPart(lack.Part).example))
 	}
 	if len(missing) > 0 {
 		return exit.BadInput("nothing was written, because these parts were neither found in %s nor given by a flag:\n%s", folder, strings.Join(missing, "\n"))
@@ -221,7 +221,7 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 		// Print the topic even if none was found, as a warning: the service may publish to a topic that the
 		// harness does not read.
 		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
-			c.notes.print(string(part), "%s", cmp.Or(value, "-"))
+			c.notePrinter.printLabeledLine(string(part), "%s", cmp.Or(value, "-"))
 			for _, line := range p.Why(part) {
 				output.PrintLines(c.app.stdout, report.Wrap("              ", line))
 			}
@@ -232,7 +232,7 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 
 // attributeProblemsToFlags rewrites a manifest's validation errors, so that each error names the flag that caused
 // it.
-func blameFlags(err error) error {
+func attributeProblemsToFlags(err error) error {
 	problems, ok := errors.AsType[targets.Problems](err)
 	if !ok {
 		return err
@@ -257,7 +257,7 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	old, err := os.ReadFile(schemaPath)
 	switch {
 	case err == nil && bytes.Equal(old, docs.ManifestSchema()):
-	case err == nil && !c.force:
+	case err == nil && !c.overwriteManifest:
 		schemaNote = "; " + propose.SchemaFile + " exists in another version: --force overwrites it"
 	default:
 		if err := whole.Bytes(schemaPath, docs.ManifestSchema()); err != nil {
@@ -267,6 +267,6 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	if err := whole.Bytes(path, text); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
-	c.notes.print("wrote", "%s", path+schemaNote)
+	c.notePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
 	return nil
 }

@@ -14,15 +14,15 @@ import (
 // even if a step fails.
 func (c *initCommand) tryManifest(cmd *cobra.Command, path string, text []byte) (properties.Verdict, error) {
 	fmt.Fprintln(c.app.stdout)
-	doctor := doctorCommand{app: c.app, servers: c.servers}
-	found, err := doctor.examine(cmd, path)
+	doctor := doctorCommand{app: c.app, serverFlags: c.serverFlags}
+	found, err := doctor.examineTarget(cmd, path)
 	switch wrong := found.Wrong(); {
 	case wrong != nil:
-		c.notes.print("next", "%s, and try it again: outboxtest doctor %s", adviceForFailedStep(path, text, wrong.Name), path)
+		c.notePrinter.printLabeledLine("next", "%s, and try it again: outboxtest doctor %s", adviceForFailedStep(path, text, wrong.Name), path)
 	case err != nil && cmd.Context().Err() == nil:
-		c.notes.print("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
+		c.notePrinter.printLabeledLine("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
 	case err == nil && found.Verdict() != properties.Pass:
-		c.notes.print("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
+		c.notePrinter.printLabeledLine("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
 	}
 	return found.Verdict(), err
 }
@@ -31,8 +31,8 @@ func (c *initCommand) tryManifest(cmd *cobra.Command, path string, text []byte) 
 // failed.
 func adviceForFailedStep(path string, text []byte, step string) string {
 	var places []string
-	for _, key := range keysForStep(step) {
-		if line := lineOfKey(string(text), key); line > 0 {
+	for _, key := range manifestKeysForDoctorStep(step) {
+		if line := lineNumberOfManifestKey(string(text), key); line > 0 {
 			places = append(places, fmt.Sprintf("%s (line %d)", key, line))
 		}
 	}
@@ -42,8 +42,8 @@ func adviceForFailedStep(path string, text []byte, step string) string {
 	return fmt.Sprintf("look at %s in %s", strings.Join(places, " and "), path)
 }
 
-// keysForStep returns the manifest keys that a step of doctor depends on.
-func keysForStep(step string) []string {
+// manifestKeysForDoctorStep returns the manifest keys that a step of doctor depends on.
+func manifestKeysForDoctorStep(step string) []string {
 	return map[string][]string{
 		diagnosis.Build:      {"build"},
 		diagnosis.Schema:     {"schema"},
@@ -59,8 +59,8 @@ func keysForStep(step string) []string {
 	}[step]
 }
 
-// lineOfKey returns the line number of a key in a manifest that init wrote, or 0 if the key is missing.
-func lineOfKey(text, key string) int {
+// lineNumberOfManifestKey returns the line number of a key in a manifest that init wrote, or 0 if the key is missing.
+func lineNumberOfManifestKey(text, key string) int {
 	parent, child, nested := strings.Cut(key, ".")
 	inParent := false
 	for i, line := range strings.Split(text, "\n") {

@@ -11,9 +11,9 @@ import (
 
 // handleInterrupts returns a context that ends at the first Ctrl-C, SIGTERM or SIGHUP. Each later
 // signal prints what the command still waits for. The caller must call stop.
-func (a *app) handleInterrupts(parent context.Context) (ctx context.Context, stop func()) {
+func (a *cliApp) handleInterrupts(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
-	a.waitingFor.Store("the command to end")
+	a.shutdownWaitsFor.Store("the command to end")
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP stays ignored
@@ -22,12 +22,12 @@ func (a *app) handleInterrupts(parent context.Context) (ctx context.Context, sto
 	var listener sync.WaitGroup
 	listener.Go(func() {
 		for range signals {
-			a.meter.Clear()
+			a.progressMeter.ClearStatusLine()
 			if ctx.Err() == nil {
 				fmt.Fprintln(a.stderr, "outboxtest: stopping and cleaning up")
 				cancel()
 			} else {
-				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.waitingFor.Load(), os.Getpid())
+				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.shutdownWaitsFor.Load(), os.Getpid())
 			}
 		}
 	})

@@ -120,7 +120,7 @@ func withVariable(t *testing.T, mark string) []string {
 
 func TestFurtherInterruptsSayWhatIsWaitedFor(t *testing.T) {
 	var said lockedBuffer
-	a := &app{stderr: output.Stream{Writer: &said}, meter: progress.NewMeter(&said, false)}
+	a := &cliApp{stderr: output.Stream{Writer: &said}, progressMeter: progress.NewMeter(&said, false)}
 	ctx, stop := a.handleInterrupts(t.Context())
 	interrupt := func(until string) {
 		t.Helper()
@@ -134,7 +134,7 @@ func TestFurtherInterruptsSayWhatIsWaitedFor(t *testing.T) {
 		t.Error("the context goes on")
 	}
 	interrupt("still waiting for the command to end; kill -9 ")
-	a.waitingFor.Store("the servers")
+	a.shutdownWaitsFor.Store("the servers")
 	interrupt("still waiting for the servers; kill -9 ")
 	stop()
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // listOutput is the object that "list --json" writes.
-type listing struct {
+type listOutput struct {
 	Version    int              `json:"version"`
 	Targets    []listedTarget   `json:"targets"`
 	Faults     []listedFault    `json:"faults"`
@@ -44,32 +44,32 @@ type listedProperty struct {
 	Always bool `json:"always"`
 }
 
-func newListCommand(a *app) *cobra.Command {
+func newListCommand(a *cliApp) *cobra.Command {
 	var flags output.Flags
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the built-in targets, the faults and the properties",
 		Example: `  outboxtest list
   outboxtest list --json -`,
-		Args: withUsage(cobra.NoArgs),
+		Args: withUsageInArgsError(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
 			out, err := flags.Open(a.stdout, a.stderr)
 			if err != nil {
 				return err
 			}
-			l := newListing()
-			if err := l.write(out.Text); err != nil {
+			l := newListOutput()
+			if err := l.writeText(out.Text); err != nil {
 				return err
 			}
 			return out.WriteJSON(l)
 		},
 	}
-	flags.AddJSON(cmd)
+	flags.AddJSONFlag(cmd)
 	return cmd
 }
 
-func newListing() listing {
-	l := listing{Version: report.Version}
+func newListOutput() listOutput {
+	l := listOutput{Version: report.Version}
 	for _, b := range builtin.All() {
 		l.Targets = append(l.Targets, listedTarget{b.Name, b.About, expectedVerdict(b), b.Expected, b.Brokers})
 	}
@@ -82,7 +82,7 @@ func newListing() listing {
 	return l
 }
 
-func (l listing) write(w io.Writer) error {
+func (l listOutput) writeText(w io.Writer) error {
 	var b bytes.Buffer
 	b.WriteString("Built-in targets\n")
 	for _, t := range l.Targets {

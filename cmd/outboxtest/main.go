@@ -24,23 +24,23 @@ func main() {
 		// GOGC, garbage collection took 7% of the harness's time.
 		debug.SetGCPercent(250)
 	}
-	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).execute(os.Args[1:]))
+	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).executeCommandLine(os.Args[1:]))
 }
 
-// noVersion is what the go command reports for a module without a version.
-const noVersion = "(devel)"
+// unknownVersion is what the go command reports for a module without a version.
+const unknownVersion = "(devel)"
 
 // version returns the release or the commit that this binary was built from.
 func version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return noVersion
+		return unknownVersion
 	}
-	return versionOf(info)
+	return versionFromBuildInfo(info)
 }
 
-func versionOf(info *debug.BuildInfo) string {
-	if v := info.Main.Version; v != "" && v != noVersion {
+func versionFromBuildInfo(info *debug.BuildInfo) string {
+	if v := info.Main.Version; v != "" && v != unknownVersion {
 		return v
 	}
 	// In a shallow clone the go command knows the commit, but no version.
@@ -54,7 +54,7 @@ func versionOf(info *debug.BuildInfo) string {
 		}
 	}
 	if commit == "" {
-		return noVersion
+		return unknownVersion
 	}
 	return commit + dirtySuffix
 }

@@ -11,12 +11,12 @@ import (
 
 // mergeCommand implements the subcommand "outboxtest merge".
 type mergeCommand struct {
-	app    *app
-	output output.Flags
-	outDir string
+	app         *cliApp
+	outputFlags output.Flags
+	outDir      string
 }
 
-func newMergeCommand(a *app) *cobra.Command {
+func newMergeCommand(a *cliApp) *cobra.Command {
 	c := &mergeCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "merge PATH...",
@@ -34,10 +34,10 @@ PATH is the --out folder of a shard, or its --json file.`,
   outboxtest run my-outbox.yaml --shard 2/2 --out shard-2    on another
   outboxtest merge shard-1 shard-2
   outboxtest merge shard-* --json whole.json --out whole`,
-		Args: withUsage(cobra.MinimumNArgs(1)),
+		Args: withUsageInArgsError(cobra.MinimumNArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.output.AddPipeline(cmd)
+	c.outputFlags.AddCIFlags(cmd)
 	cmd.Flags().StringVar(&c.outDir, "out", "", "write the joined "+report.ResultFile+" and "+report.CoverageFile+" to `DIR` (default: do not write them)")
 	return cmd
 }
@@ -65,7 +65,7 @@ func (c *mergeCommand) merge(paths []string) (properties.Verdict, error) {
 			return "", err
 		}
 	}
-	out, err := c.output.Open(c.app.stdout, c.app.stderr)
+	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}

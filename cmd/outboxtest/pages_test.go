@@ -92,7 +92,7 @@ func parses(t *testing.T, line string) {
 	}
 	words, err := shellwords.Parse(line)
 	must(err)
-	cmd, rest, err := (&app{}).rootCommand().Find(words[1:])
+	cmd, rest, err := (&cliApp{}).newRootCommand().Find(words[1:])
 	must(err)
 	cmd.InitDefaultHelpFlag()
 	must(cmd.ParseFlags(rest))

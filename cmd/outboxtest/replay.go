@@ -25,17 +25,17 @@ import (
 // replayCommand implements the subcommand "outboxtest replay". The subcommand's argument is called source in this
 // code. The source is either the path of a scenario file, or faults written directly on the command line.
 type replayCommand struct {
-	app     *app
-	servers serverFlags
-	output  output.Flags
-	times   int
-	target  string
+	app            *cliApp
+	serverFlags    serverFlags
+	outputFlags    output.Flags
+	replayCount    int
+	targetOverride string
 	// orderCount and recordedRunName choose the workload when the faults are written directly on the command line.
-	orders  int
-	runName string
+	orderCount      int
+	recordedRunName string
 }
 
-func newReplayCommand(a *app) *cobra.Command {
+func newReplayCommand(a *cliApp) *cobra.Command {
 	c := &replayCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "replay SCENARIO",
@@ -53,16 +53,16 @@ same orders as a recorded run of outboxtest run.`,
   outboxtest replay late-commit.yaml --times 20
   outboxtest replay late-commit.yaml --target my-outbox.yaml
   outboxtest replay 'kill at app.0/postgres "commit" #1 unanswered' --target save-then-send`,
-		Args: withUsage(cobra.ExactArgs(1)),
+		Args: withUsageInArgsError(cobra.ExactArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.servers.addTo(cmd)
-	c.output.AddReports(cmd)
+	c.serverFlags.addToCommand(cmd)
+	c.outputFlags.AddReportFlags(cmd)
 	set := cmd.Flags()
-	set.IntVar(&c.times, "times", 1, "run the scenario `N` times, at most 10000")
-	set.StringVar(&c.target, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
-	set.IntVar(&c.orders, "orders", 3, "place `N` orders, if SCENARIO is one line")
-	set.StringVar(&c.runName, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(recordedRunNames(), ", "))
+	set.IntVar(&c.replayCount, "times", 1, "run the scenario `N` times, at most 10000")
+	set.StringVar(&c.targetOverride, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
+	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
+	set.StringVar(&c.recordedRunName, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(recordedRunNames(), ", "))
 	return cmd
 }
 
@@ -80,33 +80,33 @@ func recordedRunNames() []string {
 
 func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
 	source := args[0]
-	o, err := c.servers.options(c.app, cmd)
+	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(checkCount("--times", c.times, 1, maxTimes, replayCostHint), checkOrderCount(c.orders)); err != nil {
+	if err := errors.Join(checkFlagInRange("--times", c.replayCount, 1, maxTimesFlagValue, replayCostHint), checkOrderCount(c.orderCount)); err != nil {
 		return "", err
 	}
-	o.Orders = c.orders
+	o.Orders = c.orderCount
 	target, sc, err := c.loadScenario(cmd, source, o)
 	if err != nil {
 		return "", err
 	}
-	targetName := cmp.Or(c.target, sc.Target)
-	out, err := c.output.Open(c.app.stdout, c.app.stderr)
+	targetName := cmp.Or(c.targetOverride, sc.Target)
+	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
 	// Use at most one job for each trial, because extra jobs would start servers that stay idle.
-	if o.Jobs = min(o.Jobs, c.times); c.times == 1 {
+	if o.Jobs = min(o.Jobs, c.replayCount); c.replayCount == 1 {
 		o.Jobs = 1
 	}
-	o.Progress = c.app.meter.ForTarget(targetName)
-	o.KeepLogs = replayPath(o.Out, source, ".logs")
+	o.Progress = c.app.progressMeter.CallbackForTarget(targetName)
+	o.KeepLogs = replayOutputPath(o.Out, source, ".logs")
 	var replayed harness.Replayed
 	start := time.Now()
-	err = c.app.withSession(cmd.Context(), o, func(s *harness.Session) error {
-		replayed, err = s.Replay(cmd.Context(), target, sc, c.times, o)
+	err = c.app.withHarnessSession(cmd.Context(), o, func(s *harness.Session) error {
+		replayed, err = s.Replay(cmd.Context(), target, sc, c.replayCount, o)
 		return err
 	})
 	if err != nil {
@@ -114,12 +114,12 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	}
 	saved, saveErr := saveReplay(o.Out, source, replayed)
 	title := source
-	if isFaultLine(source) {
+	if isInlineFault(source) {
 		title = faults.FormatFaults(sc.Faults)
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s on %s: %s\n", title, targetName, formatVerdictCounts(replayed))
-	saved.print(&b, c.output.Evidence)
+	saved.print(&b, c.outputFlags.Evidence)
 	_, printErr := out.Text.Write(b.Bytes())
 	result := saved.toResult(targetName, c.commandLine(source), sc, time.Since(start))
 	return replayed.Judgement.Verdict, output.JoinWriteErrors(saveErr, printErr, out.WriteJSON(saved), out.WriteReports(result))
@@ -127,17 +127,17 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 
 // loadScenario returns the scenario to replay, and the target to replay it on.
 func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harness.Options) (target targets.Target, sc scenario.Scenario, err error) {
-	if isFaultLine(source) {
+	if isInlineFault(source) {
 		if _, err := faults.ParseFaults(source); err != nil {
 			return target, sc, exit.BadInput("%v", err)
 		}
-		if c.target == "" {
+		if c.targetOverride == "" {
 			return target, sc, exit.BadInput("a fault on one line names no target: add --target NAME")
 		}
-		if target, err = findTarget(c.target); err != nil {
+		if target, err = findTarget(c.targetOverride); err != nil {
 			return target, sc, err
 		}
-		sc, err = harness.OneLine(target, source, c.runName, o)
+		sc, err = harness.OneLine(target, source, c.recordedRunName, o)
 		return target, sc, err
 	}
 	for _, flag := range []string{"orders", "run"} {
@@ -148,7 +148,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 	if sc, err = scenario.Load(source); err != nil {
 		return target, sc, exit.BadInput("%v", err)
 	}
-	name := cmp.Or(c.target, sc.Target)
+	name := cmp.Or(c.targetOverride, sc.Target)
 	if name == "" {
 		return target, sc, exit.BadInput("%s names no target: add a line target: NAME to it, or give --target NAME", source)
 	}
@@ -159,7 +159,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 // isInlineFault reports whether source is a fault written directly on the command line, and not a file path. A
 // text counts as a fault if its first word is a fault's name. A text with spaces and no YAML extension also
 // counts, so that a misspelt fault is recognized. The name of an existing file never counts as a fault.
-func isFaultLine(source string) bool {
+func isInlineFault(source string) bool {
 	words := strings.Fields(source)
 	if len(words) == 0 {
 		return false

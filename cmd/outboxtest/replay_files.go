@@ -29,10 +29,10 @@ type savedReplay struct {
 // previous replay of the same scenario. After an error, the result still names the files that were written.
 func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, err error) {
 	saved.Replayed = r
-	if saved.HistoryFile, err = saveHistory(replayPath(outDir, source, ".jsonl"), r.History); err != nil {
+	if saved.HistoryFile, err = saveHistory(replayOutputPath(outDir, source, ".jsonl"), r.History); err != nil {
 		return saved, err
 	}
-	unknownPath := replayPath(outDir, source, "-unknown.jsonl")
+	unknownPath := replayOutputPath(outDir, source, "-unknown.jsonl")
 	if r.Unknown > 0 && r.Judgement.Verdict != properties.UnknownResult {
 		saved.UnknownHistoryFile, err = saveHistory(unknownPath, r.FirstUnknown)
 		return saved, err
@@ -44,9 +44,9 @@ func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, e
 }
 
 // replayOutputPath returns the path of an output file or folder for a replay of the given scenario source.
-func replayPath(outDir, source, suffix string) string {
+func replayOutputPath(outDir, source, suffix string) string {
 	name := strings.TrimSuffix(filepath.Base(source), filepath.Ext(source))
-	if isFaultLine(source) {
+	if isInlineFault(source) {
 		name = "one-line"
 	}
 	return filepath.Join(outDir, "replays", name+suffix)

@@ -95,11 +95,11 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 // commandLine returns the command that repeats this replay.
 func (c *replayCommand) commandLine(source string) string {
 	words := []string{"replay", source}
-	if c.target != "" {
-		words = append(words, "--target", c.target)
+	if c.targetOverride != "" {
+		words = append(words, "--target", c.targetOverride)
 	}
-	if isFaultLine(source) {
-		words = append(words, "--run", c.runName, "--orders", strconv.Itoa(c.orders))
+	if isInlineFault(source) {
+		words = append(words, "--run", c.recordedRunName, "--orders", strconv.Itoa(c.orderCount))
 	}
 	return report.ShellCommand(words...)
 }

@@ -17,15 +17,15 @@ import (
 
 // runCommand implements the subcommand "outboxtest run".
 type runCommand struct {
-	app        *app
-	servers    serverFlags
-	output     output.Flags
-	faultNames []string
-	shard      string
-	sweep      bool
+	app            *cliApp
+	serverFlags    serverFlags
+	outputFlags    output.Flags
+	faultNames     []string
+	shardFlagValue string
+	isSweepEnabled bool
 }
 
-func newRunCommand(a *app) *cobra.Command {
+func newRunCommand(a *cliApp) *cobra.Command {
 	c := &runCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "run TARGET",
@@ -50,32 +50,32 @@ target (outboxtest list).`,
   outboxtest run my-outbox.yaml --shard 1/4 --out shard-1
   outboxtest run my-outbox.yaml --explore 5m
   outboxtest run polling --sweep=false --explore-trials 1000 --seed 1`,
-		Args: withUsage(cobra.ExactArgs(1)),
+		Args: withUsageInArgsError(cobra.ExactArgs(1)),
 		RunE: a.recordVerdict(c.run),
 	}
-	c.servers.addTo(cmd)
-	c.output.AddPipeline(cmd)
-	set, o := cmd.Flags(), &c.servers.unchecked
-	allFaults := faultNames(func(faults.Traits) bool { return true })
-	defaultFaults := faultNames(func(t faults.Traits) bool { return t.Default })
+	c.serverFlags.addToCommand(cmd)
+	c.outputFlags.AddCIFlags(cmd)
+	set, o := cmd.Flags(), &c.serverFlags.unvalidatedOptions
+	allFaults := faultNamesWhere(func(faults.Traits) bool { return true })
+	defaultFaults := faultNamesWhere(func(t faults.Traits) bool { return t.Default })
 	set.IntVar(&o.Orders, "orders", 3, "place `N` orders in each recorded run, at most 1000")
 	set.StringSliceVar(&c.faultNames, "faults", defaultFaults, "inject these `KINDS` of fault: "+strings.Join(allFaults, ", "))
 	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
 	set.IntVar(&o.Depth, "depth", harness.DepthLikely, "inject faults to depth `N`: 1 is one fault per trial; 2 adds a second fault while the target recovers from any first fault; 0 adds a second fault only where it is most likely to find a bug")
 	set.IntVar(&o.Chain, "chain", 0, "run up to `N` cells in one trial, one after another on the same processes (default 32); 1 restarts everything for each cell")
 	set.DurationVar(&o.Budget, "budget", 0, "end the sweep after `DURATION`, such as 10m; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
-	set.StringVar(&c.shard, "shard", "", "run only part `I/N` of the cells, such as 1/4; outboxtest merge joins the parts")
+	set.StringVar(&c.shardFlagValue, "shard", "", "run only part `I/N` of the cells, such as 1/4; outboxtest merge joins the parts")
 	set.DurationVar(&o.Explore, "explore", 0, "after the sweep, try random scenarios for `DURATION`, such as 5m")
 	set.IntVar(&o.ExploreTrials, "explore-trials", 0, "try at most `N` random scenarios; without --explore, try exactly N")
 	set.Uint64Var(&o.Seed, "seed", 0, "generate the random scenarios from seed `N` (default: a new seed, which the report shows)")
 	set.BoolVar(&o.StopAtFirst, "stop-at-first", false, "end the run at the first violation that a replay reproduces; other violations found until then are not shrunk")
 	set.IntVar(&o.Replays, "replays", 0, "replay a violation `N` times before reporting it, at most 1000 (default: 3 times, or once if another violation of the same property was reproduced every time)")
-	set.BoolVar(&c.sweep, "sweep", true, "sweep the points; --sweep=false runs only the fault-free runs and random scenarios, and needs --explore or --explore-trials")
+	set.BoolVar(&c.isSweepEnabled, "sweep", true, "sweep the points; --sweep=false runs only the fault-free runs and random scenarios, and needs --explore or --explore-trials")
 	return cmd
 }
 
 // faultNamesWhere returns the name of each kind of fault for which matches returns true.
-func faultNames(matches func(faults.Traits) bool) (names []string) {
+func faultNamesWhere(matches func(faults.Traits) bool) (names []string) {
 	for _, kind := range faults.KindsWhere(matches) {
 		names = append(names, string(kind))
 	}
@@ -83,7 +83,7 @@ func faultNames(matches func(faults.Traits) bool) (names []string) {
 }
 
 func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-	o, err := c.options(cmd)
+	o, err := c.harnessOptions(cmd)
 	if err != nil {
 		return "", err
 	}
@@ -91,16 +91,16 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	if err != nil {
 		return "", err
 	}
-	out, err := c.output.Open(c.app.stdout, c.app.stderr)
+	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
 	}
 	if err := output.RemoveOldResult(o.Out); err != nil {
 		return "", err
 	}
-	o.Progress, o.ProveOverdue = c.app.meter.ForTarget(target.Ref), c.output.Known.File != ""
+	o.Progress, o.ProveOverdue = c.app.progressMeter.CallbackForTarget(target.Ref), c.outputFlags.KnownFailures.File != ""
 	var result harness.Result
-	err = c.app.withSession(cmd.Context(), o, func(s *harness.Session) error {
+	err = c.app.withHarnessSession(cmd.Context(), o, func(s *harness.Session) error {
 		result, err = s.Run(cmd.Context(), target, o)
 		return err
 	})
@@ -121,16 +121,16 @@ func hasPartialResult(r harness.Result, err error) bool {
 	return len(r.Properties) > 0 && (r.Verdict == properties.Fail || !errors.As(err, new(*harness.InputError)))
 }
 
-// options checks the flags and turns them into options for the harness.
-func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
-	o, err := c.servers.options(c.app, cmd)
+// harnessOptions checks the flags and turns them into options for the harness.
+func (c *runCommand) harnessOptions(cmd *cobra.Command) (harness.Options, error) {
+	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
 		return o, err
 	}
 	if err := errors.Join(
 		checkOrderCount(o.Orders),
-		checkCount("--replays", o.Replays, 0, maxReplays, replayCostHint),
-		checkCount("--explore-trials", o.ExploreTrials, 0, math.MaxInt, ""),
+		checkFlagInRange("--replays", o.Replays, 0, maxReplaysFlagValue, replayCostHint),
+		checkFlagInRange("--explore-trials", o.ExploreTrials, 0, math.MaxInt, ""),
 	); err != nil {
 		return o, err
 	}
@@ -143,12 +143,12 @@ func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
 	case o.Budget < 0 || o.Budget == 0 && isSet("budget"):
 		return o, exit.BadInput("--budget %v: give a duration, such as 10m, or leave the flag out for no limit", o.Budget)
 	case isSet("shard"):
-		if o.Shard, err = harness.ParseShard(c.shard); err != nil {
+		if o.Shard, err = harness.ParseShard(c.shardFlagValue); err != nil {
 			return o, exit.BadInput("--shard: %v", err)
 		}
 	}
 	switch {
-	case o.StopAtFirst && c.output.Known.File != "":
+	case o.StopAtFirst && c.outputFlags.KnownFailures.File != "":
 		return o, exit.BadInput("--stop-at-first could end the run at a violation that --known lists: leave one of them out")
 	case o.Explore < 0:
 		return o, exit.BadInput("--explore %v: give a duration that is not negative, such as 5m", o.Explore)
@@ -162,7 +162,7 @@ func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
 		}
 		o.Faults = append(o.Faults, kind)
 	}
-	if o.SkipSweep = !c.sweep; c.sweep {
+	if o.SkipSweep = !c.isSweepEnabled; c.isSweepEnabled {
 		return o, nil
 	}
 	sweepFlags := []string{"faults", "points", "depth", "chain", "budget"}
@@ -177,19 +177,19 @@ func (c *runCommand) options(cmd *cobra.Command) (harness.Options, error) {
 
 // These constants limit the flags --orders, --replays and --times. A larger value is probably a typo.
 const (
-	maxOrders  = 1000
-	maxReplays = 1000
-	maxTimes   = 10000
+	maxOrdersFlagValue  = 1000
+	maxReplaysFlagValue = 1000
+	maxTimesFlagValue   = 10000
 
 	replayCostHint = "each replay is a separate trial and takes about a second"
 )
 
 func checkOrderCount(n int) error {
-	return checkCount("--orders", n, 1, maxOrders, "each order adds cells to the sweep, and three orders find as much as more would")
+	return checkFlagInRange("--orders", n, 1, maxOrdersFlagValue, "each order adds cells to the sweep, and three orders find as much as more would")
 }
 
-// checkCount checks that a flag's value is within its limits. The hint explains the upper limit.
-func checkCount(flag string, value, minimum, maximum int, hint string) error {
+// checkFlagInRange checks that a flag's value is within its limits. The hint explains the upper limit.
+func checkFlagInRange(flag string, value, minimum, maximum int, hint string) error {
 	switch {
 	case value < minimum:
 		return exit.BadInput("%s %d: give a number of at least %d", flag, value, minimum)

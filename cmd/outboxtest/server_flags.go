@@ -19,24 +19,24 @@ import (
 
 // These constants are values of the flags --postgres and --broker.
 const (
-	sourceAuto      = "auto"
-	sourceLocal     = "local"
-	sourceContainer = "container"
+	serverSourceAuto      = "auto"
+	serverSourceLocal     = "local"
+	serverSourceContainer = "container"
 )
 
 // serverFlags are the flags of every command that starts servers and runs trials.
 type serverFlags struct {
 	// unvalidatedOptions holds the options exactly as the flags set them.
-	unchecked harness.Options
-	verbose   bool
+	unvalidatedOptions harness.Options
+	verbose            bool
 }
 
-func (f *serverFlags) addTo(cmd *cobra.Command) {
-	set, o := cmd.Flags(), &f.unchecked
+func (f *serverFlags) addToCommand(cmd *cobra.Command) {
+	set, o := cmd.Flags(), &f.unvalidatedOptions
 	set.IntVar(&o.Jobs, "jobs", 0, "run `N` trials in parallel, each with its own servers (default: as many as this machine can handle; 1 if a server is given by URL)")
-	set.StringVar(&o.Postgres, "postgres", sourceAuto, "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
+	set.StringVar(&o.Postgres, "postgres", serverSourceAuto, "`WHERE` PostgreSQL comes from: auto, local, container, embedded (downloaded once), or a postgres:// URL")
 	set.StringVar(&o.PostgresBin, "postgres-bin", "", "use the PostgreSQL binaries in `DIR` (default: those on the PATH, then the newest in the usual places)")
-	set.StringVar(&o.Broker, "broker", sourceAuto, "`WHERE` the broker comes from: auto, local or container start the kind that the manifest names; "+
+	set.StringVar(&o.Broker, "broker", serverSourceAuto, "`WHERE` the broker comes from: auto, local or container start the kind that the manifest names; "+
 		strings.Join(brokers.Kinds(), ", ")+" or container:KIND start that kind instead; or give a URL: "+strings.Join(brokers.Schemes(), "://, ")+"://")
 	set.StringVar(&o.PostgresImage, "postgres-image", "", "run PostgreSQL in a container from `IMAGE`, such as postgres:17 (default with --postgres container: postgres:16)")
 	set.StringVar(&o.BrokerImage, "broker-image", "", "run the broker in a container from `IMAGE`, such as rabbitmq:4 (default with --broker container: the official image)")
@@ -46,13 +46,13 @@ func (f *serverFlags) addTo(cmd *cobra.Command) {
 	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does to standard error")
 }
 
-// options checks the flags and turns them into options for the harness.
-func (f *serverFlags) options(a *app, cmd *cobra.Command) (o harness.Options, err error) {
-	o = f.unchecked
+// harnessOptions checks the flags and turns them into options for the harness.
+func (f *serverFlags) harnessOptions(a *cliApp, cmd *cobra.Command) (o harness.Options, err error) {
+	o = f.unvalidatedOptions
 	if o.Jobs < 0 || o.Jobs == 0 && cmd.Flags().Changed("jobs") {
 		return o, exit.BadInput("--jobs %d: give a number of at least 1, or leave the flag out for as many jobs as this machine can handle", o.Jobs)
 	}
-	if err := checkServerSource("--postgres", o.Postgres, []string{sourceAuto, sourceLocal, sourceContainer, "embedded"}, []string{"postgres", "postgresql"}); err != nil {
+	if err := checkServerSource("--postgres", o.Postgres, []string{serverSourceAuto, serverSourceLocal, serverSourceContainer, "embedded"}, []string{"postgres", "postgresql"}); err != nil {
 		return o, err
 	}
 	if err := checkBrokerSource(o.Broker); err != nil {
@@ -64,7 +64,7 @@ func (f *serverFlags) options(a *app, cmd *cobra.Command) (o harness.Options, er
 		}
 	}
 	if o.PostgresBin != "" {
-		if o.Postgres != sourceAuto && o.Postgres != sourceLocal {
+		if o.Postgres != serverSourceAuto && o.Postgres != serverSourceLocal {
 			return o, exit.BadInput("--postgres-bin and --postgres choose different servers: leave one of them out")
 		}
 		if o.PostgresBin, err = filepath.Abs(o.PostgresBin); err != nil {
@@ -78,7 +78,7 @@ func (f *serverFlags) options(a *app, cmd *cobra.Command) (o harness.Options, er
 		return o, err
 	}
 	if f.verbose {
-		a.meter.DisableStatusLine()
+		a.progressMeter.DisableStatusLine()
 		o.Log = slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
 	return applyImageFlags(o)
@@ -91,18 +91,18 @@ func applyImageFlags(o harness.Options) (harness.Options, error) {
 		return o, exit.BadInput("--pull %q: use missing, always or never", o.Pull)
 	}
 	if o.PostgresImage != "" {
-		if o.Postgres != sourceAuto && o.Postgres != sourceContainer || o.PostgresBin != "" {
+		if o.Postgres != serverSourceAuto && o.Postgres != serverSourceContainer || o.PostgresBin != "" {
 			return o, exit.BadInput("--postgres-image runs PostgreSQL in a container, but another flag chooses a different server: leave one of them out")
 		}
-		o.Postgres = sourceContainer
+		o.Postgres = serverSourceContainer
 	}
 	switch {
 	case o.BrokerImage == "":
-	case o.Broker == sourceAuto:
-		o.Broker = sourceContainer
+	case o.Broker == serverSourceAuto:
+		o.Broker = serverSourceContainer
 	case slices.Contains(brokers.Kinds(), o.Broker):
-		o.Broker = sourceContainer + ":" + o.Broker
-	case !strings.HasPrefix(o.Broker, sourceContainer):
+		o.Broker = serverSourceContainer + ":" + o.Broker
+	case !strings.HasPrefix(o.Broker, serverSourceContainer):
 		return o, exit.BadInput("--broker-image runs the broker in a container, but --broker chooses a different broker: leave one of them out")
 	}
 	return o, nil
@@ -110,9 +110,9 @@ func applyImageFlags(o harness.Options) (harness.Options, error) {
 
 func checkBrokerSource(value string) error {
 	kinds := brokers.Kinds()
-	kind, inContainer := strings.CutPrefix(value, sourceContainer+":")
+	kind, inContainer := strings.CutPrefix(value, serverSourceContainer+":")
 	if !inContainer {
-		return checkServerSource("--broker", value, append([]string{sourceAuto, sourceLocal, sourceContainer}, kinds...), brokers.Schemes())
+		return checkServerSource("--broker", value, append([]string{serverSourceAuto, serverSourceLocal, serverSourceContainer}, kinds...), brokers.Schemes())
 	}
 	if !slices.Contains(kinds, kind) {
 		return exit.BadInput("--broker %s: %q is not a broker: use %s", value, kind, strings.Join(kinds, ", "))

@@ -13,7 +13,7 @@ func TestVersion(t *testing.T) {
 		"31dad7e0aca144f90ca89d6d63b08a8a37aa0f21+dirty": {Settings: []debug.BuildSetting{commit, {Key: "vcs.modified", Value: "true"}}},
 		"(devel)": {Main: debug.Module{Version: "(devel)"}},
 	} {
-		if got := versionOf(&info); got != want {
+		if got := versionFromBuildInfo(&info); got != want {
 			t.Errorf("the version is %q, want %q", got, want)
 		}
 	}

@@ -39,7 +39,7 @@ func main() {
 
 // brokerRowPattern matches a row of the table in docs/brokers.md. It captures the broker's kind, and the text
 // before and after the last table cell.
-var brokerRow = regexp.MustCompile("(?m)^(\\| `\\{kind: ([a-z]+)\\}`.*\\| )[^|\n]*( \\|)$")
+var brokerRowPattern = regexp.MustCompile("(?m)^(\\| `\\{kind: ([a-z]+)\\}`.*\\| )[^|\n]*( \\|)$")
 
 // updateTable runs the demo on one broker after another, and saves the page after each broker.
 func updateTable(ctx context.Context, command, path string) error {
@@ -47,7 +47,7 @@ func updateTable(ctx context.Context, command, path string) error {
 	if err != nil {
 		return err
 	}
-	rows := brokerRow.FindAllSubmatch(text, -1)
+	rows := brokerRowPattern.FindAllSubmatch(text, -1)
 	if len(rows) == 0 {
 		return fmt.Errorf("%s has no table whose rows begin with a broker, such as | `{kind: nats}`", path)
 	}
@@ -59,11 +59,11 @@ func updateTable(ctx context.Context, command, path string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", kind, err)
 		}
-		summary := summarize(d)
+		summary := summarizeDemoResult(d)
 		if d.Verdict != properties.Pass {
 			errs = append(errs, fmt.Errorf("%s: %s", kind, summary))
 		}
-		text = replaceResult(text, kind, summary)
+		text = replaceBrokerResultCell(text, kind, summary)
 		if err := os.WriteFile(path, text, 0o644); err != nil {
 			return err
 		}
@@ -71,10 +71,10 @@ func updateTable(ctx context.Context, command, path string) error {
 	return errors.Join(errs...)
 }
 
-// replaceResult writes a result into the last cell of a broker's row.
-func replaceResult(text []byte, kind, summary string) []byte {
-	return brokerRow.ReplaceAllFunc(text, func(line []byte) []byte {
-		parts := brokerRow.FindSubmatch(line)
+// replaceBrokerResultCell writes a result into the last cell of a broker's row.
+func replaceBrokerResultCell(text []byte, kind, summary string) []byte {
+	return brokerRowPattern.ReplaceAllFunc(text, func(line []byte) []byte {
+		parts := brokerRowPattern.FindSubmatch(line)
 		if string(parts[2]) != kind {
 			return line
 		}
@@ -110,8 +110,8 @@ func runDemo(ctx context.Context, command, kind string) (d report.Demo, err erro
 	return d, nil
 }
 
-// summarize returns the text of the table cell for a demo's result.
-func summarize(d report.Demo) string {
+// summarizeDemoResult returns the text of the table cell for a demo's result.
+func summarizeDemoResult(d report.Demo) string {
 	var references, passed, mutants, caught int
 	for _, r := range d.Targets {
 		outcome := report.OutcomeOf(r)

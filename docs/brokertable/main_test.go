@@ -16,7 +16,7 @@ func TestSum(t *testing.T) {
 	reference := report.Result{Expected: properties.Pass, Verdict: properties.Pass}
 	alarm := report.Result{Expected: properties.Pass, Verdict: properties.Fail}
 	d := report.Demo{Targets: []report.Result{reference, alarm, mutant, missed, mutant}}
-	if got, want := summarize(d), "1 of 2 references pass, 2 of 3 mutants are caught"; got != want {
+	if got, want := summarizeDemoResult(d), "1 of 2 references pass, 2 of 3 mutants are caught"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -27,13 +27,13 @@ func TestReplace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := brokerRow.FindAllSubmatch(text, -1)
+	rows := brokerRowPattern.FindAllSubmatch(text, -1)
 	if len(rows) != 4 {
 		t.Fatalf("docs/brokers.md has %d rows of brokers, want 4", len(rows))
 	}
-	next := replaceResult(text, "kafka", "this")
+	next := replaceBrokerResultCell(text, "kafka", "this")
 	changed := 0
-	for i, after := range brokerRow.FindAllSubmatch(next, -1) {
+	for i, after := range brokerRowPattern.FindAllSubmatch(next, -1) {
 		before := rows[i]
 		switch {
 		case string(after[0]) == string(before[0]):

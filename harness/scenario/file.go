@@ -55,7 +55,7 @@ type fileFault struct {
 // Parse adds the quotes before it decodes the file.
 var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
 
-func quotePoints(data []byte) []byte {
+func quoteFaultPoints(data []byte) []byte {
 	return unquotedPointPattern.ReplaceAllFunc(data, func(p []byte) []byte {
 		if p[0] == '\'' {
 			return p
@@ -67,7 +67,7 @@ func quotePoints(data []byte) []byte {
 // Parse decodes and validates the text of a scenario file. An error says where the mistake is and how to fix it.
 func Parse(data []byte) (Scenario, error) {
 	var f file
-	if err := yamlfile.Unmarshal(quotePoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
+	if err := yamlfile.Unmarshal(quoteFaultPoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
 		return Scenario{}, fmt.Errorf("not a scenario: %w; write only one scenario in a file", err)
 	} else if err != nil {
 		return Scenario{}, fmt.Errorf("not a scenario: %w", err)
@@ -104,7 +104,7 @@ func parseFaults(from []fileFault) (list []faults.Fault, err error) {
 // Load reads the scenario file at path. In the file, the manifest's path is relative to the scenario file. In the
 // returned scenario, that path is relative to the working directory.
 func Load(path string) (Scenario, error) {
-	data, err := readLimited(path)
+	data, err := readFileWithSizeLimit(path)
 	if err != nil {
 		return Scenario{}, fmt.Errorf("read the scenario: %w", err)
 	}
@@ -112,13 +112,13 @@ func Load(path string) (Scenario, error) {
 	if err != nil {
 		return Scenario{}, fmt.Errorf("%s: %w", path, err)
 	}
-	if isPath(s.Target) && !filepath.IsAbs(s.Target) {
+	if isManifestPath(s.Target) && !filepath.IsAbs(s.Target) {
 		s.Target = filepath.Join(filepath.Dir(path), s.Target)
 	}
 	return s, nil
 }
 
-func readLimited(path string) ([]byte, error) {
+func readFileWithSizeLimit(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -131,13 +131,13 @@ func readLimited(path string) ([]byte, error) {
 	return data, err
 }
 
-// isPath reports whether a target is the path of a manifest, and not the name of a built-in target.
-func isPath(target string) bool { return strings.ContainsAny(target, "./\\") }
+// isManifestPath reports whether a target is the path of a manifest, and not the name of a built-in target.
+func isManifestPath(target string) bool { return strings.ContainsAny(target, "./\\") }
 
 // Save writes the scenario to a file at path. The manifest's path is written relative to that file. Each comment
 // argument becomes one comment line at the top of the file. If Save fails, an existing file stays unchanged.
 func Save(path string, s Scenario, comment ...string) error {
-	if isPath(s.Target) {
+	if isManifestPath(s.Target) {
 		abs, err := filepath.Abs(s.Target)
 		dir, dirErr := filepath.Abs(filepath.Dir(path))
 		if err := cmp.Or(err, dirErr); err != nil {

@@ -28,7 +28,7 @@ const (
 )
 
 // maxStepAfter is the largest allowed value of [Step.After].
-const maxAfter = 100
+const maxStepAfter = 100
 
 // Order is one order of the workload. The field Order is the order's unique name, such as o1, which is also called
 // its token.
@@ -38,7 +38,7 @@ type Order struct {
 }
 
 // maxStepWait is the largest allowed value of [Step.Blocked] and of [Step.Open].
-const maxPause = time.Minute
+const maxStepWait = time.Minute
 
 // Step is one step of a workload. Exactly one of Place, Abort, Overlap and Together is set.
 type Step struct {
@@ -95,7 +95,7 @@ type Scenario struct {
 
 // Orders returns the names of the placed orders and the names of the aborted orders, from all segments.
 func (s Scenario) Orders() (placed, aborted []string) {
-	return orderTokens(s.steps())
+	return orderTokens(s.allSteps())
 }
 
 func orderTokens(steps []Step) (placed, aborted []string) {
@@ -113,8 +113,8 @@ func orderTokens(steps []Step) (placed, aborted []string) {
 	return placed, aborted
 }
 
-// steps returns the steps of all segments, in order.
-func (s Scenario) steps() (list []Step) {
+// allSteps returns the steps of all segments, in order.
+func (s Scenario) allSteps() (list []Step) {
 	for _, segment := range s.All() {
 		list = append(list, segment.Workload...)
 	}
@@ -123,13 +123,13 @@ func (s Scenario) steps() (list []Step) {
 
 // Overlaps reports whether any step of the scenario sets [Step.Overlap].
 func (s Scenario) Overlaps() bool {
-	return slices.ContainsFunc(s.steps(), func(step Step) bool { return len(step.Overlap) > 0 })
+	return slices.ContainsFunc(s.allSteps(), func(step Step) bool { return len(step.Overlap) > 0 })
 }
 
 // Pause returns the sum of [Step.Open] and [Step.Blocked] over all steps, which is the time that the workload
 // waits on purpose.
 func (s Scenario) Pause() (sum time.Duration) {
-	for _, step := range s.steps() {
+	for _, step := range s.allSteps() {
 		sum += step.Open + step.Blocked
 	}
 	return sum
@@ -184,15 +184,15 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 			orders = append(orders, part...)
 		}
 	}
-	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxAfter) {
-		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxAfter)
+	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxStepAfter) {
+		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxStepAfter)
 	}
 	if s.Crossed && s.Overlap == nil {
 		return nil, errors.New("crossed belongs to overlap")
 	}
 	for name, duration := range map[string]time.Duration{"blocked": s.Blocked, "open": s.Open} {
-		if duration != 0 && (s.Overlap == nil || duration < 0 || duration > maxPause) {
-			return nil, fmt.Errorf("%s: %v belongs to overlap, and is at most %v", name, duration, maxPause)
+		if duration != 0 && (s.Overlap == nil || duration < 0 || duration > maxStepWait) {
+			return nil, fmt.Errorf("%s: %v belongs to overlap, and is at most %v", name, duration, maxStepWait)
 		}
 	}
 	if s.Crossed && s.Open > 0 {

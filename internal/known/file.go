@@ -21,15 +21,15 @@ import (
 )
 
 const (
-	version      = 1
-	maxFileBytes = 1 << 20
+	fileFormatVersion = 1
+	maxFileBytes      = 1 << 20
 )
 
 // List is the file of known failures.
 type List struct {
-	Version  int     `yaml:"version"`
-	Known    []Entry `yaml:"known"`
-	comments yaml.CommentMap
+	Version      int     `yaml:"version"`
+	Known        []Entry `yaml:"known"`
+	yamlComments yaml.CommentMap
 }
 
 // Entry describes one known failure of one property. If both the entry and a violation name a cause, they match
@@ -64,15 +64,15 @@ func parse(text []byte) (*List, error) {
 	if err := yamlfile.Unmarshal(text, l, yaml.CommentToMap(comments)); err != nil {
 		return nil, err
 	}
-	if l.Version != version && (l.Version != 0 || len(l.Known) > 0) {
-		return nil, fmt.Errorf("it has version %d, and this harness reads version %d", l.Version, version)
+	if l.Version != fileFormatVersion && (l.Version != 0 || len(l.Known) > 0) {
+		return nil, fmt.Errorf("it has version %d, and this harness reads version %d", l.Version, fileFormatVersion)
 	}
 	for i, e := range l.Known {
 		if err := e.validate(); err != nil {
 			return nil, fmt.Errorf("entry %d: %w", i+1, err)
 		}
 	}
-	l.comments = comments
+	l.yamlComments = comments
 	return l, nil
 }
 
@@ -90,15 +90,15 @@ func (e Entry) validate() error {
 	return nil
 }
 
-func (l *List) format() ([]byte, error) {
-	l.Version = version
-	return yaml.MarshalWithOptions(l, yaml.WithComment(l.comments), yaml.IndentSequence(true))
+func (l *List) marshalYAML() ([]byte, error) {
+	l.Version = fileFormatVersion
+	return yaml.MarshalWithOptions(l, yaml.WithComment(l.yamlComments), yaml.IndentSequence(true))
 }
 
 // Save writes the list to a file and keeps the YAML comments. As a safety check, Save first parses the new text.
 // If that gives different entries, Save returns an error and leaves the file unchanged.
 func (l *List) Save(path string) error {
-	text, err := l.format()
+	text, err := l.marshalYAML()
 	if err != nil {
 		return err
 	}

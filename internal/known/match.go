@@ -10,7 +10,7 @@ import (
 
 // matchesViolation reports whether the entry describes the given violation. It compares causes instead of faults
 // where possible. One bug causes violations at dozens of fault points, and these points differ from run to run.
-func (e Entry) accepts(property string, s report.Sighting) bool {
+func (e Entry) matchesViolation(property string, s report.Sighting) bool {
 	if e.Cause != "" && s.Cause != "" {
 		return e.Property == property && e.Cause == s.Cause
 	}
@@ -23,7 +23,7 @@ func (l *List) Accept(r report.Result, reason string) int {
 	var added []Entry
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
-			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.accepts(p.Name, s.Sighting) }) {
+			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.matchesViolation(p.Name, s.Sighting) }) {
 				continue
 			}
 			i := slices.IndexFunc(added, func(e Entry) bool { return e.Property == p.Name && e.Cause == s.Cause })
@@ -45,12 +45,12 @@ func (l *List) Mark(r *report.Result) {
 		seen := false
 		for _, p := range r.Properties {
 			for i, s := range p.Seen {
-				if e.accepts(p.Name, s.Sighting) {
+				if e.matchesViolation(p.Name, s.Sighting) {
 					p.Seen[i].Known, seen = e.Reason, true
 				}
 			}
 		}
-		if !seen && e.wasSweptFor(*r) {
+		if !seen && e.wasFullyTestedBy(*r) {
 			r.Gone = append(r.Gone, fmt.Sprintf("entry %d, %s (%s)", n+1, strings.TrimSpace(e.Property+" "+e.Cause), e.Reason))
 		}
 	}
@@ -58,7 +58,7 @@ func (l *List) Mark(r *report.Result) {
 
 // wasFullyTestedBy reports whether the run was a complete sweep that injected every kind of fault that the entry
 // names.
-func (e Entry) wasSweptFor(r report.Result) bool {
+func (e Entry) wasFullyTestedBy(r report.Result) bool {
 	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
 	swept := map[string]bool{kindOf(report.NewSighting("", "").Fault): true}
 	for _, row := range r.Matrix {

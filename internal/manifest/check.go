@@ -17,29 +17,29 @@ import (
 const MaxReplicas = 16
 
 const (
-	maxPolls   = 1000 // the largest drain.polls; a longer deadline would test nothing
-	maxSeconds = 3600 // the largest drain.seconds, one hour; a trial can wait ten times the deadline
+	maxDrainPolls   = 1000 // the largest drain.polls; a longer deadline would test nothing
+	maxDrainSeconds = 3600 // the largest drain.seconds, one hour; a trial can wait ten times the deadline
 )
 
 // ClaimNames returns the properties that a manifest can claim.
 func ClaimNames() []string {
-	return []string{"writes-survive-broker-outage", perCustomerOrder, "position-never-passes-delivery", "wal-is-bounded"}
+	return []string{"writes-survive-broker-outage", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded"}
 }
 
 // perCustomerOrderClaim is the only claim that conflicts with "ordering: none".
-const perCustomerOrder = "per-customer-order"
+const perCustomerOrderClaim = "per-customer-order"
 
 // mandatoryProperties returns the properties that every outbox must have. A manifest does not need to claim them.
-func alwaysJudged() []string {
+func mandatoryProperties() []string {
 	return []string{"no-lost-event", "no-ghost-event", "applied-once", "comes-to-rest"}
 }
 
-var namePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var targetNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 // checkTarget validates a decoded target and adds each problem to f. It skips the keys that already have a problem
 // from decoding.
 func checkTarget(t Target, f *problemList) {
-	if requireText(f, "name", t.Name, "the name that reports use for the target") && !namePattern.MatchString(t.Name) {
+	if requireNonBlank(f, "name", t.Name, "the name that reports use for the target") && !targetNamePattern.MatchString(t.Name) {
 		f.add("name", "%q cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores", t.Name)
 	}
 	checkBuild(t.Build, f)
@@ -48,8 +48,8 @@ func checkTarget(t Target, f *problemList) {
 	checkApp(t, f)
 	checkRelay(t, f)
 	checkConsumer(t, f)
-	requireText(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
-	checkEvent(t.Event, f)
+	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
+	checkEventRules(t.Event, f)
 	checkDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
 		switch {
@@ -61,9 +61,9 @@ func checkTarget(t Target, f *problemList) {
 	}
 }
 
-// requireText records a problem if the value is blank, and reports whether the value is present. The argument what
+// requireNonBlank records a problem if the value is blank, and reports whether the value is present. The argument what
 // describes the expected value.
-func requireText(f *problemList, key, value, what string) bool {
+func requireNonBlank(f *problemList, key, value, what string) bool {
 	if strings.TrimSpace(value) != "" {
 		return true
 	}
@@ -75,40 +75,40 @@ func requireText(f *problemList, key, value, what string) bool {
 
 // optionalKey holds the name of a manifest key, and whether the manifest sets that key.
 type optionalKey struct {
-	key string
-	set bool
+	key   string
+	isSet bool
 }
 
 // keysThatAreSet returns the names of the keys that the manifest sets.
 func keysThatAreSet(choices []optionalKey) []string {
 	var keys []string
 	for _, c := range choices {
-		if c.set {
+		if c.isSet {
 			keys = append(keys, c.key)
 		}
 	}
 	return keys
 }
 
-func checkEvent(e EventRules, f *problemList) {
+func checkEventRules(e EventRules, f *problemList) {
 	hints := map[string]string{
 		"event.order": "where an event names its order, such as body:$.order",
 		"event.id":    "where an event carries its id, such as header:Event-Id",
 		"event.each":  "where a message has its events, such as body:$.events",
 	}
-	compileEvent(e, func(key, rule string, err error) {
-		if requireText(f, key, rule, cmp.Or(hints[key], "a field rule")) {
+	compileEventRules(e, func(key, rule string, err error) {
+		if requireNonBlank(f, key, rule, cmp.Or(hints[key], "a field rule")) {
 			f.add(key, "%v", err)
 		}
 	})
 }
 
 func checkDeadlineAndClaims(m Manifest, f *problemList) {
-	if m.Drain.Polls < 0 || m.Drain.Polls > maxPolls {
-		f.add("drain.polls", "%d is out of range; write 1 to %d", m.Drain.Polls, maxPolls)
+	if m.Drain.Polls < 0 || m.Drain.Polls > maxDrainPolls {
+		f.add("drain.polls", "%d is out of range; write 1 to %d", m.Drain.Polls, maxDrainPolls)
 	}
-	if s := m.Drain.Seconds; s < 0 || s > maxSeconds || math.IsNaN(s) {
-		f.add("drain.seconds", "%v is out of range; write more than 0 and at most %d", s, maxSeconds)
+	if s := m.Drain.Seconds; s < 0 || s > maxDrainSeconds || math.IsNaN(s) {
+		f.add("drain.seconds", "%v is out of range; write more than 0 and at most %d", s, maxDrainSeconds)
 	}
 	if m.Limits.Replicas < 0 {
 		f.add("limits.replicas", "%d is out of range; write how many relays may run, or leave it out for any number", m.Limits.Replicas)
@@ -119,13 +119,13 @@ func checkDeadlineAndClaims(m Manifest, f *problemList) {
 	for i, claim := range m.Claims {
 		key := fmt.Sprintf("claims[%d]", i)
 		switch {
-		case claim == perCustomerOrder && m.Limits.Ordering == orderingNone:
+		case claim == perCustomerOrderClaim && m.Limits.Ordering == orderingNone:
 			f.add(key, "%s is claimed, and limits.ordering says that there is no order: leave one of them out", claim)
 		case slices.Contains(ClaimNames(), claim):
-		case slices.Contains(alwaysJudged(), claim):
+		case slices.Contains(mandatoryProperties(), claim):
 			f.add(key, "%s is judged for every target; leave it out", claim)
 		default:
-			f.add(key, "there is no claim %q; %s", claim, yamlfile.Suggest(claim, ClaimNames()))
+			f.add(key, "there is no claim %q; %s", claim, yamlfile.SuggestName(claim, ClaimNames()))
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 // streamNamePattern matches a valid JetStream stream name (see
 // https://docs.nats.io/nats-concepts/jetstream/streams). The length is checked separately. A length limit in the
 // pattern would take a millisecond to compile at the start of every process.
-var streamPattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
+var streamNamePattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
 
-const maxStreamName = 255
+const maxStreamNameLength = 255
 
 // BrokerKinds returns the kinds of broker that a manifest can name.
 func BrokerKinds() []string { return brokers.Kinds() }
@@ -33,7 +33,7 @@ func checkDeduplicationScope(b Broker, f *problemList) {
 	switch scope := b.DeduplicationScope; {
 	case scope == "":
 	case !slices.Contains(deduplicationScopes(), scope):
-		f.add(key, "there is no scope %q; %s", scope, yamlfile.Suggest(scope, deduplicationScopes()))
+		f.add(key, "there is no scope %q; %s", scope, yamlfile.SuggestName(scope, deduplicationScopes()))
 	case !brokers.Of(b.Kind).HasFIFOQueues || !slices.ContainsFunc(b.Topics, isNamedFIFOQueue):
 		f.add(key, "only an SQS FIFO queue has a deduplication scope; name such a queue in topics, for example orders.fifo, or leave this key out")
 	}
@@ -42,10 +42,10 @@ func checkDeduplicationScope(b Broker, f *problemList) {
 func checkBroker(b Broker, f *problemList) {
 	checkDeduplicationScope(b, f)
 	if b.ExchangeType != "" && !slices.Contains(ExchangeTypes(), b.ExchangeType) {
-		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, yamlfile.Suggest(b.ExchangeType, ExchangeTypes()))
+		f.add("broker.exchange-type", "there is no exchange type %q here; %s", b.ExchangeType, yamlfile.SuggestName(b.ExchangeType, ExchangeTypes()))
 	}
 	if b.Kind != "" && !slices.Contains(BrokerKinds(), b.Kind) {
-		f.add("broker.kind", "there is no broker %q; %s", b.Kind, yamlfile.Suggest(b.Kind, BrokerKinds()))
+		f.add("broker.kind", "there is no broker %q; %s", b.Kind, yamlfile.SuggestName(b.Kind, BrokerKinds()))
 		return
 	}
 	broker := brokers.Of(b.Kind)
@@ -53,18 +53,18 @@ func checkBroker(b Broker, f *problemList) {
 	case b.Stream == "":
 	case !broker.HasStreams:
 		f.add("broker.stream", "%s has no streams; leave it out", b.Kind)
-	case len(b.Stream) > maxStreamName || !streamPattern.MatchString(b.Stream):
+	case len(b.Stream) > maxStreamNameLength || !streamNamePattern.MatchString(b.Stream):
 		f.add("broker.stream", "%q is not a valid stream name; write the name that your service uses, without spaces, dots, wildcards and slashes", b.Stream)
 	}
 	for i, topic := range b.Topics {
-		checkName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.TopicNoun, broker.CheckTopic, f)
+		checkTopicOrQueueName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.TopicNoun, broker.CheckTopic, f)
 	}
 	for i, queue := range b.Queues {
-		checkName(fmt.Sprintf("broker.queues[%d]", i), queue, "the name of a queue", brokers.CheckAMQPName, f)
+		checkTopicOrQueueName(fmt.Sprintf("broker.queues[%d]", i), queue, "the name of a queue", brokers.CheckAMQPName, f)
 	}
 	for name, queue := range b.QueuesAs {
 		key := "broker.queues." + name
-		checkName(key, name, "the name of a queue", brokers.CheckAMQPName, f)
+		checkTopicOrQueueName(key, name, "the name of a queue", brokers.CheckAMQPName, f)
 		if slices.Contains(b.Queues, name) {
 			f.add(key, "the queue is listed twice; leave one out")
 		}
@@ -90,8 +90,8 @@ func checkQueue(key string, q Queue, f *problemList) {
 	limit := key + ".delivery-limit"
 	switch {
 	case q.Type != "" && !slices.Contains(QueueTypes(), q.Type):
-		f.add(key, "there is no type of queue %q here; %s", q.Type, yamlfile.Suggest(q.Type, QueueTypes()))
-	case q.DeliveryLimit == 0 && !f.isWritten(limit):
+		f.add(key, "there is no type of queue %q here; %s", q.Type, yamlfile.SuggestName(q.Type, QueueTypes()))
+	case q.DeliveryLimit == 0 && !f.isKeyInFile(limit):
 	case q.Type != QueueQuorum:
 		f.add(limit, "only a quorum queue has a delivery limit; write {type: quorum, delivery-limit: %d}, or leave it out", q.DeliveryLimit)
 	case q.DeliveryLimit < 1 || q.DeliveryLimit > maxDeliveryLimit:
@@ -99,9 +99,9 @@ func checkQueue(key string, q Queue, f *problemList) {
 	}
 }
 
-// checkName checks the name of a topic or a queue by the broker's own rule.
-func checkName(key, name, what string, check func(string) error, f *problemList) {
-	if !requireText(f, key, name, what) {
+// checkTopicOrQueueName checks the name of a topic or a queue by the broker's own rule.
+func checkTopicOrQueueName(key, name, what string, check func(string) error, f *problemList) {
+	if !requireNonBlank(f, key, name, what) {
 		return
 	}
 	if err := check(name); err != nil {

@@ -26,7 +26,7 @@ func checkContainer(t Target, role string, p Process, f *problemList) {
 	c := p.Container
 	forms := keysThatAreSet([]optionalKey{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})
 	if len(forms) == 0 {
-		checkNoContainer(role, c, f)
+		checkNoContainerKeys(role, c, f)
 		return
 	}
 	if len(forms) > 1 {
@@ -64,14 +64,14 @@ func checkHosts(at string, hosts map[string]string, f *problemList) {
 			f.add(key, "%q is not a host name", name)
 		}
 		if !slices.Contains(servers, hosts[name]) {
-			f.add(key, "%q is not one of the harness's servers; %s", hosts[name], yamlfile.Suggest(hosts[name], servers))
+			f.add(key, "%q is not one of the harness's servers; %s", hosts[name], yamlfile.SuggestName(hosts[name], servers))
 		}
 	}
 }
 
 // checkNoContainerKeys records a problem for each container key, such as port, in a role that does not run in a
 // container.
-func checkNoContainer(role string, c Container, f *problemList) {
+func checkNoContainerKeys(role string, c Container, f *problemList) {
 	for _, key := range keysThatAreSet([]optionalKey{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}}) {
 		hint := "leave it out"
 		if key == "port" {

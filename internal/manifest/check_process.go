@@ -34,13 +34,13 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 		f.add(start, "the command is empty; write the program first and then its arguments")
 	}
 	checkContainer(t, role, p, f)
-	known := processNames(p)
+	known := processScope(p)
 	for i, word := range p.Start {
 		checkTemplate(f, fmt.Sprintf("%s[%d]", start, i), word, known)
 	}
 	checkEnv(role, p.Env, &known, f)
-	checkFiles(role+".files", p.Files, known, f)
-	checkReady(role, p, f)
+	checkInstanceFiles(role+".files", p.Files, known, f)
+	checkReadinessProbe(role, p, f)
 	if p.Replicas < 0 || p.Replicas > MaxReplicas {
 		f.add(role+".replicas", "%d is out of range; write 1 to %d", p.Replicas, MaxReplicas)
 	}
@@ -60,7 +60,7 @@ func checkEnv(at string, env map[string]string, known *templateScope, f *problem
 	}
 }
 
-func checkFiles(at string, files map[string]string, known templateScope, f *problemList) {
+func checkInstanceFiles(at string, files map[string]string, known templateScope, f *problemList) {
 	paths := slices.Sorted(maps.Keys(files))
 	for _, path := range paths {
 		key := yamlfile.JoinKey(at, path)
@@ -78,13 +78,13 @@ func checkFiles(at string, files map[string]string, known templateScope, f *prob
 	}
 }
 
-func checkReady(role string, p Process, f *problemList) {
+func checkReadinessProbe(role string, p Process, f *problemList) {
 	key := role + ".ready"
 	forms := len(keysThatAreSet([]optionalKey{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
 		f.add(key, "more than one kind of check is set; %s", readyHint)
-	case forms == 0 && f.isWritten(key) && !f.hasProblem(key):
+	case forms == 0 && f.isKeyInFile(key) && !f.hasProblem(key):
 		f.add(key, "nothing is written here; %s", readyHint)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {
@@ -101,14 +101,14 @@ func checkReady(role string, p Process, f *problemList) {
 // server's address.
 func checkBuild(commands []Command, f *problemList) {
 	for i, c := range commands {
-		at := f.elementKey("build", i)
-		checkRun(at, c.Run, nil, f)
+		at := f.listElementKey("build", i)
+		checkCommandWords(at, c.Run, nil, f)
 		checkEnv(at, c.Env, nil, f)
 		for _, name := range slices.Sorted(maps.Keys(c.Env)) {
 			rejectAddressTemplate(yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name), c.Env[name], f)
 		}
 		for j, word := range c.Run {
-			rejectAddressTemplate(f.itemKey(at, "run", j), word, f)
+			rejectAddressTemplate(f.fieldElementKey(at, "run", j), word, f)
 		}
 	}
 }
@@ -126,36 +126,36 @@ func rejectAddressTemplate(key, text string, f *problemList) {
 	}
 }
 
-func checkRun(at string, words []string, known *templateScope, f *problemList) {
+func checkCommandWords(at string, words []string, known *templateScope, f *problemList) {
 	key := at + ".run"
 	switch {
 	case len(words) == 0:
 		if !f.hasProblem(at) {
 			f.add(key, "the key is missing; write the program and its arguments: [npm, ci]")
 		}
-	case strings.TrimSpace(words[0]) == "" && !f.hasProblem(f.itemKey(at, "run", 0)):
-		f.add(f.itemKey(at, "run", 0), "the command is empty; write the program first and then its arguments")
+	case strings.TrimSpace(words[0]) == "" && !f.hasProblem(f.fieldElementKey(at, "run", 0)):
+		f.add(f.fieldElementKey(at, "run", 0), "the command is empty; write the program first and then its arguments")
 	}
 	if known == nil {
 		return
 	}
 	for i, word := range words {
-		checkTemplate(f, f.itemKey(at, "run", i), word, *known)
+		checkTemplate(f, f.fieldElementKey(at, "run", i), word, *known)
 	}
 }
 
 func checkSchema(t Target, f *problemList) {
 	s := t.Schema
 	for i, name := range s.Files {
-		requireText(f, f.itemKey("schema", "files", i), name, "a SQL file's path")
+		requireNonBlank(f, f.fieldElementKey("schema", "files", i), name, "a SQL file's path")
 	}
 	if s.ByApp {
 		checkSchemaByApp(t, f)
 		return
 	}
-	known := databaseNames()
+	known := migrationScope()
 	if len(s.Run) > 0 {
-		checkRun("schema", s.Run, &known, f)
+		checkCommandWords("schema", s.Run, &known, f)
 		checkEnv("schema", s.Env, &known, f)
 		return
 	}

@@ -23,10 +23,10 @@ var (
 	headerNamePattern = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 )
 
-func checkPlace(a App, f *problemList) {
+func checkPlaceOrderRequests(a App, f *problemList) {
 	saved, savedPerCustomer := checkRequests("app.place", a.Place, nil, f)
 	if last := len(a.Place) - 1; a.Place[last].ForCustomer() {
-		f.add(f.elementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
+		f.add(f.listElementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
 	}
 	requireOrderInRequests("app.place", a.Place, saved, f)
 	if a.Abort {
@@ -38,7 +38,7 @@ func checkPlace(a App, f *problemList) {
 	saved, _ = checkRequests("app.abort", a.AbortBy, savedPerCustomer, f)
 	for i, r := range a.AbortBy {
 		if r.Once != "" {
-			f.add(f.elementKey("app.abort", i)+".once", "once belongs in place, whose once-per-customer requests also run before an abort; leave it out here")
+			f.add(f.listElementKey("app.abort", i)+".once", "once belongs in place, whose once-per-customer requests also run before an abort; leave it out here")
 		}
 	}
 	requireOrderInRequests("app.abort", a.AbortBy, saved, f)
@@ -66,10 +66,10 @@ func requireOrderInRequests(key string, requests []Request, saved []string, f *p
 func checkRequests(list string, requests []Request, savedBefore []string, f *problemList) (saved, savedPerCustomer []string) {
 	saved = slices.Clone(savedBefore)
 	for i, r := range requests {
-		at := f.elementKey(list, i)
-		known := requestNames(saved)
+		at := f.listElementKey(list, i)
+		known := requestScope(saved)
 		if r.ForCustomer() {
-			known = requestNames(savedPerCustomer)
+			known = requestScope(savedPerCustomer)
 		}
 		checkRequest(at, r, known, f)
 		for _, name := range slices.Sorted(maps.Keys(r.Save)) {
@@ -78,7 +78,7 @@ func checkRequests(list string, requests []Request, savedBefore []string, f *pro
 				f.add(key, "%q cannot be named in a template; use letters, digits and underscores", name)
 				continue
 			}
-			if requireText(f, key, r.Save[name], "where the response has the value, such as body:$.token") {
+			if requireNonBlank(f, key, r.Save[name], "where the response has the value, such as body:$.token") {
 				if _, err := fieldrule.CompileForResponse(r.Save[name]); err != nil {
 					f.add(key, "%v", err)
 				}
@@ -93,7 +93,7 @@ func checkRequests(list string, requests []Request, savedBefore []string, f *pro
 }
 
 func checkRequest(at string, r Request, known templateScope, f *problemList) {
-	if requireText(f, at+".http", r.HTTP, "the method and the path: POST /orders") {
+	if requireNonBlank(f, at+".http", r.HTTP, "the method and the path: POST /orders") {
 		checkRequestLine(at+".http", r.HTTP, known, f)
 	}
 	checkTemplate(f, at+".body", r.Body, known)
@@ -113,8 +113,8 @@ func checkRequest(at string, r Request, known templateScope, f *problemList) {
 			f.add(fmt.Sprintf("%s.accepted[%d]", at, i), "%d is not a valid HTTP status; write 200 to 599", status)
 		}
 	}
-	if r.Once != "" && r.Once != onceCustomer {
-		f.add(at+".once", "%q is not a valid value; write %s to send the request only for the first order of each customer, or leave it out", r.Once, onceCustomer)
+	if r.Once != "" && r.Once != oncePerCustomer {
+		f.add(at+".once", "%q is not a valid value; write %s to send the request only for the first order of each customer, or leave it out", r.Once, oncePerCustomer)
 	}
 }
 
@@ -124,16 +124,16 @@ func checkRequestLine(key, line string, known templateScope, f *problemList) {
 	method, path, hasPath := strings.Cut(line, " ")
 	switch {
 	case !hasPath && strings.HasPrefix(line, "/"):
-		f.add(key, "%s has no method; %s", fieldrule.Quote(line), form)
+		f.add(key, "%s has no method; %s", fieldrule.QuoteTruncated(line), form)
 	case !hasPath:
-		f.add(key, "%s is not a request; %s", fieldrule.Quote(line), form)
+		f.add(key, "%s is not a request; %s", fieldrule.QuoteTruncated(line), form)
 	case !slices.Contains(httpMethods(), method):
-		f.add(key, "there is no method %q; %s", method, yamlfile.Suggest(method, httpMethods()))
+		f.add(key, "there is no method %q; %s", method, yamlfile.SuggestName(method, httpMethods()))
 	case strings.Contains(path, "://"):
 		f.add(key, "the harness knows where the app listens; leave out the host: %s /orders", method)
 	default:
 		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || hasSpaceOrControl(out)) {
-			f.add(key, `%s is not a path; begin it with "/", and write %%20 for a space`, fieldrule.Quote(path))
+			f.add(key, `%s is not a path; begin it with "/", and write %%20 for a space`, fieldrule.QuoteTruncated(path))
 		}
 	}
 }

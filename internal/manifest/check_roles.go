@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const driverHint = "stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them"
+const orderPlacementHint = "stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them"
 
 func checkApp(t Target, f *problemList) {
 	a := t.App
@@ -14,9 +14,9 @@ func checkApp(t Target, f *problemList) {
 	switch {
 	case len(drivers) == 0 && f.hasProblem("app"):
 	case len(drivers) == 0:
-		f.add("app", "none of stdio, place and sql is set; write one of them: %s", driverHint)
+		f.add("app", "none of stdio, place and sql is set; write one of them: %s", orderPlacementHint)
 	case len(drivers) > 1:
-		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, " and "), driverHint)
+		f.add("app", "%s are set; keep one of them: %s", strings.Join(drivers, " and "), orderPlacementHint)
 	case a.Stdio:
 		checkProcess(t, RoleApp, a.Process, f)
 		if len(a.AbortBy) > 0 {
@@ -24,7 +24,7 @@ func checkApp(t Target, f *problemList) {
 		}
 	case len(a.Place) > 0:
 		checkProcess(t, RoleApp, a.Process, f)
-		checkPlace(a, f)
+		checkPlaceOrderRequests(a, f)
 	default:
 		checkSQL(t, f)
 	}
@@ -34,8 +34,8 @@ func checkSQL(t Target, f *problemList) {
 	a := t.App
 	for i, statement := range a.SQL {
 		key := fmt.Sprintf("app.sql[%d]", i)
-		if requireText(f, key, statement, "a statement") {
-			checkTemplate(f, key, statement, statementNames())
+		if requireNonBlank(f, key, statement, "a statement") {
+			checkTemplate(f, key, statement, sqlStatementScope())
 		}
 	}
 	if len(a.Start) > 0 || a.Dir != "" || len(a.Env) > 0 || t.Go[RoleApp] != nil {
@@ -44,7 +44,7 @@ func checkSQL(t Target, f *problemList) {
 	if a.InContainer() {
 		f.add("app", "sql is run by the harness's own process, which is in no container; leave out image, dockerfile and compose")
 	} else {
-		checkNoContainer(RoleApp, a.Container, f)
+		checkNoContainerKeys(RoleApp, a.Container, f)
 	}
 	if len(a.Files) > 0 || a.Ready != (Ready{}) || a.ReadyWithin != 0 {
 		f.add("app", "sql is run by the harness's own process; leave out files, ready and ready-within")
@@ -93,11 +93,11 @@ func checkConsumer(t Target, f *problemList) {
 	}
 	for i, name := range c.Names {
 		key := fmt.Sprintf("consumer.names[%d]", i)
-		if requireText(f, key, name, "a consumer's name") && slices.Contains(c.Names[:i], name) {
+		if requireNonBlank(f, key, name, "a consumer's name") && slices.Contains(c.Names[:i], name) {
 			f.add(key, "%q is listed twice", name)
 		}
 	}
-	requireText(f, "consumer.applied", c.Applied,
+	requireNonBlank(f, "consumer.applied", c.Applied,
 		"the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2")
 }
 

@@ -40,7 +40,7 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 	}
 	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]optionalKey{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
 	if !ok {
-		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.Suggest(p.Service, file.ServiceNames()))
+		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
 		return
 	}
 	name := fmt.Sprintf("service %s of %s", p.Service, p.Compose)
@@ -51,8 +51,8 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 	if p.Port == 0 && len(s.Ports) > 1 && needsPort {
 		f.add(role+".port", "the key is missing, and the %s has several ports: %s; write the port that the harness should connect to", name, strings.Trim(fmt.Sprint(s.Ports), "[]"))
 	}
-	if len(s.Unsupported) > 0 {
-		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.Unsupported, " and "), name)
+	if len(s.UnsupportedKeys) > 0 {
+		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.UnsupportedKeys, " and "), name)
 	}
 	p.fillFromService(s)
 	if !f.hasProblem(role) {
@@ -65,8 +65,8 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 func (p *Process) fillFromService(s compose.Service) {
 	p.Compose, p.Service = "", ""
 	p.Image, p.Context, p.Dockerfile, p.Arguments = s.Image, s.Context, s.Dockerfile, s.BuildArgs
-	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.Aliases, s.Mounts
-	p.Dir = cmp.Or(p.Dir, s.Dir)
+	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts
+	p.Dir = cmp.Or(p.Dir, s.WorkingDir)
 	if p.Start == nil {
 		p.Start = s.Command
 	}

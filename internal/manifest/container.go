@@ -54,7 +54,7 @@ const containerFilesDir = "/outboxtest"
 
 // defaultContainerPort is the port that a role in a container listens on if the manifest names no port. A fixed
 // port causes no conflicts, because each container has its own network.
-const defaultPort = 8080
+const defaultContainerPort = 8080
 
 // InContainer reports whether the role runs in a container.
 func (c Container) InContainer() bool {
@@ -62,7 +62,7 @@ func (c Container) InContainer() bool {
 }
 
 // Listens returns the port that the role listens on in its container. The default is 8080.
-func (c Container) Listens() string { return strconv.Itoa(cmp.Or(c.Port, defaultPort)) }
+func (c Container) Listens() string { return strconv.Itoa(cmp.Or(c.Port, defaultContainerPort)) }
 
 // FilesInside returns the folder in the container that holds the role's [Process.Files].
 func (c Container) FilesInside() string { return containerFilesDir }

@@ -99,7 +99,7 @@ func TestManualIsWhole(t *testing.T) {
 			}
 		}
 	}
-	want := append(ClaimNames(), alwaysJudged()...)
+	want := append(ClaimNames(), mandatoryProperties()...)
 	want = append(want, BrokerKinds()...)
 	for _, line := range Environment(Addresses{Port: "1"}) {
 		name, _, _ := strings.Cut(line, "=")
@@ -110,7 +110,7 @@ func TestManualIsWhole(t *testing.T) {
 			t.Errorf("the manual does not name %s", name)
 		}
 	}
-	for _, name := range slices.Concat(requestNames([]string{"NAME"}).list, processNames(Process{Files: map[string]string{"a": ""}}).list) {
+	for _, name := range slices.Concat(requestScope([]string{"NAME"}).allowedNames, processScope(Process{Files: map[string]string{"a": ""}}).allowedNames) {
 		if !strings.Contains(page, "`{{"+name+"}}`") {
 			t.Errorf("the manual does not name {{%s}}", name)
 		}

@@ -29,14 +29,14 @@ type EventReading struct {
 // concurrent use.
 type EventReader struct {
 	// A rule that the manifest does not set is nil.
-	each, order, id, key, sequence *fieldrule.Rule
-	when                           fieldrule.Conditions
+	eventArrayRule, orderRule, eventIDRule, keyRule, sequenceRule *fieldrule.Rule
+	eventConditions                                               fieldrule.Conditions
 }
 
 // CompileEvent checks the rules and returns a reader for them.
 func CompileEvent(r EventRules) (*EventReader, error) {
 	var errs []error
-	reader := compileEvent(r, func(key, _ string, err error) { errs = append(errs, fmt.Errorf("%s: %w", key, err)) })
+	reader := compileEventRules(r, func(key, _ string, err error) { errs = append(errs, fmt.Errorf("%s: %w", key, err)) })
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
@@ -45,7 +45,7 @@ func CompileEvent(r EventRules) (*EventReader, error) {
 
 // compileEventRules returns a reader for the rules. For each invalid rule, it calls report with the rule's
 // manifest key, its text and the error.
-func compileEvent(r EventRules, report func(key, text string, err error)) *EventReader {
+func compileEventRules(r EventRules, report func(key, text string, err error)) *EventReader {
 	const required, optional = true, false
 	compile := func(key, text string, isRequired bool, compiler func(string) (fieldrule.Rule, error)) *fieldrule.Rule {
 		if text == "" && !isRequired {
@@ -58,15 +58,15 @@ func compileEvent(r EventRules, report func(key, text string, err error)) *Event
 		return &rule
 	}
 	reader := &EventReader{
-		each:     compile("event.each", r.Each, optional, fieldrule.CompileArray),
-		order:    compile("event.order", r.Order, required, fieldrule.Compile),
-		id:       compile("event.id", r.ID, required, fieldrule.Compile),
-		key:      compile("event.key", r.Key, optional, fieldrule.Compile),
-		sequence: compile("event.sequence", r.Sequence, optional, fieldrule.Compile),
+		eventArrayRule: compile("event.each", r.Each, optional, fieldrule.CompileArray),
+		orderRule:      compile("event.order", r.Order, required, fieldrule.Compile),
+		eventIDRule:    compile("event.id", r.ID, required, fieldrule.Compile),
+		keyRule:        compile("event.key", r.Key, optional, fieldrule.Compile),
+		sequenceRule:   compile("event.sequence", r.Sequence, optional, fieldrule.Compile),
 	}
 	if r.When != "" {
 		var err error
-		if reader.when, err = fieldrule.CompileConditions(r.When); err != nil {
+		if reader.eventConditions, err = fieldrule.CompileConditions(r.When); err != nil {
 			report("event.when", r.When, err)
 		}
 	}
@@ -78,15 +78,15 @@ func compileEvent(r EventRules, report func(key, text string, err error)) *Event
 // out. If the message cannot be read at all, the result is one EventReading with Err set and Event false.
 func (r *EventReader) Events(m Message) []EventReading {
 	whole := &fieldrule.Input{Message: m}
-	if r.each == nil {
+	if r.eventArrayRule == nil {
 		return r.readEvent(whole)
 	}
 	// Check the conditions on headers, key and topic first, because a message that is not an event may not contain
 	// the array.
-	matches, err := r.when.WithoutBody().Match(whole)
+	matches, err := r.eventConditions.WithoutBodyConditions().Match(whole)
 	var elements []*fieldrule.Input
 	if matches {
-		elements, err = r.each.Elements(whole)
+		elements, err = r.eventArrayRule.ArrayElements(whole)
 	}
 	if err != nil {
 		return []EventReading{{Err: fmt.Errorf("which are its events: %w", err)}}
@@ -105,7 +105,7 @@ func (r *EventReader) Events(m Message) []EventReading {
 
 // readEvent returns a slice with one EventReading, or nil if the input does not match `event.when`.
 func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
-	isEvent, err := r.when.Match(in)
+	isEvent, err := r.eventConditions.Match(in)
 	if err != nil {
 		return []EventReading{{Err: fmt.Errorf("is it an event: %w", err)}}
 	}
@@ -117,12 +117,12 @@ func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
 		if rule == nil {
 			return ""
 		}
-		value, err := rule.Find(in)
+		value, err := rule.FindValue(in)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("no %s: %w", name, err))
 		}
 		return value
 	}
-	fields := EventFields{Event: true, Order: find("order", r.order), ID: find("id", r.id), Key: find("key", r.key), Sequence: find("sequence", r.sequence)}
+	fields := EventFields{Event: true, Order: find("order", r.orderRule), ID: find("id", r.eventIDRule), Key: find("key", r.keyRule), Sequence: find("sequence", r.sequenceRule)}
 	return []EventReading{{fields, errors.Join(errs...)}}
 }

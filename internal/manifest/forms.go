@@ -8,15 +8,15 @@ import (
 
 // A manifest can write these words instead of a mapping, as in "schema: by app" and "ready: port".
 const (
-	schemaByApp = "by app"
-	readyPort   = "port"
+	schemaByAppShorthand = "by app"
+	readyPortShorthand   = "port"
 )
 
 const readyHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
 
 // shorthandFormOf returns the shorthand that a manifest may use for a struct, such as a list or a single word
 // instead of a mapping.
-func formOf(pointer any) (form yamlfile.Form) {
+func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 	switch v := pointer.(type) {
 	case *Command:
 		form.ListKey, form.Hint = "run", "write each command as a list of its words: [[go, build, ./...]]"
@@ -24,7 +24,7 @@ func formOf(pointer any) (form yamlfile.Form) {
 		form.ListKey = "files"
 		form.Hint = `write a list of SQL files: [db/schema.sql], a migration command: {run: [./migrate, '{{.Postgres.URL}}']}, or "by app" if the app makes its tables when it starts`
 		form.SetFromWord = func(word string) bool {
-			v.ByApp = word == schemaByApp
+			v.ByApp = word == schemaByAppShorthand
 			return v.ByApp
 		}
 	case *Relay:
@@ -41,7 +41,7 @@ func formOf(pointer any) (form yamlfile.Form) {
 	case *Ready:
 		form.Hint = readyHint
 		form.SetFromWord = func(word string) bool {
-			v.Port = word == readyPort
+			v.Port = word == readyPortShorthand
 			if strings.HasPrefix(word, "GET /") && !hasSpaceOrControl(word[len("GET "):]) {
 				v.Get = word[len("GET "):]
 			}

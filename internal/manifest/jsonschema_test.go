@@ -12,7 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-var eachField, fieldNames, join = yamlfile.EachField, yamlfile.FieldNames, yamlfile.JoinKey
+var eachField, fieldNames, join = yamlfile.ForEachField, yamlfile.FieldNames, yamlfile.JoinKey
 
 // JSONSchema generates docs/manifest.schema.json, the JSON Schema (draft 7) that editors use. The
 // keys come from the Go types. Their descriptions come from the tables in page, which is the text
@@ -154,13 +154,13 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 	case reflect.TypeFor[Relay]():
 		forms = append(forms, map[string]any{"const": RoleApp})
 	case reflect.TypeFor[Schema]():
-		forms = append(forms, map[string]any{"const": schemaByApp}, map[string]any{"type": "array", "items": aText()})
+		forms = append(forms, map[string]any{"const": schemaByAppShorthand}, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Command]():
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Queue]():
 		forms = append(forms, map[string]any{"enum": QueueTypes()})
 	case reflect.TypeFor[Ready]():
-		forms = append(forms, map[string]any{"const": readyPort}, map[string]any{"type": "string", "pattern": `^GET /\S*$`})
+		forms = append(forms, map[string]any{"const": readyPortShorthand}, map[string]any{"type": "string", "pattern": `^GET /\S*$`})
 	}
 	if len(forms) == 1 {
 		return forms[0]
@@ -176,7 +176,7 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	}
 	switch in.Name() + "." + key {
 	case "Manifest.name":
-		value["pattern"] = namePattern.String()
+		value["pattern"] = targetNamePattern.String()
 	case "Manifest.claims":
 		value["items"] = map[string]any{"enum": ClaimNames()}
 	case "Broker.kind":
@@ -192,15 +192,15 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "Limits.ordering":
 		among(orderingNone)
 	case "Request.once":
-		among(onceCustomer)
+		among(oncePerCustomer)
 	case "Request.http":
 		value["pattern"] = "^(" + strings.Join(httpMethods(), "|") + ") (/|\\{\\{)"
 	case "Request.accepted":
 		value["items"] = map[string]any{"type": "integer", "minimum": 200, "maximum": 599}
 	case "Drain.polls":
-		value["minimum"], value["maximum"] = 0, maxPolls
+		value["minimum"], value["maximum"] = 0, maxDrainPolls
 	case "Drain.seconds":
-		value["minimum"], value["maximum"] = 0, maxSeconds
+		value["minimum"], value["maximum"] = 0, maxDrainSeconds
 	}
 	switch key {
 	case "replicas":

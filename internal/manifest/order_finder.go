@@ -9,19 +9,19 @@ import (
 
 // OrderFinder finds the order that a column or an event field refers to. It is safe for concurrent use.
 type OrderFinder struct {
-	tokens []string
-	uuids  map[string]string // each UUID is written as 32 hex digits
+	orderTokens []string
+	tokenByUUID map[string]string // each UUID is written as 32 hex digits
 }
 
 // NewOrderFinder returns a finder for the orders with the given tokens. A token is an order's name, such as o1.
 func NewOrderFinder(tokens []string) *OrderFinder {
-	f := &OrderFinder{uuids: map[string]string{}}
+	f := &OrderFinder{tokenByUUID: map[string]string{}}
 	for _, token := range tokens {
-		if token == "" || slices.Contains(f.tokens, token) {
+		if token == "" || slices.Contains(f.orderTokens, token) {
 			continue
 		}
-		f.tokens = append(f.tokens, token)
-		f.uuids[uuidDigits(UUID(token))] = token
+		f.orderTokens = append(f.orderTokens, token)
+		f.tokenByUUID[normalizeUUID(UUID(token))] = token
 	}
 	return f
 }
@@ -40,25 +40,25 @@ func (e *AmbiguousError) Error() string {
 // uuidPattern matches a UUID with or without dashes.
 var uuidPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}`)
 
-func uuidDigits(uuid string) string { return strings.ToLower(strings.ReplaceAll(uuid, "-", "")) }
+func normalizeUUID(uuid string) string { return strings.ToLower(strings.ReplaceAll(uuid, "-", "")) }
 
 // Find returns the token of the order that a value refers to. The value may be the token itself or the token's
 // [UUID]. A UUID may be in upper or lower case, with or without dashes. The value may also be a longer text that
 // contains the token or the UUID as a whole word. Find returns "" if the value refers to no order, and an
 // [AmbiguousError] if it refers to several.
 func (f *OrderFinder) Find(value string) (string, error) {
-	if slices.Contains(f.tokens, value) {
+	if slices.Contains(f.orderTokens, value) {
 		return value, nil
 	}
 	var found []string
 	// Remove all UUIDs before searching for tokens, because a token such as "ab12" could match a part of a UUID
 	// between two dashes.
-	rest := removeWords(value, uuidPattern, func(uuid string) {
-		if token, ours := f.uuids[uuidDigits(uuid)]; ours {
+	rest := removeWholeWordMatches(value, uuidPattern, func(uuid string) {
+		if token, ours := f.tokenByUUID[normalizeUUID(uuid)]; ours {
 			found = append(found, token)
 		}
 	})
-	for _, token := range f.tokens {
+	for _, token := range f.orderTokens {
 		if containsWord(rest, token) {
 			found = append(found, token)
 		}
@@ -74,9 +74,9 @@ func (f *OrderFinder) Find(value string) (string, error) {
 	return "", &AmbiguousError{Value: value[:min(len(value), maxLength)], Tokens: found}
 }
 
-// removeWords calls visit for each match that is a whole word. It returns the text with a space in place of each
+// removeWholeWordMatches calls visit for each match that is a whole word. It returns the text with a space in place of each
 // such match.
-func removeWords(text string, pattern *regexp.Regexp, visit func(string)) string {
+func removeWholeWordMatches(text string, pattern *regexp.Regexp, visit func(string)) string {
 	var b strings.Builder
 	end := 0
 	for _, at := range pattern.FindAllStringIndex(text, -1) {

@@ -56,7 +56,7 @@ func (d Folder) Stat(name string) (fs.FileInfo, error) {
 
 func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, error) {
 	f := newProblemList(source)
-	decoder := yamlfile.Decoder{FormOf: formOf, Report: f.addAt, Positions: f.positions, EmptyHint: "write at least name, app, relay, committed and event"}
+	decoder := yamlfile.Decoder{ShorthandOf: shorthandFormOf, ReportMistake: f.addAt, PositionByKey: f.positionByKey, EmptyFileHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
 		checkTarget(t, f)
 		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
@@ -64,7 +64,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		resolveCompose(&t, f)
 		checkDockerfilesExist(t, dir, f)
 	}
-	if err := f.err(); err != nil {
+	if err := f.sortedError(); err != nil {
 		return Target{}, err
 	}
 	return t.WithDefaults(), nil
@@ -73,7 +73,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
 	var texts []string
 	for i, name := range names {
-		key := f.itemKey("schema", "files", i)
+		key := f.fieldElementKey("schema", "files", i)
 		if f.hasProblem(key) {
 			continue
 		}
@@ -94,7 +94,7 @@ func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
 // only the directories of those commands are checked, because the build may create the other directories.
 func checkFoldersExist(t Target, dir fs.FS, f *problemList) {
 	for i, c := range t.Build {
-		requireFolder(f.elementKey("build", i)+".dir", c.Dir, dir, f)
+		requireFolder(f.listElementKey("build", i)+".dir", c.Dir, dir, f)
 	}
 	if len(t.Build) > 0 {
 		return
@@ -125,21 +125,21 @@ func (t Target) Validate() error {
 	}
 	f := newProblemList(source)
 	checkTarget(t, f)
-	return f.err()
+	return f.sortedError()
 }
 
 // These constants are the default delivery deadline.
 const (
-	defaultPolls   = 3
-	defaultSeconds = 2
+	defaultDrainPolls   = 3
+	defaultDrainSeconds = 2
 )
 
 // WithDefaults returns the target with the defaults filled in: one replica of each role, NATS, and a delivery
 // deadline of 3 polls and 2 seconds. An HTTP app is by default ready when its port accepts connections.
 func (t Target) WithDefaults() Target {
 	t.Broker.Kind = cmp.Or(t.Broker.Kind, string(brokers.Default))
-	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultPolls)
-	t.Drain.Seconds = cmp.Or(t.Drain.Seconds, defaultSeconds)
+	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultDrainPolls)
+	t.Drain.Seconds = cmp.Or(t.Drain.Seconds, defaultDrainSeconds)
 	t.App.Replicas = max(t.App.Replicas, 1)
 	if len(t.App.Place) > 0 && t.App.Ready == (Ready{}) {
 		t.App.Ready.Port = true

@@ -49,13 +49,13 @@ func (p Problems) Error() string {
 
 // problemList collects the problems of one manifest. It also stores the position of each key in the file.
 type problemList struct {
-	source    string
-	positions map[string]yamlfile.Position
-	problems  Problems
+	manifestName  string
+	positionByKey map[string]yamlfile.Position
+	problems      Problems
 }
 
 func newProblemList(source string) *problemList {
-	return &problemList{source: source, positions: map[string]yamlfile.Position{}}
+	return &problemList{manifestName: source, positionByKey: map[string]yamlfile.Position{}}
 }
 
 // add records a problem for a key. If the file does not contain the key, the problem gets the position of the
@@ -68,12 +68,12 @@ func (f *problemList) add(key, format string, args ...any) {
 // add does.
 func (f *problemList) addAt(where yamlfile.Position, key, format string, args ...any) {
 	for above := key; where.Line == 0; above = parentKey(above) {
-		if where = f.positions[above]; above == "" {
+		if where = f.positionByKey[above]; above == "" {
 			break
 		}
 	}
 	f.problems = append(f.problems, Problem{
-		Source: f.source, Line: where.Line, Column: where.Column, Key: key, Text: fmt.Sprintf(format, args...),
+		Source: f.manifestName, Line: where.Line, Column: where.Column, Key: key, Text: fmt.Sprintf(format, args...),
 	})
 }
 
@@ -87,9 +87,9 @@ func (f *problemList) hasProblem(key string) bool {
 
 // listElementKey returns the key of a list's i-th element, such as build[0]. If the file has a single value
 // instead of a list, the result is the list's own key, such as build.
-func (f *problemList) elementKey(list string, i int) string {
+func (f *problemList) listElementKey(list string, i int) string {
 	element := fmt.Sprintf("%s[%d]", list, i)
-	if f.isWritten(list) && !f.isWritten(element) {
+	if f.isKeyInFile(list) && !f.isKeyInFile(element) {
 		return list
 	}
 	return element
@@ -97,17 +97,19 @@ func (f *problemList) elementKey(list string, i int) string {
 
 // fieldElementKey returns the key of the i-th element in a struct's list field, such as schema.files[0]. If the
 // file has the list instead of the whole struct, the result leaves out the field, as in schema[0].
-func (f *problemList) itemKey(key, list string, i int) string {
-	if f.isWritten(key + "." + list) {
+func (f *problemList) fieldElementKey(key, list string, i int) string {
+	if f.isKeyInFile(key + "." + list) {
 		return fmt.Sprintf("%s.%s[%d]", key, list, i)
 	}
 	return fmt.Sprintf("%s[%d]", key, i)
 }
 
-func (f *problemList) isWritten(key string) bool { return f.positions[key] != yamlfile.Position{} }
+func (f *problemList) isKeyInFile(key string) bool {
+	return f.positionByKey[key] != yamlfile.Position{}
+}
 
-// err returns the sorted problems, or nil if there are none.
-func (f *problemList) err() error {
+// sortedError returns the sorted problems, or nil if there are none.
+func (f *problemList) sortedError() error {
 	if len(f.problems) == 0 {
 		return nil
 	}

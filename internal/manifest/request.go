@@ -28,11 +28,11 @@ type Request struct {
 	Once string `yaml:"once,omitempty"`
 }
 
-// onceCustomer is the only valid value of Request.Once.
-const onceCustomer = "customer"
+// oncePerCustomer is the only valid value of Request.Once.
+const oncePerCustomer = "customer"
 
 // ForCustomer reports whether the request is sent only for a customer's first order.
-func (r Request) ForCustomer() bool { return r.Once == onceCustomer }
+func (r Request) ForCustomer() bool { return r.Once == oncePerCustomer }
 
 // Accepts reports whether a status means that the request succeeded.
 func (r Request) Accepts(status int) bool {
@@ -57,7 +57,7 @@ type Call struct {
 }
 
 // By default, a request body is sent with this header and value.
-const contentType, jsonType = "Content-Type", "application/json"
+const contentTypeHeader, jsonContentType = "Content-Type", "application/json"
 
 // NewCall expands the templates of a request. A body without a Content-Type header is sent as JSON.
 func NewCall(r Request, a Addresses) (Call, error) {
@@ -75,28 +75,28 @@ func NewCall(r Request, a Addresses) (Call, error) {
 	hasContentType := false
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
 		c.Headers[name] = replace("headers."+name, r.Headers[name])
-		hasContentType = hasContentType || strings.EqualFold(name, contentType)
+		hasContentType = hasContentType || strings.EqualFold(name, contentTypeHeader)
 	}
 	c.Body = replace("body", r.Body)
 	if c.Body != "" && !hasContentType {
-		c.Headers[contentType] = jsonType
+		c.Headers[contentTypeHeader] = jsonContentType
 	}
 	return c, errors.Join(errs...)
 }
 
 // ResponseReader reads the values that a request saves from its response. It is safe for concurrent use.
-type ResponseReader struct{ rules map[string]fieldrule.Rule }
+type ResponseReader struct{ ruleBySavedName map[string]fieldrule.Rule }
 
 // CompileSave checks the rules in a request's Save, and returns a reader for them.
 func CompileSave(r Request) (*ResponseReader, error) {
-	reader := ResponseReader{rules: map[string]fieldrule.Rule{}}
+	reader := ResponseReader{ruleBySavedName: map[string]fieldrule.Rule{}}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(r.Save)) {
 		compiled, err := fieldrule.CompileForResponse(r.Save[name])
 		if err != nil {
 			errs = append(errs, fmt.Errorf("save.%s: %w", name, err))
 		}
-		reader.rules[name] = compiled
+		reader.ruleBySavedName[name] = compiled
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -110,8 +110,8 @@ func (r *ResponseReader) Read(header map[string][]string, body []byte) (map[stri
 	m := &fieldrule.Input{Message: Message{Header: header, Body: body}}
 	found := map[string]string{}
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(r.rules)) {
-		value, err := r.rules[name].Find(m)
+	for _, name := range slices.Sorted(maps.Keys(r.ruleBySavedName)) {
+		value, err := r.ruleBySavedName[name].FindValue(m)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("no %s: %w", name, err))
 			continue

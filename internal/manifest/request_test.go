@@ -82,12 +82,12 @@ save.b: "body:token": "token" does not begin with $; write $ and then .name, [0]
 func TestNamesAreThere(t *testing.T) {
 	a := Addresses{Saved: map[string]string{"one": "x"}}
 	files := Process{Files: map[string]string{"a": ""}}
-	for _, n := range []templateScope{databaseNames(), processNames(Process{}), processNames(files), statementNames(), requestNames([]string{"one"})} {
-		for _, name := range n.list {
+	for _, n := range []templateScope{migrationScope(), processScope(Process{}), processScope(files), sqlStatementScope(), requestScope([]string{"one"})} {
+		for _, name := range n.allowedNames {
 			if _, err := Expand("{{"+name+"}}", a); err != nil {
 				t.Error(err)
 			}
-			if _, err := expand("{{"+name+"}}", n.sample); err != nil {
+			if _, err := expandTemplate("{{"+name+"}}", n.sampleData); err != nil {
 				t.Error(err)
 			}
 		}

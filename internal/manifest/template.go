@@ -14,19 +14,19 @@ import (
 // Expand replaces the templates in a text, such as {{.Postgres.URL}}. A template can use the fields of
 // [Addresses], and an unknown name is an error. The syntax is that of text/template, plus the function json, which
 // quotes a string for JSON.
-func Expand(text string, a Addresses) (string, error) { return expand(text, a) }
+func Expand(text string, a Addresses) (string, error) { return expandTemplate(text, a) }
 
-func expand(text string, names any) (string, error) {
+func expandTemplate(text string, names any) (string, error) {
 	if !strings.Contains(text, "{{") {
 		return text, nil
 	}
 	parsed, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("read the template %s: %s", fieldrule.Quote(text), simplifyTemplateError(err))
+		return "", fmt.Errorf("read the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
 	}
 	var out strings.Builder
 	if err := parsed.Execute(&out, names); err != nil {
-		return "", fmt.Errorf("expand the template %s: %s", fieldrule.Quote(text), simplifyTemplateError(err))
+		return "", fmt.Errorf("expand the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
 	}
 	return out.String(), nil
 }
@@ -51,18 +51,18 @@ func simplifyTemplateError(err error) string {
 // templateScope lists the names that a template may use at one place in a manifest. The field sampleData is a
 // struct with exactly those names as fields, so a template that uses any other name fails to expand.
 type templateScope struct {
-	sample any
-	list   []string
+	sampleData   any
+	allowedNames []string
 }
 
 // migrationScope returns the names that the templates of a migration command may use. A migration command can only
 // use the address of the template database.
-func databaseNames() templateScope {
+func migrationScope() templateScope {
 	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
 }
 
-// commonFields can be used in the templates of every process.
-type commonFields struct {
+// commonTemplateFields can be used in the templates of every process.
+type commonTemplateFields struct {
 	Postgres                       PostgresAddress
 	Broker                         BrokerAddress
 	Topic, Stream, Instance, Index string
@@ -70,9 +70,9 @@ type commonFields struct {
 
 // processScope returns the names that the templates in a role's command, environment and files may use. The
 // order's fields are not included, because no order exists when a process starts.
-func processNames(p Process) templateScope {
+func processScope(p Process) templateScope {
 	type process struct {
-		commonFields
+		commonTemplateFields
 		Port string
 	}
 	if len(p.Files) == 0 {
@@ -84,24 +84,24 @@ func processNames(p Process) templateScope {
 	}{}, nil)
 }
 
-// orderFields can be used in the templates that belong to one order.
-type orderFields struct{ Order, Customer, UUID, CustomerUUID string }
+// orderTemplateFields can be used in the templates that belong to one order.
+type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID string }
 
 // sqlStatementScope returns the names that the templates in an order's SQL statements may use.
-func statementNames() templateScope {
+func sqlStatementScope() templateScope {
 	return newTemplateScope(struct {
-		commonFields
-		orderFields
+		commonTemplateFields
+		orderTemplateFields
 	}{}, nil)
 }
 
 // requestScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
 // the values that earlier requests saved.
-func requestNames(saved []string) templateScope {
+func requestScope(saved []string) templateScope {
 	type request struct {
-		commonFields
+		commonTemplateFields
 		Port string
-		orderFields
+		orderTemplateFields
 		Saved map[string]string
 	}
 	return newTemplateScope(request{Saved: sampleSavedValues(saved)}, saved)
@@ -117,7 +117,7 @@ func sampleSavedValues(saved []string) map[string]string {
 }
 
 func newTemplateScope(sample any, saved []string) templateScope {
-	n := templateScope{sample: sample}
+	n := templateScope{sampleData: sample}
 	var walk func(prefix string, t reflect.Type)
 	walk = func(prefix string, t reflect.Type) {
 		for field := range t.Fields() {
@@ -128,10 +128,10 @@ func newTemplateScope(sample any, saved []string) templateScope {
 				walk(prefix+"."+field.Name, field.Type)
 			case field.Type.Kind() == reflect.Map:
 				for _, key := range saved {
-					n.list = append(n.list, prefix+"."+field.Name+"."+key)
+					n.allowedNames = append(n.allowedNames, prefix+"."+field.Name+"."+key)
 				}
 			default:
-				n.list = append(n.list, prefix+"."+field.Name)
+				n.allowedNames = append(n.allowedNames, prefix+"."+field.Name)
 			}
 		}
 	}
@@ -154,9 +154,9 @@ func templateDependsOn(text string, saved []string, vary func(a *Addresses, word
 // checkTemplate expands a text with the scope's sample values. If that fails, it records a problem and returns
 // false.
 func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
-	out, err := expand(text, n.sample)
+	out, err := expandTemplate(text, n.sampleData)
 	if err != nil {
-		f.add(key, "%v; known: %s", err, strings.Join(n.list, ", "))
+		f.add(key, "%v; known: %s", err, strings.Join(n.allowedNames, ", "))
 	}
 	return out, err == nil
 }

@@ -27,52 +27,52 @@ const (
 func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	t := newMatrixTable(r)
-	writeLines(&b, Wrap("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, cellsText(r))))
+	writeLines(&b, Wrap("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, exercisedCellsText(r))))
 	if r.Recovery != nil {
-		writeLines(&b, Wrap("", recoveryText(*r.Recovery)))
+		writeLines(&b, Wrap("", secondFaultsText(*r.Recovery)))
 	}
 	if len(r.Matrix) == 0 {
 		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
 	} else {
 		b.WriteString("\n")
-		writeLines(&b, t.legend())
-		writeLines(&b, t.lines())
+		writeLines(&b, t.legendLines())
+		writeLines(&b, t.tableLines())
 	}
-	t.writeNotes(&b)
+	t.writeCellExplanations(&b)
 	_, err := w.Write(b.Bytes())
 	return err
 }
 
 // matrixTable lays out the crash matrix as text.
 type matrixTable struct {
-	result  Result
-	columns []*column
-	reasons []string // in the order of their digits in the legend
+	result               Result
+	columns              []*faultColumn
+	notApplicableReasons []string // in the order of their digits in the legend
 }
 
 // faultColumn is a column of the crash matrix. It shows one kind of fault, or one group of that fault's variants.
-type column struct {
-	name      string
-	isVariant bool
-	width     int
+type faultColumn struct {
+	name               string
+	holdsFaultVariants bool
+	width              int
 }
 
 func newMatrixTable(r Result) *matrixTable {
 	t := &matrixTable{result: r}
 	for _, l := range r.LeftOut {
-		t.reasons = append(t.reasons, l.Reason)
+		t.notApplicableReasons = append(t.notApplicableReasons, l.Reason)
 	}
 	for _, row := range r.Matrix {
-		cellsInColumn := map[*column]int{}
+		cellsInColumn := map[*faultColumn]int{}
 		for _, c := range row.Cells {
-			col := t.column(c)
+			col := t.columnForCell(c)
 			cellsInColumn[col]++
-			if col.isVariant {
+			if col.holdsFaultVariants {
 				col.width = max(col.width, cellsInColumn[col])
 			}
 		}
 	}
-	slices.SortFunc(t.columns, func(a, b *column) int { return strings.Compare(columnSortKey(a.name), columnSortKey(b.name)) })
+	slices.SortFunc(t.columns, func(a, b *faultColumn) int { return strings.Compare(columnSortKey(a.name), columnSortKey(b.name)) })
 	return t
 }
 
@@ -82,7 +82,7 @@ func columnSortKey(name string) string { return strings.Replace(name, string(fau
 
 // columnForCell returns the column that a cell belongs to, such as "kill" or "kill dropping". If the table has no
 // such column yet, the column is added.
-func (t *matrixTable) column(c Cell) *column {
+func (t *matrixTable) columnForCell(c Cell) *faultColumn {
 	text, _, _ := strings.Cut(c.Fault, " until ")
 	kind, variant, varies := strings.Cut(text, ", ")
 	word, _, _ := strings.Cut(variant, " ")
@@ -101,13 +101,13 @@ func (t *matrixTable) column(c Cell) *column {
 			return col
 		}
 	}
-	col := &column{name: kind, isVariant: varies, width: max(utf8.RuneCountInString(kind), momentCount)}
+	col := &faultColumn{name: kind, holdsFaultVariants: varies, width: max(utf8.RuneCountInString(kind), momentsPerExchange)}
 	t.columns = append(t.columns, col)
 	return col
 }
 
-// momentCount is the number of moments in an exchange. Each takes one character of a column.
-const momentCount = 3
+// momentsPerExchange is the number of moments in an exchange. Each takes one character of a column.
+const momentsPerExchange = 3
 
 // momentIndex returns the position of a moment's character in a column, or -1 for an unknown moment.
 func momentIndex(m string) int {
@@ -126,7 +126,7 @@ func (t *matrixTable) statusChar(c Cell) string {
 	case NotReached:
 		return charUnreached
 	case NotApplicable:
-		return string(reasonDigits[min(slices.Index(t.reasons, c.Reason), len(reasonDigits)-1)])
+		return string(reasonDigits[min(slices.Index(t.notApplicableReasons, c.Reason), len(reasonDigits)-1)])
 	}
 	return charNotTried
 }
@@ -134,7 +134,7 @@ func (t *matrixTable) statusChar(c Cell) string {
 // reasonDigits holds the characters that mark not-applicable cells, one character for each reason.
 const reasonDigits = "123456789abcdefg"
 
-func (t *matrixTable) legend() []string {
+func (t *matrixTable) legendLines() []string {
 	lines := []string{
 		"  " + charExercised + " exercised   " + charViolated + " violated   " + charNoVerdict + " exercised, but without a verdict   " +
 			charUnreached + " unreached   " + charNotTried + " not tried",
@@ -146,7 +146,7 @@ func (t *matrixTable) legend() []string {
 		lines = append(lines, Wrap("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
 	}
 	lines = append(lines, "  A column has a character for each moment: before, unanswered, after. A blank means no such cell.")
-	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.isVariant }) {
+	if slices.ContainsFunc(t.columns, func(c *faultColumn) bool { return c.holdsFaultVariants }) {
 		lines = append(lines, "  A column of variants has a character for each variant.")
 	}
 	return lines
@@ -154,11 +154,11 @@ func (t *matrixTable) legend() []string {
 
 // tableLine is one printed line of the crash matrix. Several rows of the matrix can share one line.
 type tableLine struct {
-	name, chars string
-	first, last string // the exchange's occurrence numbers, as in "#1 to #3"
+	exchangeName, statusChars       string
+	firstOccurrence, lastOccurrence string // the exchange's occurrence numbers, as in "#1 to #3"
 }
 
-func (t *matrixTable) lines() []string {
+func (t *matrixTable) tableLines() []string {
 	var lines []string
 	rows := t.result.Matrix
 	for len(rows) > 0 {
@@ -166,7 +166,7 @@ func (t *matrixTable) lines() []string {
 		for n < len(rows) && rows[n].runTitle() == rows[0].runTitle() {
 			n++
 		}
-		lines = append(lines, t.runLines(rows[:n])...)
+		lines = append(lines, t.linesForRun(rows[:n])...)
 		rows = rows[n:]
 	}
 	return lines
@@ -174,7 +174,7 @@ func (t *matrixTable) lines() []string {
 
 // linesForRun formats the matrix rows of one recorded run. Rows that have no applicable cell are merged into one
 // line if they differ only in their occurrence number.
-func (t *matrixTable) runLines(rows []Row) []string {
+func (t *matrixTable) linesForRun(rows []Row) []string {
 	var list []*tableLine
 	idle := map[string]*tableLine{}
 	width := 0
@@ -183,11 +183,11 @@ func (t *matrixTable) runLines(rows []Row) []string {
 		if i := strings.LastIndex(name, " #"); i >= 0 {
 			name, n = name[:i], name[i+len(" #"):]
 		}
-		p := &tableLine{name: name, chars: t.rowChars(row), first: n, last: n}
+		p := &tableLine{exchangeName: name, statusChars: t.statusCharsForRow(row), firstOccurrence: n, lastOccurrence: n}
 		if !slices.ContainsFunc(row.Cells, func(c Cell) bool { return c.Status != NotApplicable }) {
-			key := name + "\x00" + p.chars
+			key := name + "\x00" + p.statusChars
 			if known := idle[key]; known != nil {
-				known.last = n
+				known.lastOccurrence = n
 				continue
 			}
 			idle[key] = p
@@ -195,7 +195,7 @@ func (t *matrixTable) runLines(rows []Row) []string {
 		list = append(list, p)
 	}
 	for _, p := range list {
-		width = max(width, utf8.RuneCountInString(printable(p.text())))
+		width = max(width, utf8.RuneCountInString(replaceControlChars(p.exchangeLabel())))
 	}
 	head := fmt.Sprintf("  %*s", -width, "")
 	for _, c := range t.columns {
@@ -204,30 +204,30 @@ func (t *matrixTable) runLines(rows []Row) []string {
 	lines := append([]string{""}, Wrap("", rows[0].runTitle())...)
 	lines = append(lines, strings.TrimRight(head, " "))
 	for _, p := range list {
-		lines = append(lines, strings.TrimRight(fmt.Sprintf("  %*s%s", -width, printable(p.text()), p.chars), " "))
+		lines = append(lines, strings.TrimRight(fmt.Sprintf("  %*s%s", -width, replaceControlChars(p.exchangeLabel()), p.statusChars), " "))
 	}
 	return lines
 }
 
-func (p *tableLine) text() string {
-	if p.first == p.last {
-		return p.name + " #" + p.first
+func (p *tableLine) exchangeLabel() string {
+	if p.firstOccurrence == p.lastOccurrence {
+		return p.exchangeName + " #" + p.firstOccurrence
 	}
-	return p.name + " #" + p.first + " to #" + p.last
+	return p.exchangeName + " #" + p.firstOccurrence + " to #" + p.lastOccurrence
 }
 
-// rowChars returns the status characters of a row, column by column.
-func (t *matrixTable) rowChars(row Row) string {
+// statusCharsForRow returns the status characters of a row, column by column.
+func (t *matrixTable) statusCharsForRow(row Row) string {
 	var b strings.Builder
 	for _, col := range t.columns {
 		text := []byte(strings.Repeat(" ", col.width))
 		next := 0
 		for _, c := range row.Cells {
-			if t.column(c) != col {
+			if t.columnForCell(c) != col {
 				continue
 			}
 			at := momentIndex(c.Moment)
-			if col.isVariant {
+			if col.holdsFaultVariants {
 				at, next = next, next+1
 			}
 			text[at] = t.statusChar(c)[0]
@@ -237,8 +237,8 @@ func (t *matrixTable) rowChars(row Row) string {
 	return b.String()
 }
 
-// writeNotes lists the cells that need more explanation than one character.
-func (t *matrixTable) writeNotes(b *bytes.Buffer) {
+// writeCellExplanations lists the cells that need more explanation than one character.
+func (t *matrixTable) writeCellExplanations(b *bytes.Buffer) {
 	for _, note := range []struct {
 		title   string
 		matches func(Cell) bool

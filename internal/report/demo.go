@@ -74,14 +74,14 @@ const maxDemoReasons = 3
 // These constants are the column widths of the demo's table. The first column is wide enough for the longest name
 // of a built-in target.
 const (
-	nameWidth    = 34
-	outcomeWidth = 8
+	demoNameColumnWidth    = 34
+	demoOutcomeColumnWidth = 8
 )
 
 // WriteDemoHeader writes the header of the demo's table.
 func WriteDemoHeader(w io.Writer, color bool) error {
-	line := fmt.Sprintf("%-*s %-*s %s", nameWidth, "target", outcomeWidth, "verdict", "why")
-	_, err := fmt.Fprintln(w, paint(bold, line, color))
+	line := fmt.Sprintf("%-*s %-*s %s", demoNameColumnWidth, "target", demoOutcomeColumnWidth, "verdict", "why")
+	_, err := fmt.Fprintln(w, applyTerminalStyle(ansiBold, line, color))
 	return err
 }
 
@@ -90,17 +90,17 @@ func WriteDemoHeader(w io.Writer, color bool) error {
 func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	outcome := OutcomeOf(r)
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%-*s %s ", nameWidth, printable(r.Target), ColorByVerdict(outcome.verdict(), fmt.Sprintf("%-*s", outcomeWidth, outcome), color))
+	fmt.Fprintf(&b, "%-*s %s ", demoNameColumnWidth, replaceControlChars(r.Target), ColorByVerdict(outcome.verdict(), fmt.Sprintf("%-*s", demoOutcomeColumnWidth, outcome), color))
 	var below []string
 	switch outcome {
 	case Caught, Wrong:
-		name, v := shownViolation(r)
-		b.WriteString(printable(name + pointText(v)))
+		name, v := violationForDemoRow(r)
+		b.WriteString(replaceControlChars(name + faultPointText(v)))
 		if outcome == Wrong && r.Expected == properties.Fail {
 			below = append(below, "expected "+r.ExpectedProperty)
 		}
 		if v.Reproduced.Failed == 0 {
-			below = append(below, reproducedText(v))
+			below = append(below, replayCountsText(v))
 		}
 		if v.Unkept != "" {
 			below = append(below, "not saved: "+v.Unkept)
@@ -122,11 +122,11 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 		reasons := UnknownReasons(r)
 		below = append(below, reasons[:min(len(reasons), maxDemoReasons)]...)
 		if more := len(reasons) - maxDemoReasons; more > 0 {
-			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", plural(more, "reason"), shellQuote(r.Target)))
+			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", countWithNoun(more, "reason"), shellQuote(r.Target)))
 		}
 	}
 	for _, line := range below {
-		b.WriteString("    " + printable(line) + "\n")
+		b.WriteString("    " + replaceControlChars(line) + "\n")
 	}
 	_, err := w.Write(b.Bytes())
 	return err
@@ -134,7 +134,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 
 // violationForDemoRow picks the violation that the demo shows for a target. The first preference is a violation of
 // the expected property. The second preference is a violation that a replay reproduced.
-func shownViolation(r Result) (property string, shown Violation) {
+func violationForDemoRow(r Result) (property string, shown Violation) {
 	property, best := "a violation", -1
 	for _, p := range r.Properties {
 		for _, v := range p.Violations {
@@ -150,8 +150,8 @@ func shownViolation(r Result) (property string, shown Violation) {
 	return property, shown
 }
 
-// pointText says where the fault of a violation fired. The text follows the name of the property.
-func pointText(v Violation) string {
+// faultPointText says where the fault of a violation fired. The text follows the name of the property.
+func faultPointText(v Violation) string {
 	if v.Fault == "" {
 		return " without any fault"
 	}
@@ -172,6 +172,6 @@ func WriteDemoSummary(w io.Writer, d Demo, color bool) error {
 			line += fmt.Sprintf(", %d %s", n, strings.ToLower(string(o)))
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", ColorByVerdict(d.Verdict, line, color), plural(trials, "trial"), d.Seconds)
+	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", ColorByVerdict(d.Verdict, line, color), countWithNoun(trials, "trial"), d.Seconds)
 	return err
 }

@@ -17,7 +17,7 @@ func Annotations(r Result, file string) []string {
 	var lines []string
 	for _, p := range r.Properties {
 		for _, v := range p.Violations {
-			if !p.Claimed || p.knownReason(v) != "" {
+			if !p.Claimed || p.knownFailureReason(v) != "" {
 				continue
 			}
 			text := v.Summary + "\nfault: " + faultText(v)
@@ -36,25 +36,25 @@ func Annotations(r Result, file string) []string {
 // Annotation returns the workflow command that reports one error.
 func Annotation(file, title, text string) string {
 	if file != "" {
-		file = "file=" + escapeCommandProperty(file) + ",line=1,"
+		file = "file=" + escapeWorkflowCommandProperty(file) + ",line=1,"
 	}
-	return fmt.Sprintf("::error %stitle=%s::%s", file, escapeCommandProperty("outboxtest: "+title), escapeCommandText(text))
+	return fmt.Sprintf("::error %stitle=%s::%s", file, escapeWorkflowCommandProperty("outboxtest: "+title), escapeWorkflowCommandText(text))
 }
 
-// escapeCommandText escapes the message of a workflow command.
-func escapeCommandText(text string) string {
+// escapeWorkflowCommandText escapes the message of a workflow command.
+func escapeWorkflowCommandText(text string) string {
 	return strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(text)
 }
 
-// escapeCommandProperty escapes the value of a workflow command's property.
-func escapeCommandProperty(text string) string {
-	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(escapeCommandText(text))
+// escapeWorkflowCommandProperty escapes the value of a workflow command's property.
+func escapeWorkflowCommandProperty(text string) string {
+	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(escapeWorkflowCommandText(text))
 }
 
 // WriteMarkdown writes a result as Markdown, for the summary of a CI job. It fails only if the write to w fails.
 func WriteMarkdown(w io.Writer, r Result) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "### outboxtest: %s\n\n%s\n\n", r.Verdict, codeSpan(Headline(r)))
+	fmt.Fprintf(&b, "### outboxtest: %s\n\n%s\n\n", r.Verdict, markdownInlineCode(Headline(r)))
 	for _, p := range r.Properties {
 		verdict := string(p.Verdict)
 		switch {
@@ -62,51 +62,51 @@ func WriteMarkdown(w io.Writer, r Result) error {
 			verdict += notClaimedNote
 		case p.Verdict != properties.Pass:
 			verdict = "**" + verdict + "**"
-		case isPartial(r):
-			verdict += partialNote
+		case isPartialRun(r):
+			verdict += partialRunNote
 		}
-		fmt.Fprintf(&b, "- %s: %s\n", codeSpan(p.Name), verdict)
+		fmt.Fprintf(&b, "- %s: %s\n", markdownInlineCode(p.Name), verdict)
 	}
 	for _, p := range r.Properties {
 		if len(p.Violations) > 0 {
 			var lines bytes.Buffer
-			writeProperty(&lines, p, 0, isPartial(r), false)
-			b.WriteString("\n" + codeBlock(lines.String()))
+			writeProperty(&lines, p, 0, isPartialRun(r), false)
+			b.WriteString("\n" + markdownCodeBlock(lines.String()))
 		}
 	}
 	if reasons := UnknownReasons(r); len(reasons) > 0 {
-		b.WriteString("\nWhat is not known, and why:\n\n" + codeBlock(strings.Join(wrapEach("", reasons...), "\n")+"\n"))
+		b.WriteString("\nWhat is not known, and why:\n\n" + markdownCodeBlock(strings.Join(wrapEach("", reasons...), "\n")+"\n"))
 	}
 	if len(r.Gone) > 0 || WithoutKnownFailures(r).Verdict != r.Verdict {
-		b.WriteString("\n" + codeBlock(strings.Join(KnownFailureLines(r), "\n")+"\n"))
+		b.WriteString("\n" + markdownCodeBlock(strings.Join(KnownFailureLines(r), "\n")+"\n"))
 	}
 	b.WriteString("\n")
 	_, err := w.Write(b.Bytes())
 	return err
 }
 
-// codeSpan formats a text as inline code, so that Markdown interprets nothing in it.
-func codeSpan(text string) string {
-	fence := fenceFor(text, 1)
-	return fence + " " + printable(text) + " " + fence
+// markdownInlineCode formats a text as inline code, so that Markdown interprets nothing in it.
+func markdownInlineCode(text string) string {
+	fence := backtickFenceFor(text, 1)
+	return fence + " " + replaceControlChars(text) + " " + fence
 }
 
 // maxCodeBlockBytes is the size limit for one code block in a job's summary. GitHub rejects a summary of more than
 // 1 MiB.
-const maxBlockBytes = 64 << 10
+const maxCodeBlockBytes = 64 << 10
 
-// codeBlock formats a text as a Markdown code block. The text must end with a newline.
-func codeBlock(text string) string {
-	if len(text) > maxBlockBytes {
-		end := strings.LastIndexByte(text[:maxBlockBytes], '\n') + 1
+// markdownCodeBlock formats a text as a Markdown code block. The text must end with a newline.
+func markdownCodeBlock(text string) string {
+	if len(text) > maxCodeBlockBytes {
+		end := strings.LastIndexByte(text[:maxCodeBlockBytes], '\n') + 1
 		text = text[:end] + "... the job's log has the rest\n"
 	}
-	fence := fenceFor(text, 3)
+	fence := backtickFenceFor(text, 3)
 	return fence + "text\n" + text + fence + "\n"
 }
 
 // backtickFenceFor returns a Markdown code fence of at least minLength backticks that does not occur in the text.
-func fenceFor(text string, minLength int) string {
+func backtickFenceFor(text string, minLength int) string {
 	for _, run := range regexp.MustCompile("`+").FindAllString(text, -1) {
 		minLength = max(minLength, len(run)+1)
 	}

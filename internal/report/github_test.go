@@ -117,7 +117,7 @@ func TestASummaryIsBounded(t *testing.T) {
 	if err := WriteMarkdown(&b, r); err != nil {
 		t.Fatal(err)
 	}
-	if text := b.String(); len(text) > 2*maxBlockBytes || !strings.Contains(text, "\n... the job's log has the rest\n```\n") {
+	if text := b.String(); len(text) > 2*maxCodeBlockBytes || !strings.Contains(text, "\n... the job's log has the rest\n```\n") {
 		t.Errorf("%d bytes", len(text))
 	}
 }

@@ -28,15 +28,15 @@ var (
 // are only in the history files.
 const maxEvidenceBytes = 150 << 10
 
-// page is the data for the HTML template.
-type page struct {
+// htmlPageData is the data for the HTML template.
+type htmlPageData struct {
 	Result
 	CoverageText, EnvironmentText, Policy string
 	IsPartial                             bool
 	Reasons, KnownLines                   []string
 	Violations                            []pageViolation
-	Grid                                  grid
-	TimeShares                            []timeShare
+	Grid                                  htmlMatrix
+	TimeShares                            []activityTimeShare
 	Style                                 template.CSS
 	Script                                template.JS
 }
@@ -49,7 +49,7 @@ type pageViolation struct {
 	Known, FaultText, Replay, ReproducedText string
 }
 
-type timeShare struct {
+type activityTimeShare struct {
 	Activity string
 	Percent  float64
 }
@@ -60,8 +60,8 @@ func WriteHTML(w io.Writer, r Result) error {
 		sum := sha256.Sum256([]byte(text))
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
-	p := page{
-		Result: r, CoverageText: coverageText(r), IsPartial: isPartial(r) || len(r.Matrix) == 0, Reasons: UnknownReasons(r), Violations: pageViolations(r), TimeShares: timeShares(r.Time),
+	p := htmlPageData{
+		Result: r, CoverageText: coverageText(r), IsPartial: isPartialRun(r) || len(r.Matrix) == 0, Reasons: UnknownReasons(r), Violations: pageViolations(r), TimeShares: activityTimeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
@@ -70,14 +70,14 @@ func WriteHTML(w io.Writer, r Result) error {
 			p.Reasons = append(p.Reasons, notTriedLine(r, n))
 		}
 	}
-	p.Grid = newGrid(r, p.Violations)
+	p.Grid = newHTMLMatrix(r, p.Violations)
 	if r.Environment.Jobs > 0 {
 		p.EnvironmentText = environmentText(r)
 	}
 	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c pageViolation) bool { return c.Known != "" }) {
 		p.KnownLines = KnownFailureLines(r)
 	}
-	return template.Must(template.New("").Funcs(template.FuncMap{"lane": lanePath, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
+	return template.Must(template.New("").Funcs(template.FuncMap{"lane": svgPathForStep, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
 }
 
 func pageViolations(r Result) (list []pageViolation) {
@@ -87,23 +87,23 @@ func pageViolations(r Result) (list []pageViolation) {
 			if logs += len(strings.Join(v.Evidence, "")); logs > maxEvidenceBytes {
 				v.Evidence = nil
 			}
-			list = append(list, pageViolation{v, len(list) + 1, p, p.knownReason(v), faultText(v), ReplayLine(v), reproducedText(v)})
+			list = append(list, pageViolation{v, len(list) + 1, p, p.knownFailureReason(v), faultText(v), ReplayLine(v), replayCountsText(v)})
 		}
 	}
 	return list
 }
 
-func timeShares(time map[string]float64) (list []timeShare) {
+func activityTimeShares(time map[string]float64) (list []activityTimeShare) {
 	all := 0.0
 	for _, seconds := range time {
 		all += seconds
 	}
 	for activity, seconds := range time {
 		if percent := math.Round(100 * seconds / all); percent > 0 {
-			list = append(list, timeShare{activity, percent})
+			list = append(list, activityTimeShare{activity, percent})
 		}
 	}
-	slices.SortFunc(list, func(a, b timeShare) int {
+	slices.SortFunc(list, func(a, b activityTimeShare) int {
 		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.Activity, b.Activity))
 	})
 	return list
@@ -111,7 +111,7 @@ func timeShares(time map[string]float64) (list []timeShare) {
 
 // svgPathForStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
 // column) is 60 units wide, and each step is 20 units high.
-func lanePath(s story.Step) string {
+func svgPathForStep(s story.Step) string {
 	const cross = "m-6-6l12 12m0-12l-12 12"
 	from, to := 30+60*laneIndex(s.From), 30+60*laneIndex(s.To)
 	direction, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
@@ -128,7 +128,7 @@ func lanePath(s story.Step) string {
 
 // htmlMatrix is the crash matrix in the form that the HTML page's script reads. Thousands of cells repeat a few
 // strings, so rows and cells hold indexes into Texts instead of the strings.
-type grid struct {
+type htmlMatrix struct {
 	Texts   []string `json:"texts"`
 	Columns []string `json:"columns"`
 	// Each row starts with two numbers, for the run and the exchange. Six numbers follow for each cell: column,
@@ -136,8 +136,8 @@ type grid struct {
 	Rows [][]int `json:"rows"`
 }
 
-func newGrid(r Result, cases []pageViolation) grid {
-	g, numbers, t := grid{Rows: [][]int{}}, map[string]int{}, newMatrixTable(r)
+func newHTMLMatrix(r Result, cases []pageViolation) htmlMatrix {
+	g, numbers, t := htmlMatrix{Rows: [][]int{}}, map[string]int{}, newMatrixTable(r)
 	number := func(text string) int {
 		if _, known := numbers[text]; !known {
 			numbers[text], g.Texts = len(g.Texts), append(g.Texts, text)
@@ -162,7 +162,7 @@ func newGrid(r Result, cases []pageViolation) grid {
 				fault := NewSighting(row.Text(c), "").Fault
 				shown = 1 + slices.IndexFunc(cases, func(v pageViolation) bool { return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault) })
 			}
-			line = append(line, slices.Index(t.columns, t.column(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)
+			line = append(line, slices.Index(t.columns, t.columnForCell(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)
 		}
 		g.Rows = append(g.Rows, line)
 	}

@@ -25,7 +25,7 @@ func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []
 			}
 			lines = append(lines, storyLines("      ", story.Tell(h, r.Property, v))...)
 			if brief {
-				v.Evidence = ledgerEvidence(v.Evidence)
+				v.Evidence = evidenceWithoutWireLog(v.Evidence)
 			}
 			lines = append(lines, wrapEach("      ", v.Evidence...)...)
 		}
@@ -54,7 +54,7 @@ func UnknownReplayLines(unknown, runs int, why []string) []string {
 // These notes are printed after the verdict of a property.
 const (
 	notClaimedNote = " (not claimed: for information)"
-	partialNote    = ", in what was tried"
+	partialRunNote = ", in what was tried"
 )
 
 // verdictLine formats the verdict of one property.

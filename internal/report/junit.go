@@ -56,12 +56,12 @@ func WriteJUnit(w io.Writer, r Result) error {
 	withoutKnown := WithoutKnownFailures(r)
 	for _, p := range r.Properties {
 		if withoutKnown.Verdict != r.Verdict && p.Verdict == properties.UnknownResult { // skip the property here; the coverage suite reports the reasons that still affect the verdict
-			out.add(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: newJUnitMessage("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
+			out.addSuite(r.Target, p.Name, []junitCase{{Name: p.Name, Skipped: newJUnitMessage("unknown", append([]string{"not judged in every trial"}, p.Why...)...)}})
 			continue
 		}
-		out.add(r.Target, p.Name, propertyCases(r, p))
+		out.addSuite(r.Target, p.Name, junitCasesForProperty(r, p))
 	}
-	out.add(r.Target, "coverage", coverageCases(withoutKnown))
+	out.addSuite(r.Target, "coverage", junitCasesForCoverage(withoutKnown))
 	text, err := xml.MarshalIndent(out, "", "  ")
 	if err != nil {
 		return fmt.Errorf("make XML of the result: %w", err)
@@ -72,7 +72,7 @@ func WriteJUnit(w io.Writer, r Result) error {
 
 // addSuite appends a suite. If tests have the same name, addSuite appends a number to the name, because CI servers
 // would treat them as one test.
-func (s *junitSuites) add(target, name string, cases []junitCase) {
+func (s *junitSuites) addSuite(target, name string, cases []junitCase) {
 	suite := junitSuite{Name: name, Tests: len(cases), Cases: cases}
 	seen := map[string]int{}
 	for i := range cases {
@@ -99,25 +99,25 @@ func newJUnitMessage(kind string, lines ...string) *junitMessage {
 	return &junitMessage{Message: lines[0], Type: kind, Text: strings.Join(lines, "\n")}
 }
 
-// propertyCases returns a test for each violation of a property, or else one test with the property's name.
-func propertyCases(r Result, p Property) []junitCase {
+// junitCasesForProperty returns a test for each violation of a property, or else one test with the property's name.
+func junitCasesForProperty(r Result, p Property) []junitCase {
 	c := junitCase{Name: p.Name}
 	switch {
 	case p.Verdict == properties.Pass && noFaultFired(r):
 		c.Skipped = newJUnitMessage("unknown", "judged in fault-free runs only")
 	case p.Verdict == properties.Pass:
 	case p.Verdict == properties.UnknownResult && p.Claimed:
-		c.Error = newJUnitMessage("unknown", p.reasons()...)
+		c.Error = newJUnitMessage("unknown", p.unknownVerdictReasons()...)
 	case p.Verdict == properties.UnknownResult:
-		c.Skipped = newJUnitMessage("unknown", append([]string{"unknown, and the target does not claim it"}, p.reasons()...)...)
+		c.Skipped = newJUnitMessage("unknown", append([]string{"unknown, and the target does not claim it"}, p.unknownVerdictReasons()...)...)
 	default:
-		return violationCases(p)
+		return junitCasesForViolations(p)
 	}
 	return []junitCase{c}
 }
 
-// violationCases returns a test for each violation of a failed property.
-func violationCases(p Property) (cases []junitCase) {
+// junitCasesForViolations returns a test for each violation of a failed property.
+func junitCasesForViolations(p Property) (cases []junitCase) {
 	if len(p.Violations) == 0 {
 		p.Violations = []Violation{{Summary: "violated"}}
 	}
@@ -129,16 +129,16 @@ func violationCases(p Property) (cases []junitCase) {
 		}
 		switch {
 		case !p.Claimed:
-			c.Skipped = newJUnitMessage(p.Name, append([]string{"for information, the target does not claim it: " + v.Summary}, violationLines(v)...)...)
-		case p.knownReason(v) != "":
-			c.Skipped = newJUnitMessage(p.Name, append([]string{"known: " + p.knownReason(v)}, violationLines(v)...)...)
+			c.Skipped = newJUnitMessage(p.Name, append([]string{"for information, the target does not claim it: " + v.Summary}, junitViolationLines(v)...)...)
+		case p.knownFailureReason(v) != "":
+			c.Skipped = newJUnitMessage(p.Name, append([]string{"known: " + p.knownFailureReason(v)}, junitViolationLines(v)...)...)
 		default:
-			c.Failure = newJUnitMessage(p.Name, violationLines(v)...)
+			c.Failure = newJUnitMessage(p.Name, junitViolationLines(v)...)
 			lastFailure = c.Failure
 		}
 		cases = append(cases, c)
 	}
-	if lastFailure == nil && p.Claimed && !p.allKnown() { // some violations are not on the list of known failures, but the run did not replay them
+	if lastFailure == nil && p.Claimed && !p.hasOnlyKnownFailures() { // some violations are not on the list of known failures, but the run did not replay them
 		lastFailure = newJUnitMessage(p.Name, KnownFailureLines(Result{Properties: []Property{p}})...)
 		cases = append(cases, junitCase{Name: "not on the known list", Failure: lastFailure})
 	}
@@ -152,7 +152,7 @@ func violationCases(p Property) (cases []junitCase) {
 
 // junitViolationLines returns the evidence for a violation and the command that replays it. Unlike
 // [ViolationDetails], it does not wrap the evidence lines.
-func violationLines(v Violation) []string {
+func junitViolationLines(v Violation) []string {
 	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
@@ -160,7 +160,7 @@ func violationLines(v Violation) []string {
 	for _, e := range v.Evidence {
 		lines = append(lines, "    "+e)
 	}
-	return append(lines, footerLines(v)...)
+	return append(lines, violationFooterLines(v)...)
 }
 
 // noFaultFired reports whether the result comes from fault-free runs only.
@@ -168,8 +168,8 @@ func noFaultFired(r Result) bool {
 	return r.Points.Exercised == 0 && (r.Explored == nil || r.Explored.Struck == 0)
 }
 
-// coverageCases returns the tests that say whether the run covered everything that was planned.
-func coverageCases(r Result) []junitCase {
+// junitCasesForCoverage returns the tests that say whether the run covered everything that was planned.
+func junitCasesForCoverage(r Result) []junitCase {
 	tried, fired, judged := junitCase{Name: "every cell was tried"}, junitCase{Name: "every planned fault fired"}, junitCase{Name: "the run could be judged"}
 	if noFaultFired(r) {
 		tried.Skipped = newJUnitMessage("unknown", "no fault has fired")
@@ -190,9 +190,9 @@ func coverageCases(r Result) []junitCase {
 		tried.Skipped, tried.Error = nil, newJUnitMessage("unknown", missing...)
 	}
 	if len(r.Unreached) > 0 {
-		lines := []string{plural(len(r.Unreached), "fault") + " did not fire"}
+		lines := []string{countWithNoun(len(r.Unreached), "fault") + " did not fire"}
 		for _, u := range r.Unreached {
-			lines = append(lines, u.line())
+			lines = append(lines, u.reportLine())
 		}
 		fired.Skipped, fired.Error = nil, newJUnitMessage("unknown", lines...)
 	}

@@ -22,10 +22,10 @@ func NewSighting(fault, cause string) Sighting {
 	if fault == "" {
 		return Sighting{"no fault", cause}
 	}
-	return Sighting{replicaNumber.ReplaceAllString(generalizeFault(fault), "$1"), cause}
+	return Sighting{replicaNumberPattern.ReplaceAllString(generalizeFault(fault), "$1"), cause}
 }
 
-var replicaNumber = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
+var replicaNumberPattern = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
 
 // Seen is a kind of violation that a run found. If the violation is on the list of known failures, Known holds the
 // reason from that list.
@@ -44,7 +44,7 @@ func AddSighting(list []Seen, s Sighting) []Seen {
 
 // knownFailureReason returns the reason that the list of known failures gives for a violation. It returns "" if
 // the violation is not on the list.
-func (p Property) knownReason(v Violation) string {
+func (p Property) knownFailureReason(v Violation) string {
 	for _, s := range p.Seen {
 		if s.Sighting == v.Sighting {
 			return s.Known
@@ -55,20 +55,20 @@ func (p Property) knownReason(v Violation) string {
 
 // hasOnlyKnownFailures reports whether the property is violated, and every violation is on the list of known
 // failures.
-func (p Property) allKnown() bool {
+func (p Property) hasOnlyKnownFailures() bool {
 	return len(p.Seen) > 0 && !slices.ContainsFunc(p.Seen, func(s Seen) bool { return s.Known == "" }) &&
-		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.knownReason(v) == "" })
+		!slices.ContainsFunc(p.Violations, func(v Violation) bool { return p.knownFailureReason(v) == "" })
 }
 
 // WithoutKnownFailures returns the result as if its known failures had passed. The verdict can then become unknown
 // instead of pass. This happens if trials had no verdict, if cells are missing, or if the sweep never started.
 func WithoutKnownFailures(r Result) Result {
-	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.allKnown() }) {
+	if !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Claimed && p.hasOnlyKnownFailures() }) {
 		return r
 	}
 	r.Verdict, r.Properties = properties.Pass, slices.Clone(r.Properties)
 	for i := range r.Properties {
-		if p := &r.Properties[i]; p.Claimed && p.Verdict == properties.Fail && !p.allKnown() {
+		if p := &r.Properties[i]; p.Claimed && p.Verdict == properties.Fail && !p.hasOnlyKnownFailures() {
 			r.Verdict = properties.Fail
 		} else {
 			p.Verdict = properties.Pass

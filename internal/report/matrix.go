@@ -87,7 +87,7 @@ type Points struct {
 	NotApplicable int `json:"not_applicable"`
 }
 
-func (p *Points) count(s Status) {
+func (p *Points) countCell(s Status) {
 	p.Total++
 	switch s {
 	case Exercised, Violated:
@@ -108,12 +108,12 @@ type LeftOut struct {
 }
 
 func (l LeftOut) String() string {
-	text := plural(l.Cells, "cell")
+	text := countWithNoun(l.Cells, "cell")
 	switch {
 	case l.Recovery == l.Cells:
 		return text + " of second faults"
 	case l.Recovery > 0:
-		return fmt.Sprintf("%s, and %d of second faults", plural(l.Cells-l.Recovery, "cell"), l.Recovery)
+		return fmt.Sprintf("%s, and %d of second faults", countWithNoun(l.Cells-l.Recovery, "cell"), l.Recovery)
 	}
 	return text
 }
@@ -125,7 +125,7 @@ type Unreached struct {
 	Why   string `json:"why"`
 }
 
-func (u Unreached) line() string {
+func (u Unreached) reportLine() string {
 	return appendReason(fmt.Sprintf("%s (%s run)", u.Fault, u.Run), u.Why)
 }
 
@@ -142,7 +142,7 @@ func (r *Result) Count() {
 			points, second = r.Recovery, 1
 		}
 		for _, c := range row.Cells {
-			points.count(c.Status)
+			points.countCell(c.Status)
 			switch c.Status {
 			case NotReached:
 				run := strings.Replace(row.runTitle(), " run", "", 1)
@@ -154,11 +154,11 @@ func (r *Result) Count() {
 			}
 		}
 	}
-	r.LeftOut, r.NotTried = largestFirst(leftOut), largestFirst(notTried)
+	r.LeftOut, r.NotTried = sortByCellCountDescending(leftOut), sortByCellCountDescending(notTried)
 }
 
-// largestFirst sorts the counts by their number of cells.
-func largestFirst(counts map[string]LeftOut) []LeftOut {
+// sortByCellCountDescending sorts the counts by their number of cells.
+func sortByCellCountDescending(counts map[string]LeftOut) []LeftOut {
 	return slices.SortedFunc(maps.Values(counts), func(a, b LeftOut) int {
 		return cmp.Or(cmp.Compare(b.Cells, a.Cells), cmp.Compare(a.Reason, b.Reason))
 	})

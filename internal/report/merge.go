@@ -27,8 +27,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 		switch {
 		case p.Target != first.Target:
 			return Result{}, fmt.Errorf("%s is a result for the target %s and %s for %s: join the shards of one target at a time", from[0], first.Target, from[i], p.Target)
-		case p.shardOrWhole().Of != first.shardOrWhole().Of:
-			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrWhole().Of, from[i], p.shardOrWhole().Of)
+		case p.shardOrOneOfOne().Of != first.shardOrOneOfOne().Of:
+			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrOneOfOne().Of, from[i], p.shardOrOneOfOne().Of)
 		}
 	}
 	u := newMatrixUnion()
@@ -40,11 +40,11 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong, out.Look = cmp.Or(out.Wrong, p.Wrong), cmp.Or(out.Look, p.Look)
 		for _, why := range p.Why {
-			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.shardOrWhole(), why))
+			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.shardOrOneOfOne(), why))
 		}
 		out.Doubts = append(out.Doubts, p.Doubts...)
 		if p.Verdict == properties.Fail && noFaultFired(p) {
-			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.shardOrWhole()))
+			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.shardOrOneOfOne()))
 		}
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {
@@ -67,7 +67,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			out.Explored.Partly += x.Partly
 		}
 		out.Properties = joinProperties(out.Properties, p.Properties)
-		u.add(p.Matrix)
+		u.addShardMatrix(p.Matrix)
 	}
 	for _, p := range out.Properties {
 		slices.SortStableFunc(p.Violations, Violation.Compare)
@@ -80,7 +80,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	if len(why) == 0 {
 		u.skipUnrecordedCells(len(parts))
 	}
-	out.Matrix = u.matrix()
+	out.Matrix = u.sortedRows()
 	out.Count()
 	out.Why, out.Doubts = append(out.Why, why...), append(out.Doubts, why...)
 	if len(out.Why) > 0 || !out.Complete() {
@@ -89,8 +89,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 	return out, nil
 }
 
-// shardOrWhole returns the result's shard, or shard 1/1 if the run was not split.
-func (r Result) shardOrWhole() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
+// shardOrOneOfOne returns the result's shard, or shard 1/1 if the run was not split.
+func (r Result) shardOrOneOfOne() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
 
 // shardMismatches returns the reasons why the parts do not form one complete run, such as a missing or duplicate
 // shard.
@@ -98,19 +98,19 @@ func shardMismatches(parts []Result, from []string) []string {
 	var why []string
 	fileOfShard := map[int]string{}
 	for i, p := range parts {
-		if other, twice := fileOfShard[p.shardOrWhole().Index]; twice {
-			why = append(why, fmt.Sprintf("shard %s was given twice: %s and %s", p.shardOrWhole(), other, from[i]))
+		if other, twice := fileOfShard[p.shardOrOneOfOne().Index]; twice {
+			why = append(why, fmt.Sprintf("shard %s was given twice: %s and %s", p.shardOrOneOfOne(), other, from[i]))
 		}
-		fileOfShard[p.shardOrWhole().Index] = from[i]
+		fileOfShard[p.shardOrOneOfOne().Index] = from[i]
 	}
 	var missing []int
-	for i := 1; i <= parts[0].shardOrWhole().Of; i++ {
+	for i := 1; i <= parts[0].shardOrOneOfOne().Of; i++ {
 		if fileOfShard[i] == "" {
 			missing = append(missing, i)
 		}
 	}
 	if len(missing) > 0 {
-		why = append(why, "missing: "+shardsText(missing, parts[0].shardOrWhole().Of))
+		why = append(why, "missing: "+formatShardList(missing, parts[0].shardOrOneOfOne().Of))
 	}
 	harness, digest := parts[0].Environment.Harness, parts[0].PlanDigest
 	if i := slices.IndexFunc(parts, func(p Result) bool { return p.Environment.Harness != harness }); i >= 0 {
@@ -122,17 +122,17 @@ func shardMismatches(parts []Result, from []string) []string {
 	return why
 }
 
-// maxRanges limits how many ranges of missing shards a message lists.
-const maxRanges = 10
+// maxListedShardRanges limits how many ranges of missing shards a message lists.
+const maxListedShardRanges = 10
 
-// shardsText formats an ascending list of shards: "shard 2/5", or "shards 3-7, 12 of 20".
-func shardsText(list []int, of int) string {
+// formatShardList formats an ascending list of shards: "shard 2/5", or "shards 3-7, 12 of 20".
+func formatShardList(list []int, of int) string {
 	if len(list) == 1 {
 		return "shard " + Shard{list[0], of}.String()
 	}
 	var ranges []string
 	listed := 0
-	for listed < len(list) && len(ranges) < maxRanges {
+	for listed < len(list) && len(ranges) < maxListedShardRanges {
 		n := 1
 		for listed+n < len(list) && list[listed+n] == list[listed]+n {
 			n++

@@ -7,10 +7,10 @@ import (
 
 // matrixUnion builds one matrix from the matrices of several shards.
 type matrixUnion struct {
-	rows       []*Row
-	rowByName  map[rowName]*Row
-	cellIndex  map[cellName]int // the cell's index in its row
-	shardCount map[cellName]int // how many shards list the cell
+	rows             []*Row
+	rowByName        map[rowName]*Row
+	indexInRowByCell map[cellName]int // the cell's index in its row
+	shardCountByCell map[cellName]int // how many shards list the cell
 }
 
 type rowName struct{ run, after, exchange string }
@@ -21,12 +21,12 @@ type cellName struct {
 }
 
 func newMatrixUnion() *matrixUnion {
-	return &matrixUnion{rowByName: map[rowName]*Row{}, cellIndex: map[cellName]int{}, shardCount: map[cellName]int{}}
+	return &matrixUnion{rowByName: map[rowName]*Row{}, indexInRowByCell: map[cellName]int{}, shardCountByCell: map[cellName]int{}}
 }
 
 // addShardMatrix merges the matrix of one more shard. If two shards list the same cell, the status with the higher
 // precedence is kept.
-func (u *matrixUnion) add(matrix []Row) {
+func (u *matrixUnion) addShardMatrix(matrix []Row) {
 	for _, from := range matrix {
 		name := rowName{from.Run, from.After, from.Exchange}
 		row := u.rowByName[name]
@@ -37,13 +37,13 @@ func (u *matrixUnion) add(matrix []Row) {
 		}
 		for _, c := range from.Cells {
 			key := cellName{name, c.Moment, c.Fault}
-			u.shardCount[key]++
-			at, known := u.cellIndex[key]
+			u.shardCountByCell[key]++
+			at, known := u.indexInRowByCell[key]
 			switch {
 			case !known:
-				u.cellIndex[key] = len(row.Cells)
+				u.indexInRowByCell[key] = len(row.Cells)
 				row.Cells = append(row.Cells, c)
-			case c.precedence() > row.Cells[at].precedence():
+			case c.mergePrecedence() > row.Cells[at].mergePrecedence():
 				row.Cells[at] = c
 			}
 		}
@@ -53,7 +53,7 @@ func (u *matrixUnion) add(matrix []Row) {
 // mergePrecedence returns a rank that decides which status is kept when shards disagree about a cell. "Belongs to
 // another shard" has the lowest rank, because it gives no information. "Not tried" ranks above "not applicable",
 // because one shard planned that cell and never ran it.
-func (c Cell) precedence() int {
+func (c Cell) mergePrecedence() int {
 	switch {
 	case c.Status == Violated:
 		return 5
@@ -73,16 +73,16 @@ func (c Cell) precedence() int {
 // cell. No shard has tried such a cell, so it is marked as not applicable. The caller must have added each shard
 // of the run exactly once.
 func (u *matrixUnion) skipUnrecordedCells(shards int) {
-	for key, at := range u.cellIndex {
+	for key, at := range u.indexInRowByCell {
 		c := &u.rowByName[key.rowName].Cells[at]
-		if c.Status == NotTried && c.Reason == ReasonShard && u.shardCount[key] < shards {
+		if c.Status == NotTried && c.Reason == ReasonShard && u.shardCountByCell[key] < shards {
 			c.Status, c.Reason = NotApplicable, ReasonSchedule
 		}
 	}
 }
 
 // sortedRows returns the merged rows, grouped by recorded run. The rows of second faults come last.
-func (u *matrixUnion) matrix() []Row {
+func (u *matrixUnion) sortedRows() []Row {
 	groups := map[string]int{}
 	rows := make([]Row, 0, len(u.rows))
 	for _, row := range u.rows {

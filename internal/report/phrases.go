@@ -16,7 +16,7 @@ func Headline(r Result) string {
 	if reasons := UnknownReasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
 		verdict += " because the budget ran out"
 	}
-	return fmt.Sprintf("%s: %s, %s", printable(r.Target), verdict, coverageText(r))
+	return fmt.Sprintf("%s: %s, %s", replaceControlChars(r.Target), verdict, coverageText(r))
 }
 
 // notTriedLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
@@ -34,12 +34,12 @@ func notTriedLine(r Result, n LeftOut) string {
 
 // coverageText formats the number of cells, the number of trials and the duration of a run.
 func coverageText(r Result) string {
-	return fmt.Sprintf("%s, %s in %.1f s", cellsText(r), plural(r.Trials, "trial"), r.Seconds)
+	return fmt.Sprintf("%s, %s in %.1f s", exercisedCellsText(r), countWithNoun(r.Trials, "trial"), r.Seconds)
 }
 
-// cellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
+// exercisedCellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
 // shard do not count as planned.
-func cellsText(r Result) string {
+func exercisedCellsText(r Result) string {
 	planned := r.Points.Total - r.Points.NotApplicable
 	scope := ""
 	if r.Shard != nil {
@@ -53,10 +53,10 @@ func cellsText(r Result) string {
 	if planned == 0 {
 		return "no cells swept" + scope
 	}
-	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised, plural(planned, "cell"), scope)
+	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised, countWithNoun(planned, "cell"), scope)
 }
 
-func plural(n int, noun string) string {
+func countWithNoun(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
@@ -71,13 +71,13 @@ func ViolationDetails(v Violation) []string {
 		lines = append(lines, "  evidence:")
 		lines = append(lines, wrapEach("    ", v.Evidence...)...)
 	}
-	return append(lines, footerLines(v)...)
+	return append(lines, violationFooterLines(v)...)
 }
 
 // violationFooterLines returns the last lines of a violation's report. These lines are printed even when the
 // report is shortened.
-func footerLines(v Violation) []string {
-	lines := append(Wrap("  ", reproducedText(v)), wrapNested("  ", shrinkTexts(v)...)...)
+func violationFooterLines(v Violation) []string {
+	lines := append(Wrap("  ", replayCountsText(v)), wrapNested("  ", describeShrinking(v)...)...)
 	if v.Unkept != "" {
 		lines = append(lines, Wrap("  ", "not saved: "+v.Unkept)...)
 	}
@@ -100,7 +100,7 @@ func replayLines(v Violation) []string {
 // ReplayLine returns the shell command that replays a violation, or "" if there is none. For a flaky violation,
 // the command runs ten replays. A single replay could pass by chance, and the bug would seem fixed.
 func ReplayLine(v Violation) string {
-	line := printable(v.Command)
+	line := replaceControlChars(v.Command)
 	if v.Scenario != "" {
 		line = "outboxtest replay " + shellQuote(v.Scenario)
 	}
@@ -131,13 +131,13 @@ func faultText(v Violation) string {
 		text += " at " + v.Point
 	}
 	if v.Others > 0 {
-		text += fmt.Sprintf("; the scenario also has %s for other orders", plural(v.Others, "fault"))
+		text += fmt.Sprintf("; the scenario also has %s for other orders", countWithNoun(v.Others, "fault"))
 	}
 	return text
 }
 
-func reproducedText(v Violation) string {
-	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, plural(v.Reproduced.Runs, "replay"))
+func replayCountsText(v Violation) string {
+	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, countWithNoun(v.Reproduced.Runs, "replay"))
 	if v.Reproduced.Runs == 0 {
 		text = "not replayed yet"
 	} else if v.Reproduced.Failed == 0 {
@@ -151,22 +151,22 @@ func reproducedText(v Violation) string {
 	return text
 }
 
-// shrinkTexts describes how the saved scenario was derived from the one that first failed.
-func shrinkTexts(v Violation) (texts []string) {
+// describeShrinking describes how the saved scenario was derived from the one that first failed.
+func describeShrinking(v Violation) (texts []string) {
 	if h := v.Holds; h != nil {
 		text := "the violation depends on timing, and the scenario's holds reproduce it every time"
 		if !h.Found {
 			text = "the violation depends on timing, and no holds were found that reproduce it every time"
 		}
-		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, plural(h.Tried, "scenario")))
+		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, countWithNoun(h.Tried, "scenario")))
 	}
 	if s := v.Shrunk; s != nil {
-		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
+		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, countWithNoun(s.Calls, "scenario"))
 		switch {
 		case s.To.Faults > s.From.Faults:
-			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, plural(s.Calls, "scenario"))
+			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, countWithNoun(s.Calls, "scenario"))
 		case s.From == s.To:
-			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", plural(s.Calls, "scenario"))
+			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", countWithNoun(s.Calls, "scenario"))
 		}
 		if !s.Complete {
 			text += "; the search was incomplete, so a smaller one may fail as well"
@@ -188,26 +188,26 @@ func shrinkTexts(v Violation) (texts []string) {
 
 // maxListedUnreachedCells is the largest number of unreached cells that the text report lists. The JSON result
 // lists all of them.
-const maxUnreached = 10
+const maxListedUnreachedCells = 10
 
 // UnknownReasons explains why a result's verdict is unknown, with one reason in each line. The first lines name
 // the cells whose fault did not fire, and the cells that were not tried. The reasons for each claimed property
 // follow, and then the reasons for the run as a whole.
 func UnknownReasons(r Result) []string {
 	if w := r.Wrong; w != nil { // a failed step causes all other reasons, so report only that step
-		lines := []string{printable("the step " + w.Step + " is wrong: " + w.What), printable("fix: " + w.Mend)}
+		lines := []string{replaceControlChars("the step " + w.Step + " is wrong: " + w.What), replaceControlChars("fix: " + w.Mend)}
 		for _, e := range w.Evidence {
-			lines = append(lines, printable(e))
+			lines = append(lines, replaceControlChars(e))
 		}
 		return lines
 	}
 	var lines []string
 	for i, u := range r.Unreached {
-		if i == maxUnreached {
+		if i == maxListedUnreachedCells {
 			lines = append(lines, fmt.Sprintf("not reached: %d more", len(r.Unreached)-i))
 			break
 		}
-		lines = append(lines, printable("not reached: "+u.line()))
+		lines = append(lines, replaceControlChars("not reached: "+u.reportLine()))
 	}
 	for _, n := range r.NotTried {
 		if r.countsAsMissing(n.Reason) {
@@ -216,19 +216,19 @@ func UnknownReasons(r Result) []string {
 	}
 	for _, p := range r.Properties {
 		if p.Claimed && p.Verdict == properties.UnknownResult {
-			for _, why := range p.reasons() {
-				lines = append(lines, printable(p.Name+": "+why))
+			for _, why := range p.unknownVerdictReasons() {
+				lines = append(lines, replaceControlChars(p.Name+": "+why))
 			}
 		}
 	}
 	for _, why := range r.Why {
-		lines = append(lines, printable(why))
+		lines = append(lines, replaceControlChars(why))
 	}
 	return lines
 }
 
-// reasons returns why the property is unknown. The list is never empty.
-func (p Property) reasons() []string {
+// unknownVerdictReasons returns why the property is unknown. The list is never empty.
+func (p Property) unknownVerdictReasons() []string {
 	if len(p.Why) == 0 {
 		return []string{"no reason was given"}
 	}

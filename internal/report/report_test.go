@@ -154,7 +154,7 @@ func FuzzFold(f *testing.F) {
 		indent = min(max(indent, 0), 20)
 		lines := Wrap(strings.Repeat(" ", indent), text)
 		words := strings.Fields(strings.Join(lines, " "))
-		if want := strings.Fields(printable(text)); strings.Join(words, " ") != strings.Join(want, " ") {
+		if want := strings.Fields(replaceControlChars(text)); strings.Join(words, " ") != strings.Join(want, " ") {
 			t.Errorf("words changed: %q, want %q", words, want)
 		}
 		for _, line := range lines {
@@ -189,14 +189,14 @@ func TestWhatWasRefined(t *testing.T) {
 		"the violation depends on timing, and the scenario's holds reproduce it every time (tried 3 scenarios)",
 		"shrunk from 4 orders and 3 faults to 2 orders and 2 faults (tried 100 scenarios); the search was incomplete, so a smaller one may fail as well",
 	}
-	if got := shrinkTexts(v); !slices.Equal(got, want) {
+	if got := describeShrinking(v); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
 	v.Shrunk.From.Faults = 1
-	if got := shrinkTexts(v)[1]; !strings.HasPrefix(got, "with the holds that keep the timing, the scenario went from 4 orders and 1 fault to 2 orders and 2 faults") {
+	if got := describeShrinking(v)[1]; !strings.HasPrefix(got, "with the holds that keep the timing, the scenario went from 4 orders and 1 fault to 2 orders and 2 faults") {
 		t.Errorf("one that grew: %q", got)
 	}
-	if got := shrinkTexts(Violation{}); len(got) != 0 {
+	if got := describeShrinking(Violation{}); len(got) != 0 {
 		t.Errorf("got %q", got)
 	}
 }

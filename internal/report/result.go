@@ -217,7 +217,7 @@ type Size struct {
 }
 
 func (s Size) String() string {
-	return plural(s.Orders, "order") + " and " + plural(s.Faults, "fault")
+	return countWithNoun(s.Orders, "order") + " and " + countWithNoun(s.Faults, "fault")
 }
 
 // Holds describes the search for `hold` faults (delays) that make a flaky violation fail every time. Tried is the

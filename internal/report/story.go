@@ -22,7 +22,7 @@ func storyLines(indent string, s *story.Story, replay ...string) []string {
 		lines = append(lines, indent+"       app Postgres relay broker consumer")
 	}
 	for _, step := range s.Steps {
-		lines = append(lines, fmt.Sprintf("%s%5dms %s %s", indent, step.At.Milliseconds(), drawArrow(step), printable(step.Who+" "+step.Text)))
+		lines = append(lines, fmt.Sprintf("%s%5dms %s %s", indent, step.At.Milliseconds(), drawArrow(step), replaceControlChars(step.Who+" "+step.Text)))
 	}
 	return lines
 }
@@ -64,7 +64,7 @@ func WithoutWireLog(r Result) Result {
 		list := slices.Clone(r.Properties[i].Violations)
 		for j, v := range list {
 			if v.Story != nil {
-				list[j].Evidence = ledgerEvidence(v.Evidence)
+				list[j].Evidence = evidenceWithoutWireLog(v.Evidence)
 			}
 		}
 		r.Properties[i].Violations = list
@@ -72,10 +72,10 @@ func WithoutWireLog(r Result) Result {
 	return r
 }
 
-func ledgerEvidence(evidence []string) []string {
+func evidenceWithoutWireLog(evidence []string) []string {
 	facts := slices.DeleteFunc(slices.Clone(evidence), func(line string) bool { return !strings.HasPrefix(line, "ledgers: ") })
 	if n := len(evidence) - len(facts); n > 0 {
-		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", plural(n, "line")))
+		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", countWithNoun(n, "line")))
 	}
 	return facts
 }

@@ -14,7 +14,7 @@ const maxLineWidth = 100
 
 // replaceControlChars makes a text safe to print. Reports include output from targets and servers, which could
 // otherwise send escape sequences to the terminal.
-func printable(text string) string {
+func replaceControlChars(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r == '\n', r == '\t':
@@ -31,7 +31,7 @@ func printable(text string) string {
 func Wrap(indent, text string) []string {
 	var lines []string
 	line, width := indent, len(indent)
-	for _, word := range strings.Fields(printable(text)) {
+	for _, word := range strings.Fields(replaceControlChars(text)) {
 		n := utf8.RuneCountInString(word)
 		if strings.TrimSpace(line) != "" {
 			if width+1+n > maxLineWidth {
@@ -64,11 +64,11 @@ func wrapNested(indent string, texts ...string) []string {
 	return lines
 }
 
-var shellSafe = regexp.MustCompile(`^[\w./+:@%,-]+$`)
+var shellSafeWordPattern = regexp.MustCompile(`^[\w./+:@%,-]+$`)
 
 // shellQuote quotes a word for a shell, if it needs quotes.
 func shellQuote(path string) string {
-	if shellSafe.MatchString(path) {
+	if shellSafeWordPattern.MatchString(path) {
 		return path
 	}
 	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
@@ -76,28 +76,28 @@ func shellQuote(path string) string {
 
 // These constants are the ANSI escape sequences for text styles.
 const (
-	red        = "\x1b[31m"
-	green      = "\x1b[32m"
-	yellow     = "\x1b[33m"
-	bold       = "\x1b[1m"
-	resetStyle = "\x1b[0m"
+	ansiRed    = "\x1b[31m"
+	ansiGreen  = "\x1b[32m"
+	ansiYellow = "\x1b[33m"
+	ansiBold   = "\x1b[1m"
+	ansiReset  = "\x1b[0m"
 )
 
-// paint applies a terminal style to a text if color is set.
-func paint(style, text string, color bool) string {
+// applyTerminalStyle applies a terminal style to a text if color is set.
+func applyTerminalStyle(style, text string, color bool) string {
 	if !color {
 		return text
 	}
-	return style + text + resetStyle
+	return style + text + ansiReset
 }
 
 // ColorByVerdict gives a text the terminal color of a verdict if color is set.
 func ColorByVerdict(v properties.Verdict, text string, color bool) string {
 	switch v {
 	case properties.Pass:
-		return paint(green, text, color)
+		return applyTerminalStyle(ansiGreen, text, color)
 	case properties.Fail:
-		return paint(red, text, color)
+		return applyTerminalStyle(ansiRed, text, color)
 	}
-	return paint(yellow, text, color)
+	return applyTerminalStyle(ansiYellow, text, color)
 }

@@ -19,7 +19,7 @@ const maxDetailedViolations = 2
 // only if the write to w fails.
 func Write(w io.Writer, r Result, color bool) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s, %s\n", paint(bold, printable(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color), coverageText(r))
+	fmt.Fprintf(&b, "%s: %s, %s\n", applyTerminalStyle(ansiBold, replaceControlChars(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color), coverageText(r))
 	width := 0
 	for _, property := range r.Properties {
 		width = max(width, len(property.Name))
@@ -28,17 +28,17 @@ func Write(w io.Writer, r Result, color bool) error {
 		if i > 0 && len(r.Properties[i-1].Violations) > 0 {
 			b.WriteString("\n")
 		}
-		writeProperty(&b, property, width, isPartial(r), color)
+		writeProperty(&b, property, width, isPartialRun(r), color)
 	}
 	if x := r.Explored; x != nil {
-		text := fmt.Sprintf("explored %s: %d of %s fired", plural(x.Trials, "random scenario"), x.Struck, plural(x.Faults, "fault"))
+		text := fmt.Sprintf("explored %s: %d of %s fired", countWithNoun(x.Trials, "random scenario"), x.Struck, countWithNoun(x.Faults, "fault"))
 		if x.Partly > 0 {
 			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
 		}
 		writeParagraph(&b, "", text)
 	}
 	if p := r.Recovery; p != nil {
-		writeParagraph(&b, "", recoveryText(*p))
+		writeParagraph(&b, "", secondFaultsText(*p))
 	}
 	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
 		writeParagraph(&b, "", notTriedLine(r, n))
@@ -47,7 +47,7 @@ func Write(w io.Writer, r Result, color bool) error {
 		b.WriteString("\nwhat is not known, and why:\n")
 		writeLines(&b, wrapEach("  ", reasons...))
 		if r.Look != "" {
-			b.WriteString("replay one of these trials: " + printable(r.Look) + "\n")
+			b.WriteString("replay one of these trials: " + replaceControlChars(r.Look) + "\n")
 		}
 	}
 	if r.Blame != "" {
@@ -70,27 +70,27 @@ func Write(w io.Writer, r Result, color bool) error {
 
 // isPartialRun reports whether a run has unreached or untried cells, was limited by --points, or has no cells at
 // all.
-func isPartial(r Result) bool {
+func isPartialRun(r Result) bool {
 	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
 }
 
 func writeProperty(b *bytes.Buffer, property Property, width int, partial, color bool) {
 	line := verdictLine(property.Name, width, ColorByVerdict(property.Verdict, string(property.Verdict), color), property.Claimed)
 	if partial && property.Verdict == properties.Pass {
-		line += partialNote
+		line += partialRunNote
 	}
 	b.WriteString(line + "\n")
 	shown := 0
 	for _, v := range property.Violations {
 		writeParagraph(b, "  ", v.Summary)
-		if reason := property.knownReason(v); reason != "" {
+		if reason := property.knownFailureReason(v); reason != "" {
 			writeLines(b, wrapEach("    ", "known: "+reason, "fault: "+faultText(v)))
 			b.WriteString("    replay it: " + ReplayLine(v) + "\n")
 			continue
 		}
 		lines := ViolationDetails(v)
 		if shown++; shown > maxDetailedViolations {
-			lines = slices.Concat(replayLines(v), Wrap("  ", "fault: "+faultText(v)), footerLines(v))
+			lines = slices.Concat(replayLines(v), Wrap("  ", "fault: "+faultText(v)), violationFooterLines(v))
 		}
 		for _, line := range lines {
 			b.WriteString("  " + line + "\n")
@@ -101,25 +101,25 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partial, color
 
 // maxListedOtherFaults is the largest number of entries of [Property.More] that the text report lists. The JSON
 // result lists all of them.
-const maxOtherFaults = 3
+const maxListedOtherFaults = 3
 
 func writeOtherFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", plural(len(more), "other fault")))
+	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", countWithNoun(len(more), "other fault")))
 	for i, m := range more {
-		if i == maxOtherFaults {
+		if i == maxListedOtherFaults {
 			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
 			break
 		}
-		writeLines(b, Wrap("    ", printable(cmp.Or(m.Command, m.Fault))))
+		writeLines(b, Wrap("    ", replaceControlChars(cmp.Or(m.Command, m.Fault))))
 	}
 }
 
 // secondFaultsText returns a line that says how many cells of second faults were exercised.
-func recoveryText(p Points) string {
-	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, plural(p.Total-p.NotApplicable, "cell"))
+func secondFaultsText(p Points) string {
+	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
 		text += fmt.Sprintf(", %d left out", p.NotApplicable)
 	}
@@ -151,9 +151,9 @@ func environmentText(r Result) string {
 		}
 	}
 	if e.OS != "" {
-		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, plural(e.CPUs, "processor")))
+		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, countWithNoun(e.CPUs, "processor")))
 	}
-	return strings.Join(append(parts, plural(e.Jobs, "job")), ", ")
+	return strings.Join(append(parts, countWithNoun(e.Jobs, "job")), ", ")
 }
 
 func writeLines(b *bytes.Buffer, lines []string) {

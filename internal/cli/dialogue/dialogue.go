@@ -27,48 +27,48 @@ type question struct {
 
 // A prompt asks the user for one part of the manifest.
 type prompt struct {
-	part propose.Part
+	manifestPart propose.Part
 	// text is empty if the text of the question already asks for this part.
 	text string
 	// answerFormat describes what the user can type.
-	format string
-	// optional is true if the user may type a dash to leave the part out.
-	optional bool
+	answerFormat string
+	// isOptional is true if the user may type a dash to leave the part out.
+	isOptional bool
 }
 
 func questions() []question {
 	return []question{
 		{"How does an order get in?", "The harness places orders in the same way as your callers. One field must carry the order's name, {{.Order}} or {{.UUID}}, and the order's row must store it.",
 			[]prompt{
-				{part: propose.Order, format: `a request: POST /orders {"ref":"{{.Order}}"}; or: sql STATEMENT; STATEMENT; or: stdio`},
-				{part: propose.Start, text: "Which command starts the service?", format: "a command that stays in the foreground. Avoid a wrapper such as npm start: the harness would kill the wrapper instead of the service"},
+				{manifestPart: propose.Order, answerFormat: `a request: POST /orders {"ref":"{{.Order}}"}; or: sql STATEMENT; STATEMENT; or: stdio`},
+				{manifestPart: propose.Start, text: "Which command starts the service?", answerFormat: "a command that stays in the foreground. Avoid a wrapper such as npm start: the harness would kill the wrapper instead of the service"},
 			}},
 		{"How are the tables made?", "The harness creates the tables once. Every trial gets a copy of that database.",
-			[]prompt{{part: propose.Schema, format: "SQL files; or a migration command; or: by app; or: none"}}},
+			[]prompt{{manifestPart: propose.Schema, answerFormat: "SQL files; or a migration command; or: by app; or: none"}}},
 		{"What publishes the events?", "A relay in its own process is killed separately. If a thread of the service publishes, both are killed together.",
 			[]prompt{
-				{part: propose.Relay, format: "a command; or: app"},
-				{part: propose.Broker, text: "Which broker do the events go to?", format: strings.Join(brokers.Kinds(), " or ")},
-				{part: propose.Topic, text: "What does the relay publish to?", format: "NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues; - if the relay reads OUTBOXTEST_TOPIC", optional: true},
+				{manifestPart: propose.Relay, answerFormat: "a command; or: app"},
+				{manifestPart: propose.Broker, text: "Which broker do the events go to?", answerFormat: strings.Join(brokers.Kinds(), " or ")},
+				{manifestPart: propose.Topic, text: "What does the relay publish to?", answerFormat: "NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues; - if the relay reads OUTBOXTEST_TOPIC", isOptional: true},
 			}},
 		{"Which query shows the committed orders?", "The harness compares all events with the result of this query. Select the column with the order's name, and the row's own id.",
 			[]prompt{
-				{part: propose.Committed, format: "a query"},
-				{part: propose.Pending, text: "Which query counts the events that are still to be published?", format: "a query that returns one number; - for none. This query makes trials shorter", optional: true},
+				{manifestPart: propose.Committed, answerFormat: "a query"},
+				{manifestPart: propose.Pending, text: "Which query counts the events that are still to be published?", answerFormat: "a query that returns one number; - for none. This query makes trials shorter", isOptional: true},
 			}},
 		{"How is an event read?", "An event refers to its order by the order's name or by the row's id. The event's own id must be the same in every duplicate.",
 			[]prompt{
-				{part: propose.EventOrder, text: "Where does the event name its order?", format: "body:$.path, header:NAME, subject"},
-				{part: propose.EventID, text: "Where is the event's own id?", format: "header:NAME, body:$.path"},
+				{manifestPart: propose.EventOrder, text: "Where does the event name its order?", answerFormat: "body:$.path, header:NAME, subject"},
+				{manifestPart: propose.EventID, text: "Where is the event's own id?", answerFormat: "header:NAME, body:$.path"},
 			}},
 	}
 }
 
 // dialogue is the state of one call to [Ask].
 type dialogue struct {
-	in       *lineReader
-	out      io.Writer
-	proposal *propose.Proposal
+	answerReader *lineReader
+	out          io.Writer
+	proposal     *propose.Proposal
 }
 
 // Ask asks the user about each part of a proposed manifest, and stores the answers in the proposal. It skips each
@@ -78,9 +78,9 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 	list := questions()
 	for i, q := range list {
 		fmt.Fprintf(out, "\n%d/%d  %s\n", i+1, len(list), q.text)
-		d.print(q.explanation)
+		d.printWrapped(q.explanation)
 		for _, prompt := range q.prompts {
-			if setByFlag(prompt.part) || d.needsNoAnswer(prompt.part) {
+			if setByFlag(prompt.manifestPart) || d.needsNoAnswer(prompt.manifestPart) {
 				continue
 			}
 			if err := d.askUntilValid(ctx, prompt); err != nil {
@@ -95,7 +95,7 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 	return nil
 }
 
-func (d dialogue) print(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
+func (d dialogue) printWrapped(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
 
 // needsNoAnswer reports whether the prompt for a part can be skipped, because of the service's files or an earlier
 // answer.
@@ -114,19 +114,19 @@ func (d dialogue) needsNoAnswer(part propose.Part) bool {
 func (d dialogue) askUntilValid(ctx context.Context, p prompt) error {
 	if p.text != "" {
 		fmt.Fprintln(d.out)
-		d.print(p.text)
+		d.printWrapped(p.text)
 	}
-	for _, why := range d.proposal.Why(p.part) {
-		d.print("- " + why)
+	for _, why := range d.proposal.Why(p.manifestPart) {
+		d.printWrapped("- " + why)
 	}
-	d.print("Type " + p.format)
+	d.printWrapped("Type " + p.answerFormat)
 	for {
-		isMissing := slices.ContainsFunc(d.proposal.Missing(), func(lack propose.Lack) bool { return lack.Part == p.part })
-		if proposed := d.proposal.Value(p.part); proposed != "" && !isMissing {
+		isMissing := slices.ContainsFunc(d.proposal.Missing(), func(lack propose.Lack) bool { return lack.Part == p.manifestPart })
+		if proposed := d.proposal.Value(p.manifestPart); proposed != "" && !isMissing {
 			fmt.Fprintf(d.out, "     Press Enter for: %s\n", proposed)
 		}
 		fmt.Fprint(d.out, "     > ")
-		answer, err := d.in.readLine(ctx)
+		answer, err := d.answerReader.readLine(ctx)
 		if errors.Is(err, io.EOF) {
 			return exit.BadInput("the input ended before the last question: nothing was written")
 		}
@@ -137,17 +137,17 @@ func (d dialogue) askUntilValid(ctx context.Context, p prompt) error {
 		case answer == "" && !isMissing:
 			return nil
 		case answer == "":
-			d.print("There is nothing to propose here: type an answer, or press Ctrl-C.")
+			d.printWrapped("There is nothing to propose here: type an answer, or press Ctrl-C.")
 			continue
-		case answer == "-" && p.optional:
+		case answer == "-" && p.isOptional:
 			answer = ""
 		}
-		if err = d.proposal.Set(p.part, answer); err == nil {
-			err = d.proposal.Check(p.part)
+		if err = d.proposal.Set(p.manifestPart, answer); err == nil {
+			err = d.proposal.Check(p.manifestPart)
 		}
 		if err == nil {
 			return nil
 		}
-		d.print(err.Error())
+		d.printWrapped(err.Error())
 	}
 }

@@ -15,8 +15,8 @@ import (
 // lineReader reads lines from a terminal, and stops waiting when the context ends. A read from a
 // terminal cannot be cancelled, so the reader first waits with select(2).
 type lineReader struct {
-	file   *os.File
-	unread []byte
+	file          *os.File
+	bufferedInput []byte
 }
 
 // maxLineBytes limits the memory for a line that never ends.
@@ -35,11 +35,11 @@ func (l *lineReader) readLine(ctx context.Context) (string, error) {
 	defer stop()
 	buffer := make([]byte, 4096)
 	for {
-		if before, after, ok := bytes.Cut(l.unread, []byte("\n")); ok {
-			l.unread = after
+		if before, after, ok := bytes.Cut(l.bufferedInput, []byte("\n")); ok {
+			l.bufferedInput = after
 			return string(bytes.TrimSuffix(before, []byte("\r"))), nil
 		}
-		if len(l.unread) > maxLineBytes {
+		if len(l.bufferedInput) > maxLineBytes {
 			return "", exit.BadInput("the answer is longer than %d bytes", maxLineBytes)
 		}
 		var ready unix.FdSet
@@ -57,7 +57,7 @@ func (l *lineReader) readLine(ctx context.Context) (string, error) {
 			continue
 		}
 		n, err := l.file.Read(buffer)
-		l.unread = append(l.unread, buffer[:n]...)
+		l.bufferedInput = append(l.bufferedInput, buffer[:n]...)
 		if err != nil {
 			return "", err
 		}

@@ -24,8 +24,8 @@ type Log struct {
 	mu sync.Mutex
 	w  io.Writer
 	// visibleCharsInLine is the number of visible characters in the current line so far.
-	visibleCount int
-	lastTwo      [2]rune
+	visibleCharsInLine  int
+	lastTwoVisibleChars [2]rune
 }
 
 // Wrap returns a [*Log] around w when this process runs in GitHub Actions, and w itself otherwise.
@@ -58,15 +58,15 @@ func (l *Log) Write(text []byte) (int, error) {
 // command. A line is a command if it starts with "::" or contains "##[". The runner ignores invisible characters.
 func (l *Log) completesCommand(r rune) bool {
 	if r == '\n' || r == '\r' {
-		l.visibleCount, l.lastTwo = 0, [2]rune{}
+		l.visibleCharsInLine, l.lastTwoVisibleChars = 0, [2]rune{}
 		return false
 	}
 	if !unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) {
 		return false
 	}
-	isCommand := r == ':' && l.visibleCount == 1 && l.lastTwo[1] == ':' || r == '[' && l.lastTwo == [2]rune{'#', '#'}
-	l.visibleCount++
-	l.lastTwo = [2]rune{l.lastTwo[1], r}
+	isCommand := r == ':' && l.visibleCharsInLine == 1 && l.lastTwoVisibleChars[1] == ':' || r == '[' && l.lastTwoVisibleChars == [2]rune{'#', '#'}
+	l.visibleCharsInLine++
+	l.lastTwoVisibleChars = [2]rune{l.lastTwoVisibleChars[1], r}
 	return isCommand
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Evidence is the value of the flag --evidence. The flag decides whether the proxies' log is printed below the
 // explanation of each violation. The methods Type, String and Set implement pflag.Value.
-type Evidence struct{ full bool }
+type Evidence struct{ includesProxyLog bool }
 
 // AddFlag adds --evidence to a command.
 func (e *Evidence) AddFlag(cmd *cobra.Command) {
@@ -22,22 +22,22 @@ func (e *Evidence) AddFlag(cmd *cobra.Command) {
 func (e *Evidence) Type() string { return "string" }
 
 func (e *Evidence) String() string {
-	if e.full {
+	if e.includesProxyLog {
 		return "full"
 	}
 	return "story"
 }
 
 func (e *Evidence) Set(text string) error {
-	if e.full = text == "full"; text != e.String() {
+	if e.includesProxyLog = text == "full"; text != e.String() {
 		return errors.New("give story or full")
 	}
 	return nil
 }
 
 // trimToLevel removes the proxies' log from a result, unless the user passed "--evidence full".
-func (e *Evidence) trim(r report.Result) report.Result {
-	if e.full {
+func (e *Evidence) trimToLevel(r report.Result) report.Result {
+	if e.includesProxyLog {
 		return r
 	}
 	return report.WithoutWireLog(r)
@@ -45,5 +45,5 @@ func (e *Evidence) trim(r report.Result) report.Result {
 
 // PrintJudgement prints the verdict of each property on one history.
 func (e *Evidence) PrintJudgement(w io.Writer, j properties.Judgement, history []properties.Event) {
-	PrintLines(w, report.JudgementLines(j, history, !e.full))
+	PrintLines(w, report.JudgementLines(j, history, !e.includesProxyLog))
 }

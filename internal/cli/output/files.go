@@ -15,8 +15,8 @@ import (
 
 // reportFile is a file that holds a result in the format of another tool, such as JUnit.
 type reportFile struct {
-	flag, path, format, examplePath string
-	write                           func(io.Writer, report.Result) error
+	flagName, path, formatName, examplePath string
+	write                                   func(io.Writer, report.Result) error
 }
 
 // prepareReportFiles checks the paths that the flags name, and deletes the reports of an earlier run. Otherwise a
@@ -24,7 +24,7 @@ type reportFile struct {
 func prepareReportFiles(f Flags) (files []reportFile, err error) {
 	flagByPath := map[string]string{}
 	for _, file := range []reportFile{
-		{flag: "--known", path: f.Known.File}, {flag: "--json", path: f.jsonFile},
+		{flagName: "--known", path: f.KnownFailures.File}, {flagName: "--json", path: f.jsonFile},
 		{"--junit", f.junitFile, "JUnit", "outboxtest.xml", report.WriteJUnit}, {"--html", f.htmlFile, "HTML", "report.html", report.WriteHTML},
 	} {
 		absolute, _ := filepath.Abs(file.path)
@@ -32,20 +32,20 @@ func prepareReportFiles(f Flags) (files []reportFile, err error) {
 		case file.path == "":
 			continue
 		case file.path == "-" && file.write != nil:
-			return nil, exit.BadInput("%[1]s -: the report already goes to standard output; name a file, such as %[1]s %[2]s", file.flag, file.examplePath)
+			return nil, exit.BadInput("%[1]s -: the report already goes to standard output; name a file, such as %[1]s %[2]s", file.flagName, file.examplePath)
 		case flagByPath[absolute] != "":
-			return nil, exit.BadInput("%s and %s both name %s: give each flag its own file", file.flag, flagByPath[absolute], file.path)
+			return nil, exit.BadInput("%s and %s both name %s: give each flag its own file", file.flagName, flagByPath[absolute], file.path)
 		case file.write != nil:
-			if err := checkFilePath(file.flag, file.path); err != nil {
+			if err := checkFilePath(file.flagName, file.path); err != nil {
 				return nil, err
 			}
 			files = append(files, file)
 		}
-		flagByPath[absolute] = file.flag
+		flagByPath[absolute] = file.flagName
 	}
 	for _, file := range files {
 		if err := os.Remove(file.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("remove the %s file of an earlier run: %w", file.format, err)
+			return nil, fmt.Errorf("remove the %s file of an earlier run: %w", file.formatName, err)
 		}
 	}
 	return files, nil
@@ -66,14 +66,14 @@ func checkFilePath(flag, file string) error {
 // CheckOutFolder checks that the folder given by --out can be created or written to. Without this check, a long
 // run could find a violation and then be unable to save it. The check leaves nothing on the disk.
 func CheckOutFolder(dir string) error {
-	if err := probeFolder(dir); err != nil {
+	if err := checkFolderIsWritable(dir); err != nil {
 		return exit.BadInput("--out %s: %v; name another folder", dir, err)
 	}
 	return nil
 }
 
-// probeFolder tries to write in dir. If dir does not exist, it tries the nearest parent that exists.
-func probeFolder(dir string) error {
+// checkFolderIsWritable tries to write in dir. If dir does not exist, it tries the nearest parent that exists.
+func checkFolderIsWritable(dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func probeFolder(dir string) error {
 	info, err := os.Stat(dir)
 	switch parent := filepath.Dir(dir); {
 	case (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)) && parent != dir:
-		return probeFolder(parent)
+		return checkFolderIsWritable(parent)
 	case err != nil:
 		return err
 	case !info.IsDir():

@@ -51,7 +51,7 @@ func (k *KnownFailures) load() (err error) {
 
 // applyToResult marks each violation that is on the list of known failures. With --accept, the new violations are
 // first added to that list. The returned lines belong at the end of the report.
-func (k *KnownFailures) apply(r *report.Result) (lines []string, err error) {
+func (k *KnownFailures) applyToResult(r *report.Result) (lines []string, err error) {
 	if k.list == nil {
 		return nil, nil
 	}

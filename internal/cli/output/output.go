@@ -17,36 +17,36 @@ import (
 // Flags are the flags that say where a result goes, and how much of it is shown.
 type Flags struct {
 	Evidence                      Evidence
-	Known                         KnownFailures
+	KnownFailures                 KnownFailures
 	jsonFile, junitFile, htmlFile string
-	partialOK                     bool
+	allowPartialRun               bool
 }
 
-// AddJSON adds --json to a command.
-func (f *Flags) AddJSON(cmd *cobra.Command) {
+// AddJSONFlag adds --json to a command.
+func (f *Flags) AddJSONFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.jsonFile, "json", "", "write the result as JSON to `FILE`; with - the JSON goes to standard output and the report to standard error")
 }
 
-// AddReports adds the flags of a command that reports violations.
-func (f *Flags) AddReports(cmd *cobra.Command) {
-	f.AddJSON(cmd)
+// AddReportFlags adds the flags of a command that reports violations.
+func (f *Flags) AddReportFlags(cmd *cobra.Command) {
+	f.AddJSONFlag(cmd)
 	f.Evidence.AddFlag(cmd)
 	cmd.Flags().StringVar(&f.htmlFile, "html", "", "write the result to `FILE` as one HTML page that works offline")
 	cmd.Flags().StringVar(&f.junitFile, "junit", "", "write the result as JUnit XML to `FILE`, for the test reports of Jenkins, GitLab and others")
 }
 
-// AddPipeline adds the flags of a command whose exit status passes or fails a CI pipeline.
-func (f *Flags) AddPipeline(cmd *cobra.Command) {
-	f.AddReports(cmd)
-	f.Known.addFlags(cmd)
-	cmd.Flags().BoolVar(&f.partialOK, "partial-ok", false, "exit with 0 if no violation was found and the only untried cells are those that did not fit into --budget; any other unknown still exits with 2")
+// AddCIFlags adds the flags of a command whose exit status passes or fails a CI pipeline.
+func (f *Flags) AddCIFlags(cmd *cobra.Command) {
+	f.AddReportFlags(cmd)
+	f.KnownFailures.addFlags(cmd)
+	cmd.Flags().BoolVar(&f.allowPartialRun, "partial-ok", false, "exit with 0 if no violation was found and the only untried cells are those that did not fit into --budget; any other unknown still exits with 2")
 }
 
 // Stream is standard output or standard error.
 type Stream struct {
 	io.Writer
-	// Color is true if the text may be coloured.
-	Color bool
+	// UseColor is true if the text may be coloured.
+	UseColor bool
 }
 
 // Output holds the destinations of one command's result: a text stream, and the files that the flags name.
@@ -72,7 +72,7 @@ func (f Flags) Open(stdout, stderr Stream) (o Output, err error) {
 	if o.reportFiles, err = prepareReportFiles(f); err != nil {
 		return o, err
 	}
-	err = o.flags.Known.load()
+	err = o.flags.KnownFailures.load()
 	return o, err
 }
 
@@ -88,36 +88,36 @@ func (o Output) WriteJSON(v any) error {
 	if o.flags.jsonFile == "" {
 		return nil
 	}
-	text, err := marshal(v)
+	text, err := marshalIndentedJSON(v)
 	if err != nil {
 		return err
 	}
 	if o.jsonStream == nil {
-		return wrap("write the result as JSON", os.WriteFile(o.flags.jsonFile, text, 0o644))
+		return wrapError("write the result as JSON", os.WriteFile(o.flags.jsonFile, text, 0o644))
 	}
 	_, err = o.jsonStream.Write(text)
-	return wrap("write the result as JSON to standard output", err)
+	return wrapError("write the result as JSON to standard output", err)
 }
 
 // wrapError prefixes an error with the action that failed. It returns nil for a nil error.
-func wrap(action string, err error) error {
+func wrapError(action string, err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("%s: %w", action, err)
 }
 
-func marshal(v any) ([]byte, error) {
+func marshalIndentedJSON(v any) ([]byte, error) {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("write the result as JSON: %w", err)
 	}
-	return append(cellsOnOneLine(text), '\n'), nil
+	return append(putEachCellOnOneLine(text), '\n'), nil
 }
 
-// cellsOnOneLine puts each cell of the coverage matrix on one line of the JSON text. A matrix has
+// putEachCellOnOneLine puts each cell of the coverage matrix on one line of the JSON text. A matrix has
 // hundreds of cells, and people compare them line by line.
-func cellsOnOneLine(text []byte) []byte {
+func putEachCellOnOneLine(text []byte) []byte {
 	var out []byte
 	inCell := false
 	lines := bytes.Split(text, []byte("\n"))

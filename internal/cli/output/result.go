@@ -31,7 +31,7 @@ func JoinWriteErrors(errs ...error) error {
 // and writes the files that the flags ask for. If one write fails, the others still happen. It
 // returns the verdict for the exit status.
 func (o Output) WriteResult(dir string, result report.Result) (properties.Verdict, error) {
-	lastLines, knownErr := o.flags.Known.apply(&result)
+	lastLines, knownErr := o.flags.KnownFailures.applyToResult(&result)
 	var coverageErr, resultErr error
 	if dir != "" {
 		coverageErr, resultErr = saveResult(dir, result)
@@ -40,19 +40,19 @@ func (o Output) WriteResult(dir string, result report.Result) (properties.Verdic
 		lastLines = append([]string{"cell by cell: " + report.DisplayPath(filepath.Join(dir, report.CoverageFile))}, lastLines...)
 	}
 	withoutKnown := report.WithoutKnownFailures(result)
-	if o.flags.partialOK && withoutKnown.Verdict == properties.UnknownResult {
+	if o.flags.allowPartialRun && withoutKnown.Verdict == properties.UnknownResult {
 		lastLines = append(lastLines, report.PartialOKLine(withoutKnown))
 	}
-	printErr := report.Write(o.Text, o.flags.Evidence.trim(result), o.Text.Color)
+	printErr := report.Write(o.Text, o.flags.Evidence.trimToLevel(result), o.Text.UseColor)
 	if len(lastLines) > 0 && printErr == nil {
 		_, printErr = fmt.Fprintln(o.Text, strings.Join(lastLines, "\n"))
 	}
-	return o.exitVerdict(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, wrap("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
+	return o.verdictForExitStatus(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, wrapError("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
 }
 
-// exitVerdict returns the verdict of a result after --partial-ok is applied.
-func (o Output) exitVerdict(r report.Result) properties.Verdict {
-	if o.flags.partialOK && report.EndedByBudget(r) {
+// verdictForExitStatus returns the verdict of a result after --partial-ok is applied.
+func (o Output) verdictForExitStatus(r report.Result) properties.Verdict {
+	if o.flags.allowPartialRun && report.EndedByBudget(r) {
 		return properties.Pass
 	}
 	return r.Verdict
@@ -64,11 +64,11 @@ func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
 		return fmt.Errorf("make the folder for the result: %w", err), nil
 	}
 	coverageErr = whole.File(filepath.Join(dir, report.CoverageFile), func(w io.Writer) error { return report.WriteCoverage(w, r) })
-	text, resultErr := marshal(r)
+	text, resultErr := marshalIndentedJSON(r)
 	if resultErr == nil {
 		resultErr = whole.Bytes(filepath.Join(dir, report.ResultFile), text)
 	}
-	return wrap("write the coverage", coverageErr), wrap("write the result", resultErr)
+	return wrapError("write the coverage", coverageErr), wrapError("write the result", resultErr)
 }
 
 // RemoveOldResult deletes the result of an earlier run from dir. Otherwise, if this run ended without a result, a
@@ -87,7 +87,7 @@ func RemoveOldResult(dir string) error {
 func (o Output) WriteReports(r report.Result) error {
 	var errs []error
 	for _, f := range o.reportFiles {
-		errs = append(errs, wrap("write the "+f.format+" file", whole.File(f.path, func(w io.Writer) error { return f.write(w, r) })))
+		errs = append(errs, wrapError("write the "+f.formatName+" file", whole.File(f.path, func(w io.Writer) error { return f.write(w, r) })))
 	}
 	if log, ok := o.Text.Writer.(*github.Log); ok {
 		errs = append(errs, o.writeToGitHub(log, r))
@@ -98,15 +98,15 @@ func (o Output) WriteReports(r report.Result) error {
 // writeToGitHub shows each violation as an annotation on the manifest, and adds the result to the job's summary.
 func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
 	lines := report.Annotations(r, github.PathInRepository(r.Target))
-	if withoutKnown := report.WithoutKnownFailures(r); o.exitVerdict(withoutKnown) == properties.UnknownResult {
+	if withoutKnown := report.WithoutKnownFailures(r); o.verdictForExitStatus(withoutKnown) == properties.UnknownResult {
 		lines = append(lines, report.Annotation("", "no verdict", strings.Join(report.UnknownReasons(withoutKnown), "\n")))
 	}
 	if err := log.WriteCommands(lines...); err != nil {
 		return err
 	}
 	return github.AppendSummary(func(w io.Writer) error {
-		err := report.WriteMarkdown(w, o.flags.Evidence.trim(r))
-		if err == nil && o.flags.partialOK && r.Verdict == properties.UnknownResult {
+		err := report.WriteMarkdown(w, o.flags.Evidence.trimToLevel(r))
+		if err == nil && o.flags.allowPartialRun && r.Verdict == properties.UnknownResult {
 			_, err = fmt.Fprintf(w, "The result %s.\n\n", report.PartialOKLine(r))
 		}
 		return err

@@ -20,31 +20,31 @@ const (
 	minLogInterval = 5 * time.Second
 	maxLogInterval = time.Minute
 	// maxStatusLineWidth is small enough that the status line does not wrap in an 80-column terminal.
-	statusWidth = 79
-	// eraseLine moves a terminal's cursor to the start of the line and erases the line.
-	eraseLine = "\r\x1b[2K"
+	maxStatusLineWidth = 79
+	// eraseLineSequence moves a terminal's cursor to the start of the line and erases the line.
+	eraseLineSequence = "\r\x1b[2K"
 )
 
 // Meter prints progress. On a terminal it redraws one status line. Elsewhere it prints a new
 // line from time to time.
 type Meter struct {
-	mu              sync.Mutex
-	w               io.Writer
-	now             func() time.Time
-	useStatusLine   bool
-	statusOnScreen  bool
-	lastPrint       time.Time
-	lastInterval    time.Duration
-	slowReasonShown bool
+	mu                      sync.Mutex
+	w                       io.Writer
+	now                     func() time.Time
+	useStatusLine           bool
+	isStatusLineOnScreen    bool
+	lastPrintTime           time.Time
+	lastPrintInterval       time.Duration
+	hasPrintedSlowRunReason bool
 
-	target, phase     string
-	phaseStart        time.Time
-	trialsBeforePhase int
+	target, phase          string
+	phaseStartTime         time.Time
+	trialCountAtPhaseStart int
 }
 
 // NewMeter returns a meter that prints to w.
 func NewMeter(w io.Writer, useStatusLine bool) *Meter {
-	return &Meter{w: w, useStatusLine: useStatusLine, now: time.Now, lastPrint: time.Now()}
+	return &Meter{w: w, useStatusLine: useStatusLine, now: time.Now, lastPrintTime: time.Now()}
 }
 
 // DisableStatusLine makes the meter print a new line for each update, instead of redrawing one line. Call it when
@@ -55,8 +55,8 @@ func (m *Meter) DisableStatusLine() {
 	m.useStatusLine = false
 }
 
-// ForTarget returns the callback that shows the progress of one target.
-func (m *Meter) ForTarget(target string) func(harness.Progress) {
+// CallbackForTarget returns the callback that shows the progress of one target.
+func (m *Meter) CallbackForTarget(target string) func(harness.Progress) {
 	return func(p harness.Progress) { m.show(target, p) }
 }
 
@@ -65,36 +65,36 @@ func (m *Meter) show(target string, p harness.Progress) {
 	defer m.mu.Unlock()
 	now := m.now()
 	if m.target != target || m.phase != p.Phase {
-		m.target, m.phase, m.phaseStart, m.trialsBeforePhase = target, p.Phase, now, p.Trials
+		m.target, m.phase, m.phaseStartTime, m.trialCountAtPhaseStart = target, p.Phase, now, p.Trials
 	}
-	interval := min(max(minLogInterval, 2*m.lastInterval), maxLogInterval)
+	interval := min(max(minLogInterval, 2*m.lastPrintInterval), maxLogInterval)
 	if m.useStatusLine {
 		interval = redrawInterval
 	}
-	if now.Sub(m.lastPrint) < interval {
+	if now.Sub(m.lastPrintTime) < interval {
 		return
 	}
-	m.lastPrint, m.lastInterval = now, interval
-	text := formatProgress(target, p, p.Trials-m.trialsBeforePhase, now.Sub(m.phaseStart))
+	m.lastPrintTime, m.lastPrintInterval = now, interval
+	text := formatProgress(target, p, p.Trials-m.trialCountAtPhaseStart, now.Sub(m.phaseStartTime))
 	if !m.useStatusLine {
 		fmt.Fprintln(m.w, strings.TrimSuffix(text+"; "+p.Slow, "; "))
 		return
 	}
-	if p.Slow != "" && !m.slowReasonShown { // the reason for a slow run is too long for the status line, so it gets its own line
-		fmt.Fprintf(m.w, eraseLine+"%s: %s\n", target, p.Slow)
-		m.slowReasonShown = true
+	if p.Slow != "" && !m.hasPrintedSlowRunReason { // the reason for a slow run is too long for the status line, so it gets its own line
+		fmt.Fprintf(m.w, eraseLineSequence+"%s: %s\n", target, p.Slow)
+		m.hasPrintedSlowRunReason = true
 	}
-	fmt.Fprint(m.w, eraseLine+text[:min(len(text), statusWidth)])
-	m.statusOnScreen = true
+	fmt.Fprint(m.w, eraseLineSequence+text[:min(len(text), maxStatusLineWidth)])
+	m.isStatusLineOnScreen = true
 }
 
-// Clear erases the status line, so that other text can be printed.
-func (m *Meter) Clear() {
+// ClearStatusLine erases the status line, so that other text can be printed.
+func (m *Meter) ClearStatusLine() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.statusOnScreen {
-		fmt.Fprint(m.w, eraseLine)
-		m.statusOnScreen = false
+	if m.isStatusLineOnScreen {
+		fmt.Fprint(m.w, eraseLineSequence)
+		m.isStatusLineOnScreen = false
 	}
 }
 

@@ -15,18 +15,18 @@ func meterWithFakeClock(live bool) (m *Meter, printed *bytes.Buffer, advance fun
 	printed = &bytes.Buffer{}
 	m = NewMeter(printed, live)
 	m.now = func() time.Time { return now }
-	m.lastPrint = now
+	m.lastPrintTime = now
 	return m, printed, func(d time.Duration) { now = now.Add(d) }
 }
 
 func TestPlainLinesComeNowAndThen(t *testing.T) {
 	m, printed, advance := meterWithFakeClock(false)
-	show := m.ForTarget("polling")
+	show := m.CallbackForTarget("polling")
 	for i := range 300 {
 		show(harness.Progress{Phase: "sweep", Done: i, Total: 400, Trials: i + 5, Violations: i / 100, Slow: strings.Repeat("leases", i/100)})
 		advance(100 * time.Millisecond)
 	}
-	m.Clear()
+	m.ClearStatusLine()
 	want := "polling: sweep 50/400, 10.0 trials/s\npolling: sweep 150/400, over 25 s left, 1 violation, 10.0 trials/s; leases\n"
 	if printed.String() != want {
 		t.Errorf("got:\n%swant:\n%s", printed, want)
@@ -35,21 +35,21 @@ func TestPlainLinesComeNowAndThen(t *testing.T) {
 
 func TestTheStatusLineIsRewritten(t *testing.T) {
 	m, printed, advance := meterWithFakeClock(true)
-	m.Clear()
+	m.ClearStatusLine()
 	if printed.Len() > 0 {
 		t.Errorf("there was nothing to clear: %q", printed)
 	}
-	show := m.ForTarget("polling")
+	show := m.CallbackForTarget("polling")
 	advance(time.Second)
 	show(harness.Progress{Phase: "explore", Done: 3, Violations: 2})
 	advance(10 * time.Millisecond)
 	show(harness.Progress{Phase: "explore", Done: 4}) // too soon
 	advance(time.Second)
-	m.ForTarget(strings.Repeat("x", 200))(harness.Progress{Phase: "explore", Done: 5})
-	m.Clear()
-	m.Clear()
+	m.CallbackForTarget(strings.Repeat("x", 200))(harness.Progress{Phase: "explore", Done: 5})
+	m.ClearStatusLine()
+	m.ClearStatusLine()
 	const back = "\r\x1b[2K"
-	want := back + "polling: explore 3, 2 violations" + back + strings.Repeat("x", statusWidth) + back
+	want := back + "polling: explore 3, 2 violations" + back + strings.Repeat("x", maxStatusLineWidth) + back
 	if printed.String() != want {
 		t.Errorf("got  %q\nwant %q", printed, want)
 	}
@@ -57,7 +57,7 @@ func TestTheStatusLineIsRewritten(t *testing.T) {
 
 func TestTheRateIsOfThePhase(t *testing.T) {
 	m, printed, advance := meterWithFakeClock(true)
-	show := m.ForTarget("polling")
+	show := m.CallbackForTarget("polling")
 	advance(time.Second)
 	show(harness.Progress{Phase: "recording", Done: 1, Total: 3, Trials: 1})
 	advance(10 * time.Second)

@@ -25,11 +25,11 @@ import (
 
 // File is a compose file in which the variables have been replaced.
 type File struct {
-	dir    string
-	lookup template.Mapping
+	dir            string
+	lookupVariable template.Mapping
 	// entriesBySection is a map from a section ("services", "secrets" or "configs") to that section's entries, by
 	// name.
-	sections map[string]map[string]any
+	entriesBySection map[string]map[string]any
 }
 
 // Read reads a compose file. Like docker compose, it takes variables from the environment of this
@@ -44,17 +44,17 @@ func Read(path string) (c *File, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxBytes {
+	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxFileBytes {
 		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
 	}
-	c = &File{dir: filepath.Dir(path), sections: map[string]map[string]any{}}
+	c = &File{dir: filepath.Dir(path), entriesBySection: map[string]map[string]any{}}
 	fileEnv := map[string]string{}
 	if envPath := filepath.Join(c.dir, ".env"); isFile(envPath) {
 		if fileEnv, err = dotenv.ReadWithLookup(os.LookupEnv, envPath); err != nil {
 			return nil, fmt.Errorf("its .env: %w", err)
 		}
 	}
-	c.lookup = func(name string) (string, bool) {
+	c.lookupVariable = func(name string) (string, bool) {
 		if value, ok := os.LookupEnv(name); ok {
 			return value, true
 		}
@@ -68,11 +68,11 @@ func Read(path string) (c *File, err error) {
 	// Top-level sections that start with x- are skipped. They only hold YAML anchors, which the parser has already
 	// resolved.
 	for _, key := range []string{"services", "secrets", "configs"} {
-		all, err := c.substitute(root[key])
+		all, err := c.substituteVariables(root[key])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
-		c.sections[key], _ = all.(map[string]any)
+		c.entriesBySection[key], _ = all.(map[string]any)
 	}
 	if len(c.ServiceNames()) == 0 {
 		return nil, errors.New("the file has no services")
@@ -86,20 +86,20 @@ func isFile(path string) bool {
 }
 
 // substituteVariables replaces variables such as ${PORT} in every string that v contains, at any depth.
-func (c *File) substitute(v any) (any, error) {
+func (c *File) substituteVariables(v any) (any, error) {
 	var err error
 	switch v := v.(type) {
 	case string:
-		return template.SubstituteWithOptions(v, c.lookup, template.WithoutLogging)
+		return template.SubstituteWithOptions(v, c.lookupVariable, template.WithoutLogging)
 	case []any:
 		for i := range v {
-			if v[i], err = c.substitute(v[i]); err != nil {
+			if v[i], err = c.substituteVariables(v[i]); err != nil {
 				return nil, err
 			}
 		}
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			if v[key], err = c.substitute(v[key]); err != nil {
+			if v[key], err = c.substituteVariables(v[key]); err != nil {
 				return nil, fmt.Errorf("%s: %w", key, err)
 			}
 		}
@@ -108,13 +108,15 @@ func (c *File) substitute(v any) (any, error) {
 }
 
 // ServiceNames returns the names of the services, sorted.
-func (c *File) ServiceNames() []string { return slices.Sorted(maps.Keys(c.sections["services"])) }
+func (c *File) ServiceNames() []string {
+	return slices.Sorted(maps.Keys(c.entriesBySection["services"]))
+}
 
 // serviceMapping returns the YAML mapping of a service, and whether the service exists.
-func (c *File) serviceMapping(name string) (s *mapping, ok bool) {
-	v, ok := c.sections["services"][name]
+func (c *File) serviceMapping(name string) (s *yamlMapping, ok bool) {
+	v, ok := c.entriesBySection["services"][name]
 	keys, _ := v.(map[string]any)
-	return &mapping{file: c, keys: keys}, ok
+	return &yamlMapping{file: c, valueByKey: keys}, ok
 }
 
 // resolvePath turns a path in the compose file into a path on this machine.
@@ -129,23 +131,23 @@ func (c *File) resolvePath(path string) string {
 
 // yamlMapping is a YAML mapping in a compose file: a service, or a mapping inside a service. Its methods read
 // values, and record each key whose value is invalid.
-type mapping struct {
+type yamlMapping struct {
 	file        *File
-	keys        map[string]any
+	valueByKey  map[string]any
 	invalidKeys []string
 }
 
-func (s *mapping) has(key string) bool { return s.keys[key] != nil }
+func (s *yamlMapping) hasKey(key string) bool { return s.valueByKey[key] != nil }
 
-func (s *mapping) markInvalid(key string) {
+func (s *yamlMapping) markInvalid(key string) {
 	if !slices.Contains(s.invalidKeys, key) {
 		s.invalidKeys = append(s.invalidKeys, key)
 	}
 }
 
 // stringValue returns the scalar value of a key, or "" if the key is missing.
-func (s *mapping) text(key string) string {
-	switch v := s.keys[key].(type) {
+func (s *yamlMapping) stringValue(key string) string {
+	switch v := s.valueByKey[key].(type) {
 	case nil:
 		return ""
 	case []any, map[string]any:
@@ -157,8 +159,8 @@ func (s *mapping) text(key string) string {
 }
 
 // listValue returns the value of a key as a list. A single value becomes a list with one element.
-func (s *mapping) list(key string) []any {
-	switch v := s.keys[key].(type) {
+func (s *yamlMapping) listValue(key string) []any {
+	switch v := s.valueByKey[key].(type) {
 	case nil:
 		return nil
 	case []any:
@@ -170,8 +172,8 @@ func (s *mapping) list(key string) []any {
 
 // commandWords returns the words of a command, which the file may write as a list or as one shell line. It returns
 // nil if the key is missing.
-func (s *mapping) words(key string) []string {
-	if line, ok := s.keys[key].(string); ok {
+func (s *yamlMapping) commandWords(key string) []string {
+	if line, ok := s.valueByKey[key].(string); ok {
 		words, err := shellwords.Parse(line)
 		if err != nil {
 			s.markInvalid(key)
@@ -179,7 +181,7 @@ func (s *mapping) words(key string) []string {
 		return words
 	}
 	var words []string
-	for _, v := range s.list(key) {
+	for _, v := range s.listValue(key) {
 		words = append(words, fmt.Sprint(v))
 	}
 	return words
@@ -187,22 +189,22 @@ func (s *mapping) words(key string) []string {
 
 // variableMap returns the variables under a key, which the file may write as a mapping or as a list of NAME=value.
 // A name without a value gets its value from the environment, if the variable is set there.
-func (s *mapping) variables(key string) map[string]string {
+func (s *yamlMapping) variableMap(key string) map[string]string {
 	variables := map[string]string{}
 	set := func(name string, value any) {
 		if value != nil {
 			variables[name] = fmt.Sprint(value)
-		} else if inherited, ok := s.file.lookup(name); ok {
+		} else if inherited, ok := s.file.lookupVariable(name); ok {
 			variables[name] = inherited
 		}
 	}
-	if m, ok := s.keys[key].(map[string]any); ok {
+	if m, ok := s.valueByKey[key].(map[string]any); ok {
 		for name, value := range m {
 			set(name, value)
 		}
 		return variables
 	}
-	for _, entry := range s.list(key) {
+	for _, entry := range s.listValue(key) {
 		if name, value, ok := strings.Cut(fmt.Sprint(entry), "="); ok {
 			set(name, value)
 		} else {
@@ -213,9 +215,9 @@ func (s *mapping) variables(key string) map[string]string {
 }
 
 // environment returns the variables of the keys env_file and environment.
-func (s *mapping) environment() map[string]string {
+func (s *yamlMapping) environment() map[string]string {
 	env := map[string]string{}
-	for _, entry := range s.list("env_file") {
+	for _, entry := range s.listValue("env_file") {
 		path, required := fmt.Sprint(entry), true
 		if m, ok := entry.(map[string]any); ok {
 			path, required = fmt.Sprint(m["path"]), m["required"] != false
@@ -223,13 +225,13 @@ func (s *mapping) environment() map[string]string {
 		if path = s.file.resolvePath(path); !required && !isFile(path) {
 			continue
 		}
-		fileEnv, err := dotenv.ReadWithLookup(dotenv.LookupFn(s.file.lookup), path)
+		fileEnv, err := dotenv.ReadWithLookup(dotenv.LookupFn(s.file.lookupVariable), path)
 		if err != nil {
 			s.markInvalid("env_file")
 			continue
 		}
 		maps.Copy(env, fileEnv)
 	}
-	maps.Copy(env, s.variables("environment"))
+	maps.Copy(env, s.variableMap("environment"))
 	return env
 }

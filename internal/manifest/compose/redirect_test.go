@@ -11,12 +11,12 @@ import (
 // TestRedirect: what means a server of the compose file leads to ours, and the rest is
 // left alone.
 func TestRedirect(t *testing.T) {
-	db := server{kind: HostPostgres, hostNames: []string{"db"}, port: "5432", user: "shop", password: "shop", database: "shop"}
-	rabbit := server{kind: HostBroker, hostNames: []string{"mq"}, schemes: []string{"amqp"}, port: "5672", user: "guest", password: "guest", database: "/"}
-	kafka := server{kind: HostBroker, hostNames: []string{"kafka", "kafka2"}}
+	db := composeServer{kind: HostPostgres, hostNames: []string{"db"}, port: "5432", user: "shop", password: "shop", database: "shop"}
+	rabbit := composeServer{kind: HostBroker, hostNames: []string{"mq"}, urlSchemes: []string{"amqp"}, port: "5672", user: "guest", password: "guest", database: "/"}
+	kafka := composeServer{kind: HostBroker, hostNames: []string{"kafka", "kafka2"}}
 	for _, c := range []struct {
 		name, value string
-		broker      server
+		broker      composeServer
 		want        string
 	}{
 		{"SPRING_DATASOURCE_URL", "jdbc:postgresql://db:5432/shop", rabbit, "jdbc:postgresql://{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}"},
@@ -41,7 +41,7 @@ func TestRedirect(t *testing.T) {
 		{"KAFKA", "kafka:29092,other:1", kafka, "kafka:29092,other:1"},
 		{"KAFKA", "kafka", kafka, "kafka"},
 	} {
-		got := redirect(c.name, c.value, []server{db, c.broker})
+		got := redirectVariable(c.name, c.value, []composeServer{db, c.broker})
 		if got != c.want {
 			t.Errorf("%s=%s: got %s, want %s", c.name, c.value, got, c.want)
 		}
@@ -57,15 +57,15 @@ func FuzzRedirect(f *testing.F) {
 	for _, value := range []string{"postgres://shop:shop@db/shop?a={{b}}", "{{x", "mq:1,mq:2", "{{{", "}}"} {
 		f.Add("DB_HOST", value)
 	}
-	servers := []server{
+	servers := []composeServer{
 		{kind: HostPostgres, hostNames: []string{"db"}, port: "5432", user: "shop", password: "shop", database: "shop"},
-		{kind: HostBroker, hostNames: []string{"mq"}, schemes: []string{"amqp"}},
+		{kind: HostBroker, hostNames: []string{"mq"}, urlSchemes: []string{"amqp"}},
 	}
 	f.Fuzz(func(t *testing.T, name, value string) {
-		if _, err := expand(redirect(name, value, servers)); err != nil {
+		if _, err := expand(redirectVariable(name, value, servers)); err != nil {
 			t.Errorf("%s=%q: %v", name, value, err)
 		}
-		if got, err := expand(redirect(name, value, nil)); err != nil || got != value {
+		if got, err := expand(redirectVariable(name, value, nil)); err != nil || got != value {
 			t.Errorf("%s=%q is %q, %v", name, value, got, err)
 		}
 	})

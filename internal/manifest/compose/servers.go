@@ -17,12 +17,12 @@ const (
 
 // composeServer is a PostgreSQL server or a broker that the compose file defines. The harness runs its own server
 // instead.
-type server struct {
+type composeServer struct {
 	kind      string   // HostPostgres or HostBroker
 	hostNames []string // the names under which other services reach the server
 	// urlSchemes lists the schemes of the broker's client URLs. A URL with such a scheme is replaced with the
 	// harness's broker URL.
-	schemes []string
+	urlSchemes []string
 	// These fields are the connection settings that a client needs. For a broker, database is the virtual host.
 	port, user, password, database string
 	// variablePrefixes lists the prefixes of the environment variables that refer to this server, such as SHOP in
@@ -36,15 +36,15 @@ func postgresImages() []string {
 }
 
 // findServers recognizes the servers of a compose file by their images.
-func findServers(file *File, brokerKind string) []server {
-	var list []server
+func findServers(file *File, brokerKind string) []composeServer {
+	var list []composeServer
 	broker := brokers.Of(brokerKind).Compose
 	for _, name := range file.ServiceNames() {
 		s, _ := file.serviceMapping(name)
-		image, _, _ := strings.Cut(s.text("image"), "@")
+		image, _, _ := strings.Cut(s.stringValue("image"), "@")
 		image = image[strings.LastIndexByte(image, '/')+1:]
 		image, _, _ = strings.Cut(image, ":")
-		var found server
+		var found composeServer
 		env := s.environment()
 		switch {
 		case slices.Contains(postgresImages(), image):
@@ -53,24 +53,24 @@ func findServers(file *File, brokerKind string) []server {
 			found.password = cmp.Or(env["POSTGRES_PASSWORD"], env["POSTGRESQL_PASSWORD"])
 			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
 		case slices.Contains(broker.Images, image):
-			found.kind, found.schemes, found.port = HostBroker, broker.Schemes, broker.Port
-			command := slices.Concat(s.words("entrypoint"), s.words("command"))
-			found.user = settingValue(broker.User, command, env)
-			found.password = settingValue(broker.Password, command, env)
-			found.database = settingValue(broker.VirtualHost, command, env)
+			found.kind, found.urlSchemes, found.port = HostBroker, broker.Schemes, broker.Port
+			command := slices.Concat(s.commandWords("entrypoint"), s.commandWords("command"))
+			found.user = brokerSettingValue(broker.User, command, env)
+			found.password = brokerSettingValue(broker.Password, command, env)
+			found.database = brokerSettingValue(broker.VirtualHost, command, env)
 		default:
 			continue
 		}
 		found.hostNames = []string{name}
 		for _, key := range []string{"container_name", "hostname"} {
-			if s.has(key) {
-				found.hostNames = append(found.hostNames, s.text(key))
+			if s.hasKey(key) {
+				found.hostNames = append(found.hostNames, s.stringValue(key))
 			}
 		}
-		networks, _ := s.keys["networks"].(map[string]any)
+		networks, _ := s.valueByKey["networks"].(map[string]any)
 		for _, network := range networks {
 			keys, _ := network.(map[string]any)
-			found.hostNames = append(found.hostNames, (&mapping{file: file, keys: keys}).words("aliases")...)
+			found.hostNames = append(found.hostNames, (&yamlMapping{file: file, valueByKey: keys}).commandWords("aliases")...)
 		}
 		slices.Sort(found.hostNames)
 		found.hostNames = slices.Compact(found.hostNames)
@@ -79,8 +79,8 @@ func findServers(file *File, brokerKind string) []server {
 	return list
 }
 
-// settingValue returns the value that a broker's command or environment gives to one of its settings.
-func settingValue(setting brokers.Setting, command []string, env map[string]string) (value string) {
+// brokerSettingValue returns the value that a broker's command or environment gives to one of its settings.
+func brokerSettingValue(setting brokers.Setting, command []string, env map[string]string) (value string) {
 	if setting.Flag != "" {
 		value = flagValue(command, setting.Flag)
 	}
@@ -109,7 +109,7 @@ func flagValue(command []string, name string) string {
 var urlPattern = regexp.MustCompile(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
 
 // templateForField returns the template for a field of the harness's server, such as {{.Postgres.Host}}.
-func (s server) template(field string) string {
+func (s composeServer) templateForField(field string) string {
 	return map[string]string{HostPostgres: "{{.Postgres.", HostBroker: "{{.Broker."}[s.kind] + field + "}}"
 }
 
@@ -119,14 +119,14 @@ func containsAny(text string, parts ...string) bool {
 
 // redirectURL rewrites a URL that points to this compose server, so that it points to the harness's server. It
 // returns false if the value is not such a URL.
-func (s server) redirectURL(value string) (string, bool) {
+func (s composeServer) redirectURL(value string) (string, bool) {
 	m := urlPattern.FindStringSubmatch(value)
 	if m == nil || !slices.Contains(s.hostNames, m[3]) {
 		return "", false
 	}
 	scheme, user, query := m[1], m[2], m[5]
 	if s.kind == HostBroker {
-		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.schemes, scheme) // a URL of the broker's web console is not redirected
+		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.urlSchemes, scheme) // a URL of the broker's web console is not redirected
 	}
 	if !containsAny(scheme, "postgres", "pgsql") {
 		return "", false
@@ -134,12 +134,12 @@ func (s server) redirectURL(value string) (string, bool) {
 	if user != "" {
 		user = "{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@"
 	}
-	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectQuery(query), true
+	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectURLQuery(query), true
 }
 
-// redirectQuery replaces the credentials in a URL's query. It also turns TLS off, because the
+// redirectURLQuery replaces the credentials in a URL's query. It also turns TLS off, because the
 // harness's servers have none.
-func redirectQuery(query string) string {
+func redirectURLQuery(query string) string {
 	if query == "" {
 		return ""
 	}
@@ -163,7 +163,7 @@ func redirectQuery(query string) string {
 
 // isOwnAddressList reports whether the value is a list of host:port pairs in which every host is this server. The
 // ports are not compared, because a compose file can give Kafka any ports.
-func (s server) isAddressList(value string) bool {
+func (s composeServer) isOwnAddressList(value string) bool {
 	for _, one := range strings.Split(value, ",") {
 		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")
 		if !ok || port == "" || strings.Trim(port, "0123456789") != "" || !slices.Contains(s.hostNames, host) {

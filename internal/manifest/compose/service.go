@@ -19,15 +19,15 @@ type Service struct {
 	Context, Dockerfile string
 	BuildArgs           map[string]string
 	Entrypoint, Command []string
-	User, Dir           string
+	User, WorkingDir    string
 	Env                 map[string]string
-	// Aliases is a map from the host name of each server in the compose file to [HostPostgres] or [HostBroker].
-	Aliases map[string]string
+	// ServerByHostName is a map from the host name of each server in the compose file to [HostPostgres] or [HostBroker].
+	ServerByHostName map[string]string
 	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string
 	Ports  []int
-	// Unsupported lists the keys that the harness does not know, or whose values it cannot use.
-	Unsupported []string
+	// UnsupportedKeys lists the keys that the harness does not know, or whose values it cannot use.
+	UnsupportedKeys []string
 }
 
 // Service returns the service with the given name, and whether it exists. The argument brokerKind decides which
@@ -35,44 +35,44 @@ type Service struct {
 // the manifest sets their values.
 func (c *File) Service(name, brokerKind string, overridden ...string) (Service, bool) {
 	s, ok := c.serviceMapping(name)
-	s.keys = maps.Clone(s.keys)
+	s.valueByKey = maps.Clone(s.valueByKey)
 	for _, key := range overridden {
-		delete(s.keys, key)
+		delete(s.valueByKey, key)
 	}
-	out := Service{Image: s.text("image"), Env: map[string]string{}, Aliases: map[string]string{}}
-	if s.has("build") {
+	out := Service{Image: s.stringValue("image"), Env: map[string]string{}, ServerByHostName: map[string]string{}}
+	if s.hasKey("build") {
 		s.readBuild(&out)
 	}
-	for _, word := range s.words("command") {
+	for _, word := range s.commandWords("command") {
 		out.Command = append(out.Command, Escape(word))
 	}
-	out.Entrypoint, out.User, out.Dir = s.words("entrypoint"), s.text("user"), s.text("working_dir")
+	out.Entrypoint, out.User, out.WorkingDir = s.commandWords("entrypoint"), s.stringValue("user"), s.stringValue("working_dir")
 	env := s.environment()
 	servers := withVariablePrefixes(findServers(c, brokerKind), env)
 	for name, value := range env {
-		out.Env[name] = redirect(name, value, servers)
+		out.Env[name] = redirectVariable(name, value, servers)
 	}
 	for _, server := range servers {
 		for _, host := range server.hostNames {
-			out.Aliases[host] = server.kind
+			out.ServerByHostName[host] = server.kind
 		}
 	}
-	out.Mounts, out.Ports = s.mounts(), s.ports()
-	out.Unsupported = append(s.unknownKeys(), s.invalidKeys...)
+	out.Mounts, out.Ports = s.bindMounts(), s.tcpPorts()
+	out.UnsupportedKeys = append(s.unknownKeys(), s.invalidKeys...)
 	return out, ok
 }
 
 // readBuild reads a service's "build" key. If the key is present, the image is built, even if the service also has
 // an "image" key.
-func (s *mapping) readBuild(into *Service) {
-	build := &mapping{file: s.file, keys: map[string]any{"context": s.keys["build"]}}
-	if keys, ok := s.keys["build"].(map[string]any); ok {
-		build.keys = keys
+func (s *yamlMapping) readBuild(into *Service) {
+	build := &yamlMapping{file: s.file, valueByKey: map[string]any{"context": s.valueByKey["build"]}}
+	if keys, ok := s.valueByKey["build"].(map[string]any); ok {
+		build.valueByKey = keys
 	}
-	into.Image, into.Context = "", s.file.resolvePath(build.text("context"))
-	into.Dockerfile = yamlfile.ResolvePath(into.Context, cmp.Or(build.text("dockerfile"), "Dockerfile"))
-	into.BuildArgs = build.variables("args")
-	for key := range build.keys {
+	into.Image, into.Context = "", s.file.resolvePath(build.stringValue("context"))
+	into.Dockerfile = yamlfile.ResolvePath(into.Context, cmp.Or(build.stringValue("dockerfile"), "Dockerfile"))
+	into.BuildArgs = build.variableMap("args")
+	for key := range build.valueByKey {
 		// Only context, dockerfile and args are used. The other keys in this list are ignored, because they do not
 		// change the image's content.
 		if !slices.Contains([]string{"context", "dockerfile", "args", "tags", "cache_from", "cache_to", "labels", "no_cache", "pull", "platforms"}, key) {
@@ -107,9 +107,9 @@ func ignoredKeys() []string {
 
 // unknownKeys returns the keys that are neither supported nor ignored. The harness reports these keys, so that it
 // never silently skips a new feature of compose files.
-func (s *mapping) unknownKeys() []string {
+func (s *yamlMapping) unknownKeys() []string {
 	var unknown []string
-	for key := range s.keys {
+	for key := range s.valueByKey {
 		if !strings.HasPrefix(key, "x-") && !slices.Contains(supportedKeys(), key) && !slices.Contains(ignoredKeys(), key) {
 			unknown = append(unknown, key)
 		}
@@ -118,11 +118,11 @@ func (s *mapping) unknownKeys() []string {
 	return unknown
 }
 
-// ports returns the TCP ports that the service declares, each once.
-func (s *mapping) ports() []int {
+// tcpPorts returns the TCP ports that the service declares, each once.
+func (s *yamlMapping) tcpPorts() []int {
 	var list []int
 	for _, key := range []string{"ports", "expose"} {
-		for _, entry := range s.list(key) {
+		for _, entry := range s.listValue(key) {
 			text := fmt.Sprint(entry)
 			if m, ok := entry.(map[string]any); ok {
 				text = fmt.Sprint(m["target"])
@@ -143,9 +143,9 @@ func (s *mapping) ports() []int {
 // bindMounts returns a map from paths in the container to files and folders on this machine. Named volumes are not
 // mounted, so their data stays inside the container. That data is new in each trial, and survives a restart of the
 // container.
-func (s *mapping) mounts() map[string]string {
+func (s *yamlMapping) bindMounts() map[string]string {
 	mounts := map[string]string{}
-	for _, entry := range s.list("volumes") {
+	for _, entry := range s.listValue("volumes") {
 		source, target := "", ""
 		if m, ok := entry.(map[string]any); ok {
 			switch m["type"] {
@@ -163,13 +163,13 @@ func (s *mapping) mounts() map[string]string {
 		}
 	}
 	for key, folder := range map[string]string{"secrets": "/run/secrets/", "configs": "/"} {
-		for _, entry := range s.list(key) {
+		for _, entry := range s.listValue(key) {
 			name, target := fmt.Sprint(entry), ""
 			if m, ok := entry.(map[string]any); ok {
 				name = fmt.Sprint(m["source"])
 				target, _ = m["target"].(string)
 			}
-			object, _ := s.file.sections[key][name].(map[string]any)
+			object, _ := s.file.entriesBySection[key][name].(map[string]any)
 			file, isFile := object["file"].(string)
 			if !isFile {
 				s.markInvalid(key)

@@ -11,7 +11,7 @@ import (
 // redirectVariable rewrites an environment variable's value so that it points to the harness's servers. The
 // harness's servers have different addresses, users, passwords and databases from those in the compose file. A
 // value that does not clearly refer to a server keeps its text, escaped for use as a template.
-func redirect(name, value string, servers []server) string {
+func redirectVariable(name, value string, servers []composeServer) string {
 	if value == "" {
 		return ""
 	}
@@ -20,11 +20,11 @@ func redirect(name, value string, servers []server) string {
 		if to, ok := s.redirectURL(value); ok {
 			return to
 		}
-		if s.kind == HostBroker && s.isAddressList(value) {
+		if s.kind == HostBroker && s.isOwnAddressList(value) {
 			return "{{.Broker.Addr}}"
 		}
-		if s.isHost(name, value) {
-			return s.template("Host")
+		if s.isOwnHostVariable(name, value) {
+			return s.templateForField("Host")
 		}
 	}
 	var found []string
@@ -41,40 +41,40 @@ func redirect(name, value string, servers []server) string {
 
 // redirectSetting rewrites a variable that holds one connection setting, such as a password. It
 // returns "" unless both the name and the value match a setting of this server.
-func (s server) redirectSetting(name, value string) string {
+func (s composeServer) redirectSetting(name, value string) string {
 	switch {
 	case value == s.password && containsAny(name, "PASS", "PWD"):
-		return s.template("Password")
+		return s.templateForField("Password")
 	case value == s.user && containsAny(name, "USER", "LOGIN"):
-		return s.template("User")
+		return s.templateForField("User")
 	case value == s.port && containsAny(name, "PORT"):
-		return s.template("Port")
+		return s.templateForField("Port")
 	case value == s.database && s.kind == HostPostgres && containsAny(name, "DB", "DATABASE", "NAME"):
-		return s.template("Database")
-	case value == s.database && s.kind == HostBroker && isVirtualHost(name):
+		return s.templateForField("Database")
+	case value == s.database && s.kind == HostBroker && isVirtualHostVariable(name):
 		return "{{.Stream}}"
 	}
 	return ""
 }
 
-// isHost reports whether a variable holds the host name of this server.
-func (s server) isHost(name, value string) bool {
-	return slices.Contains(s.hostNames, value) && containsAny(name, "HOST", "SERVER", "ADDR") && !isVirtualHost(name)
+// isOwnHostVariable reports whether a variable holds the host name of this server.
+func (s composeServer) isOwnHostVariable(name, value string) bool {
+	return slices.Contains(s.hostNames, value) && containsAny(name, "HOST", "SERVER", "ADDR") && !isVirtualHostVariable(name)
 }
 
-func isVirtualHost(name string) bool { return containsAny(name, "VHOST", "VIRTUAL") }
+func isVirtualHostVariable(name string) bool { return containsAny(name, "VHOST", "VIRTUAL") }
 
 // candidateServers returns the servers that an environment variable may refer to. For SHOP_USER, the first choice
 // is the server whose host name is in SHOP_HOST. The second choice is a server that the variable's name mentions,
 // as in POSTGRES_USER. A name without a prefix, such as PASSWORD, may refer to any server.
-func candidateServers(name string, servers []server) []server {
+func candidateServers(name string, servers []composeServer) []composeServer {
 	prefix, isSetting := settingPrefix(name)
-	for _, matches := range []func(server) bool{
-		func(s server) bool { return isSetting && slices.Contains(s.variablePrefixes, prefix) },
-		func(s server) bool { return s.isNamedIn(name) },
-		func(server) bool { return isSetting && prefix == "" },
+	for _, matches := range []func(composeServer) bool{
+		func(s composeServer) bool { return isSetting && slices.Contains(s.variablePrefixes, prefix) },
+		func(s composeServer) bool { return s.isMentionedInName(name) },
+		func(composeServer) bool { return isSetting && prefix == "" },
 	} {
-		if list := slices.DeleteFunc(slices.Clone(servers), func(s server) bool { return !matches(s) }); len(list) > 0 {
+		if list := slices.DeleteFunc(slices.Clone(servers), func(s composeServer) bool { return !matches(s) }); len(list) > 0 {
 			return list
 		}
 	}
@@ -83,7 +83,7 @@ func candidateServers(name string, servers []server) []server {
 
 // isMentionedInName reports whether a variable's name mentions this server. A mention is one of the server's host
 // names, or a typical word such as DB or BROKER.
-func (s server) isNamedIn(variable string) bool {
+func (s composeServer) isMentionedInName(variable string) bool {
 	usual := []string{"POSTGRES", "PG", "PSQL", "DB", "DATABASE", "DATASOURCE", "JDBC", "SQL"}
 	if s.kind == HostBroker {
 		usual = []string{"BROKER", "QUEUE", "MQ", "MESSAG", "EVENT"}
@@ -91,7 +91,7 @@ func (s server) isNamedIn(variable string) bool {
 			usual = append(usual, d.Compose.NameHints...)
 		}
 	}
-	words := upperWords(variable)
+	words := splitIntoUpperCaseWords(variable)
 	for _, word := range words {
 		// Match only at the start of a word, so that MONGODB does not match DB and MYSQL does not match SQL.
 		if slices.ContainsFunc(usual, func(u string) bool { return strings.HasPrefix(word, u) }) {
@@ -99,22 +99,22 @@ func (s server) isNamedIn(variable string) bool {
 		}
 	}
 	return slices.ContainsFunc(s.hostNames, func(name string) bool {
-		return strings.Contains("_"+strings.Join(words, "_")+"_", "_"+strings.Join(upperWords(name), "_")+"_")
+		return strings.Contains("_"+strings.Join(words, "_")+"_", "_"+strings.Join(splitIntoUpperCaseWords(name), "_")+"_")
 	})
 }
 
-// upperWords splits a name into upper-case words.
-func upperWords(name string) []string {
+// splitIntoUpperCaseWords splits a name into upper-case words.
+func splitIntoUpperCaseWords(name string) []string {
 	return strings.FieldsFunc(strings.ToUpper(name), func(r rune) bool { return strings.ContainsRune("_-.", r) })
 }
 
-// settingPattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
-var settingPattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
+// connectionVariablePattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
+var connectionVariablePattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
 
 // settingPrefix returns the prefix of a variable's name, such as SHOP for SHOP_USER. The variables for one server
 // usually share a prefix.
 func settingPrefix(name string) (prefix string, isSetting bool) {
-	m := settingPattern.FindStringSubmatch(name)
+	m := connectionVariablePattern.FindStringSubmatch(name)
 	if m == nil {
 		return "", false
 	}
@@ -123,12 +123,12 @@ func settingPrefix(name string) (prefix string, isSetting bool) {
 
 // withVariablePrefixes records which prefix belongs to which server. If SHOP_HOST names a server,
 // then SHOP_USER refers to the same server.
-func withVariablePrefixes(servers []server, env map[string]string) []server {
+func withVariablePrefixes(servers []composeServer, env map[string]string) []composeServer {
 	servers = slices.Clone(servers)
 	for i, s := range servers {
 		for name, value := range env {
 			name = strings.ToUpper(name)
-			if prefix, isSetting := settingPrefix(name); isSetting && s.isHost(name, value) {
+			if prefix, isSetting := settingPrefix(name); isSetting && s.isOwnHostVariable(name, value) {
 				servers[i].variablePrefixes = append(servers[i].variablePrefixes, prefix)
 			}
 		}

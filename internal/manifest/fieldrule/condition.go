@@ -10,17 +10,17 @@ import (
 
 // A condition compares one field of a message with a fixed value.
 type condition struct {
-	left    Rule
-	negated bool
-	right   string
+	fieldRule     Rule
+	isNegated     bool
+	comparedValue string
 }
 
 // Conditions is the compiled form of the manifest's `event.when`. A message matches if it meets all conditions.
 type Conditions []condition
 
 const (
-	conditionHint = `write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`
-	andSeparator  = " and "
+	conditionSyntaxHint = `write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`
+	andSeparator        = " and "
 )
 
 // CompileConditions parses comparisons that are joined by "and". An "and" that is not followed by a comparison is
@@ -73,25 +73,25 @@ func compileCondition(text string) (condition, error) {
 	left, right, ok := cutOutsideQuotes(text, "==")
 	var c condition
 	if other, unequal, found := cutOutsideQuotes(text, "!="); found && (!ok || len(other) < len(left)) {
-		c.negated, left, right, ok = true, other, unequal, true
+		c.isNegated, left, right, ok = true, other, unequal, true
 	}
 	if !ok {
-		return condition{}, fmt.Errorf("%s is not a condition; %s", Quote(text), conditionHint)
+		return condition{}, fmt.Errorf("%s is not a condition; %s", QuoteTruncated(text), conditionSyntaxHint)
 	}
 	var err error
-	if c.left, err = compileField(strings.TrimSpace(left)); err != nil {
+	if c.fieldRule, err = compileField(strings.TrimSpace(left)); err != nil {
 		return condition{}, err
 	}
 	right = strings.TrimSpace(right)
 	if strings.HasPrefix(right, `"`) {
 		if right, err = strconv.Unquote(right); err != nil {
-			return condition{}, fmt.Errorf("%s: the quotes do not close; %s", Quote(text), conditionHint)
+			return condition{}, fmt.Errorf("%s: the quotes do not close; %s", QuoteTruncated(text), conditionSyntaxHint)
 		}
 	}
 	if right == "" {
-		return condition{}, fmt.Errorf("%s has no value to compare with; %s", Quote(text), conditionHint)
+		return condition{}, fmt.Errorf("%s has no value to compare with; %s", QuoteTruncated(text), conditionSyntaxHint)
 	}
-	c.right = right
+	c.comparedValue = right
 	return c, nil
 }
 
@@ -108,18 +108,20 @@ func (list Conditions) Match(m *Input) (bool, error) {
 
 // matches reports whether the input meets the condition. A missing field is not equal to any value.
 func (c condition) matches(m *Input) (bool, error) {
-	value, err := c.left.Find(m)
-	if errors.Is(err, errAbsent) {
-		return c.negated, nil
+	value, err := c.fieldRule.FindValue(m)
+	if errors.Is(err, errFieldMissing) {
+		return c.isNegated, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	return (value == c.right) != c.negated, nil
+	return (value == c.comparedValue) != c.isNegated, nil
 }
 
-// WithoutBody returns only the conditions on the headers, the key and the topic. These fields are the same for all
+// WithoutBodyConditions returns only the conditions on the headers, the key and the topic. These fields are the same for all
 // events in one message.
-func (list Conditions) WithoutBody() Conditions {
-	return slices.DeleteFunc(slices.Clone(list), func(c condition) bool { return c.left.source == fromBody || c.left.source == fromPath })
+func (list Conditions) WithoutBodyConditions() Conditions {
+	return slices.DeleteFunc(slices.Clone(list), func(c condition) bool {
+		return c.fieldRule.messagePart == sourceWholeBody || c.fieldRule.messagePart == sourceJSONPath
+	})
 }

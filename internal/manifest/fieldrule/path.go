@@ -13,35 +13,35 @@ import (
 )
 
 // jsonPath is a compiled JSON path, such as $.items[0].id.
-type path []step
+type jsonPath []pathStep
 
 // pathStep is one element of a JSON path: an object key or an array index.
-type step struct {
+type pathStep struct {
 	key     string
 	index   int
 	isIndex bool
 }
 
 // maxArrayIndex is the largest array index that a path may contain. No real event has an array that long.
-const maxIndex = 1 << 20
+const maxArrayIndex = 1 << 20
 
 // compilePath parses a JSON path. A path is $ followed by any number of steps in the forms .name, ["name"] and
 // [0].
-func compilePath(text string) (path, error) {
+func compilePath(text string) (jsonPath, error) {
 	const hint = `write $ and then .name, [0] or ["a name"]`
 	rest, ok := strings.CutPrefix(text, "$")
 	if !ok {
-		return nil, fmt.Errorf("%s does not begin with $; %s", Quote(text), hint)
+		return nil, fmt.Errorf("%s does not begin with $; %s", QuoteTruncated(text), hint)
 	}
-	p := path{}
+	p := jsonPath{}
 	for rest != "" {
-		var s step
+		var s pathStep
 		var err error
 		switch {
 		case rest[0] == '.':
 			s.key, rest = cutBeforeAny(rest[1:], ".[")
 			if s.key == "" || strings.ContainsAny(s.key, " \t*?@()]") {
-				return nil, fmt.Errorf("%s has %q for a name; %s", Quote(text), s.key, hint)
+				return nil, fmt.Errorf("%s has %q for a name; %s", QuoteTruncated(text), s.key, hint)
 			}
 		case strings.HasPrefix(rest, `["`):
 			var quoted string
@@ -50,18 +50,18 @@ func compilePath(text string) (path, error) {
 				rest = rest[1+len(quoted):]
 			}
 			if err != nil || !strings.HasPrefix(rest, "]") {
-				return nil, fmt.Errorf("%s has a bracket that does not close; %s", Quote(text), hint)
+				return nil, fmt.Errorf("%s has a bracket that does not close; %s", QuoteTruncated(text), hint)
 			}
 			rest = rest[1:]
 		case rest[0] == '[':
 			inside, after, closed := strings.Cut(rest[1:], "]")
 			s.isIndex, rest = true, after
 			s.index, err = strconv.Atoi(inside)
-			if !closed || err != nil || s.index < 0 || s.index > maxIndex || inside[0] == '+' {
-				return nil, fmt.Errorf("%s has %q for an index; %s", Quote(text), inside, hint)
+			if !closed || err != nil || s.index < 0 || s.index > maxArrayIndex || inside[0] == '+' {
+				return nil, fmt.Errorf("%s has %q for an index; %s", QuoteTruncated(text), inside, hint)
 			}
 		default:
-			return nil, fmt.Errorf("%s continues with %q; %s", Quote(text), rest[:1], hint)
+			return nil, fmt.Errorf("%s continues with %q; %s", QuoteTruncated(text), rest[:1], hint)
 		}
 		p = append(p, s)
 	}
@@ -77,15 +77,15 @@ func cutBeforeAny(text, stops string) (before, rest string) {
 
 // findString returns the value at the path as a string. A number or a boolean is returned exactly as the JSON text
 // writes it.
-func (p path) find(document any) (string, error) {
-	value, err := p.walk(document)
+func (p jsonPath) findString(document any) (string, error) {
+	value, err := p.findValue(document)
 	if err != nil {
 		return "", err
 	}
 	switch v := value.(type) {
 	case string:
 		if v == "" {
-			return "", fmt.Errorf("%s is an empty string: %w", p.describe(), errAbsent)
+			return "", fmt.Errorf("%s is an empty string: %w", p.describe(), errFieldMissing)
 		}
 		return v, nil
 	case json.Number:
@@ -93,11 +93,11 @@ func (p path) find(document any) (string, error) {
 	case bool:
 		return strconv.FormatBool(v), nil
 	}
-	return "", fmt.Errorf("%s is %s: %w", p.describe(), kindOf(value), errAbsent)
+	return "", fmt.Errorf("%s is %s: %w", p.describe(), describeJSONType(value), errFieldMissing)
 }
 
 // describe returns the path as an error message shows it. The empty path is shown as "the body".
-func (p path) describe() string {
+func (p jsonPath) describe() string {
 	if len(p) == 0 {
 		return "the body"
 	}
@@ -105,7 +105,7 @@ func (p path) describe() string {
 }
 
 // findValue returns the JSON value at the path, whatever its type is.
-func (p path) walk(document any) (any, error) {
+func (p jsonPath) findValue(document any) (any, error) {
 	value := document
 	for i, s := range p {
 		where := p[:i].describe()
@@ -113,25 +113,25 @@ func (p path) walk(document any) (any, error) {
 		switch container := parseEmbeddedJSON(value).(type) {
 		case map[string]any:
 			if s.isIndex {
-				return nil, fmt.Errorf("%s is an object and has no index: %w", where, errAbsent)
+				return nil, fmt.Errorf("%s is an object and has no index: %w", where, errFieldMissing)
 			}
 			if value, ok = container[s.key]; !ok {
 				keys := slices.Sorted(maps.Keys(container))
 				if len(keys) == 0 {
-					return nil, fmt.Errorf("%s is an empty object: %w", where, errAbsent)
+					return nil, fmt.Errorf("%s is an empty object: %w", where, errFieldMissing)
 				}
-				return nil, fmt.Errorf("the keys of %s are %s: %w", where, quoteNames(keys), errAbsent)
+				return nil, fmt.Errorf("the keys of %s are %s: %w", where, quoteNames(keys), errFieldMissing)
 			}
 		case []any:
 			if !s.isIndex {
-				return nil, fmt.Errorf("%s is an array: %w", where, errAbsent)
+				return nil, fmt.Errorf("%s is an array: %w", where, errFieldMissing)
 			}
 			if s.index >= len(container) {
-				return nil, fmt.Errorf("%s has %d elements: %w", where, len(container), errAbsent)
+				return nil, fmt.Errorf("%s has %d elements: %w", where, len(container), errFieldMissing)
 			}
 			value = container[s.index]
 		default:
-			return nil, fmt.Errorf("%s is %s: %w", where, kindOf(value), errAbsent)
+			return nil, fmt.Errorf("%s is %s: %w", where, describeJSONType(value), errFieldMissing)
 		}
 	}
 	return value, nil
@@ -151,7 +151,7 @@ func parseEmbeddedJSON(value any) any {
 }
 
 // String returns the path as a user writes it.
-func (p path) String() string {
+func (p jsonPath) String() string {
 	var b strings.Builder
 	b.WriteString("$")
 	for _, s := range p {
@@ -167,7 +167,7 @@ func (p path) String() string {
 	return b.String()
 }
 
-func kindOf(value any) string {
+func describeJSONType(value any) string {
 	switch value.(type) {
 	case nil:
 		return "null"
@@ -192,15 +192,15 @@ func parseJSON(data []byte) (any, error) {
 		if errors.Is(err, io.EOF) && len(bytes.TrimSpace(data)) == 0 {
 			return nil, errors.New("the body is empty")
 		}
-		return nil, fmt.Errorf("the body is not JSON: it begins %s", quotePrefix(data))
+		return nil, fmt.Errorf("the body is not JSON: it begins %s", quoteFirstBytes(data))
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("the body is more than one JSON document: it begins %s", quotePrefix(data))
+		return nil, fmt.Errorf("the body is more than one JSON document: it begins %s", quoteFirstBytes(data))
 	}
 	return document, nil
 }
 
-func quotePrefix(data []byte) string {
+func quoteFirstBytes(data []byte) string {
 	const maxLength = 40
 	return strconv.Quote(string(data[:min(len(data), maxLength)]))
 }

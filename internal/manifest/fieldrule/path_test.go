@@ -37,7 +37,7 @@ func FuzzPath(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if value, err := p.find(document); err == nil && value == "" {
+		if value, err := p.findString(document); err == nil && value == "" {
 			t.Errorf("%q found nothing in %q without an error", text, body)
 		}
 	})

@@ -16,30 +16,30 @@ import (
 	"strings"
 )
 
-// ruleHint tells the user how to write a rule.
-const ruleHint = `write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group`
+// ruleSyntaxHint tells the user how to write a rule.
+const ruleSyntaxHint = `write header:NAME, body:$.path, body (the whole body), key, subject or topic; or one of them, " ~ " and a REGEXP with one group`
 
 // These constants name the parts of a message that a rule can read.
 const (
-	fromBody   = "body"
-	fromPath   = "path"
-	fromHeader = "header"
-	fromKey    = "key"
-	fromTopic  = "topic"
+	sourceWholeBody = "body"
+	sourceJSONPath  = "path"
+	sourceHeader    = "header"
+	sourceKey       = "key"
+	sourceTopic     = "topic"
 )
 
 // Rule is a compiled field rule.
 type Rule struct {
-	text   string
-	source string
-	header string
-	path   path
+	originalText string
+	messagePart  string
+	headerName   string
+	path         jsonPath
 	// pattern is an optional regular expression. Its single capture group selects a part of the field's value.
 	pattern *regexp.Regexp
 }
 
-// errAbsent means that a field is missing. A body that cannot be parsed is a different error.
-var errAbsent = errors.New("not there")
+// errFieldMissing means that a field is missing. A body that cannot be parsed is a different error.
+var errFieldMissing = errors.New("not there")
 
 // Compile parses a rule of the form FIELD or FIELD ~ REGEXP.
 func Compile(text string) (Rule, error) {
@@ -48,12 +48,12 @@ func Compile(text string) (Rule, error) {
 	if err != nil || !hasPattern {
 		return r, err
 	}
-	r.text = text
+	r.originalText = text
 	if r.pattern, err = regexp.Compile(strings.TrimSpace(expression)); err != nil {
-		return Rule{}, fmt.Errorf("%s: %s", Quote(text), ExplainPatternError(err))
+		return Rule{}, fmt.Errorf("%s: %s", QuoteTruncated(text), ExplainPatternError(err))
 	}
 	if n := r.pattern.NumSubexp(); n != 1 {
-		return Rule{}, fmt.Errorf(`%s has %d groups; put parentheses around the one part to take, as in orders\.(.+)\.placed, and write (?:...) for others`, Quote(text), n)
+		return Rule{}, fmt.Errorf(`%s has %d groups; put parentheses around the one part to take, as in orders\.(.+)\.placed, and write (?:...) for others`, QuoteTruncated(text), n)
 	}
 	return r, nil
 }
@@ -61,8 +61,8 @@ func Compile(text string) (Rule, error) {
 // CompileArray parses a rule that finds an array, for [Rule.Elements].
 func CompileArray(text string) (Rule, error) {
 	r, err := Compile(text)
-	if err == nil && (r.source != fromPath || r.pattern != nil) {
-		return Rule{}, fmt.Errorf("%s finds no array; write body:$.path, or body:$ if the whole body is an array", Quote(text))
+	if err == nil && (r.messagePart != sourceJSONPath || r.pattern != nil) {
+		return Rule{}, fmt.Errorf("%s finds no array; write body:$.path, or body:$ if the whole body is an array", QuoteTruncated(text))
 	}
 	return r, err
 }
@@ -70,8 +70,8 @@ func CompileArray(text string) (Rule, error) {
 // CompileForResponse parses a rule for an HTTP response, which has neither a key nor a topic.
 func CompileForResponse(text string) (Rule, error) {
 	r, err := Compile(text)
-	if err == nil && (r.source == fromKey || r.source == fromTopic) {
-		return Rule{}, fmt.Errorf("a response has no %s; write header:NAME or body:$.path", r.source)
+	if err == nil && (r.messagePart == sourceKey || r.messagePart == sourceTopic) {
+		return Rule{}, fmt.Errorf("a response has no %s; write header:NAME or body:$.path", r.messagePart)
 	}
 	return r, err
 }
@@ -80,34 +80,34 @@ func CompileForResponse(text string) (Rule, error) {
 func ExplainPatternError(err error) string {
 	const syntaxHint = "the syntax is described at https://pkg.go.dev/regexp/syntax"
 	if syntaxErr, ok := errors.AsType[*syntax.Error](err); ok {
-		return fmt.Sprintf("%s in the expression at %s; %s", syntaxErr.Code, Quote(syntaxErr.Expr), syntaxHint)
+		return fmt.Sprintf("%s in the expression at %s; %s", syntaxErr.Code, QuoteTruncated(syntaxErr.Expr), syntaxHint)
 	}
 	return fmt.Sprintf("%v; %s", err, syntaxHint)
 }
 
 func compileField(text string) (Rule, error) {
-	r := Rule{text: text}
+	r := Rule{originalText: text}
 	source, detail, hasDetail := strings.Cut(text, ":")
 	switch {
 	case text == "body":
-		r.source = fromBody
+		r.messagePart = sourceWholeBody
 	case text == "key":
-		r.source = fromKey
+		r.messagePart = sourceKey
 	case text == "subject", text == "topic":
-		r.source = fromTopic
+		r.messagePart = sourceTopic
 	case source == "header" && hasDetail:
 		if detail == "" || strings.ContainsAny(detail, " \t\r\n:") {
-			return Rule{}, fmt.Errorf("%s names no header; %s", Quote(text), ruleHint)
+			return Rule{}, fmt.Errorf("%s names no header; %s", QuoteTruncated(text), ruleSyntaxHint)
 		}
-		r.source, r.header = fromHeader, detail
+		r.messagePart, r.headerName = sourceHeader, detail
 	case source == "body" && hasDetail:
 		path, err := compilePath(detail)
 		if err != nil {
-			return Rule{}, fmt.Errorf("%s: %w", Quote(text), err)
+			return Rule{}, fmt.Errorf("%s: %w", QuoteTruncated(text), err)
 		}
-		r.source, r.path = fromPath, path
+		r.messagePart, r.path = sourceJSONPath, path
 	default:
-		return Rule{}, fmt.Errorf("%s is not a field rule; %s", Quote(text), ruleHint)
+		return Rule{}, fmt.Errorf("%s is not a field rule; %s", QuoteTruncated(text), ruleSyntaxHint)
 	}
 	return r, nil
 }
@@ -142,36 +142,36 @@ type Message struct {
 type Input struct {
 	Message
 
-	parsed   bool
-	document any
-	err      error
+	isBodyParsed bool
+	parsedBody   any
+	parseErr     error
 }
 
-func (m *Input) json() (any, error) {
-	if !m.parsed {
-		m.parsed = true
-		m.document, m.err = parseJSON(m.Body)
+func (m *Input) bodyAsJSON() (any, error) {
+	if !m.isBodyParsed {
+		m.isBodyParsed = true
+		m.parsedBody, m.parseErr = parseJSON(m.Body)
 	}
-	return m.document, m.err
+	return m.parsedBody, m.parseErr
 }
 
-// Elements returns one input for each element of the array that the rule finds. Each input has
+// ArrayElements returns one input for each element of the array that the rule finds. Each input has
 // the element as its body, and the headers, key and topic of the whole message.
-func (r Rule) Elements(m *Input) ([]*Input, error) {
-	document, err := m.json()
+func (r Rule) ArrayElements(m *Input) ([]*Input, error) {
+	document, err := m.bodyAsJSON()
 	if err == nil {
-		document, err = r.path.walk(document)
+		document, err = r.path.findValue(document)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("looked for %s, %w", r.text, err)
+		return nil, fmt.Errorf("looked for %s, %w", r.originalText, err)
 	}
 	array, ok := parseEmbeddedJSON(document).([]any)
 	if !ok {
-		return nil, fmt.Errorf("looked for %s, %s is %s, and an array is wanted", r.text, r.path.describe(), kindOf(document))
+		return nil, fmt.Errorf("looked for %s, %s is %s, and an array is wanted", r.originalText, r.path.describe(), describeJSONType(document))
 	}
 	inputs := make([]*Input, len(array))
 	for i, element := range array {
-		inputs[i] = &Input{Message: m.Message, parsed: true, document: element}
+		inputs[i] = &Input{Message: m.Message, isBodyParsed: true, parsedBody: element}
 		if text, ok := element.(string); ok {
 			inputs[i].Body = []byte(text)
 		} else {
@@ -181,11 +181,11 @@ func (r Rule) Elements(m *Input) ([]*Input, error) {
 	return inputs, nil
 }
 
-// Find returns the value that the rule selects. The value is never empty.
-func (r Rule) Find(m *Input) (string, error) {
+// FindValue returns the value that the rule selects. The value is never empty.
+func (r Rule) FindValue(m *Input) (string, error) {
 	values, err := r.fieldValues(m)
 	if err != nil {
-		return "", fmt.Errorf("looked for %s, %w", r.text, err)
+		return "", fmt.Errorf("looked for %s, %w", r.originalText, err)
 	}
 	if r.pattern == nil {
 		return values[0], nil
@@ -195,7 +195,7 @@ func (r Rule) Find(m *Input) (string, error) {
 			return groups[1], nil
 		}
 	}
-	return "", fmt.Errorf("looked for %s, it is %s: %w", r.text, Quote(values[0]), errAbsent)
+	return "", fmt.Errorf("looked for %s, it is %s: %w", r.originalText, QuoteTruncated(values[0]), errFieldMissing)
 }
 
 // fieldValues returns the values of the field that the rule selects. The first value is never empty. Only a header
@@ -203,28 +203,28 @@ func (r Rule) Find(m *Input) (string, error) {
 func (r Rule) fieldValues(m *Input) ([]string, error) {
 	single := func(value string) ([]string, error) {
 		if value == "" {
-			return nil, fmt.Errorf("there is none: %w", errAbsent)
+			return nil, fmt.Errorf("there is none: %w", errFieldMissing)
 		}
 		return []string{value}, nil
 	}
-	switch r.source {
-	case fromBody:
+	switch r.messagePart {
+	case sourceWholeBody:
 		if len(m.Body) == 0 {
-			return nil, fmt.Errorf("the body is empty: %w", errAbsent)
+			return nil, fmt.Errorf("the body is empty: %w", errFieldMissing)
 		}
 		return single(string(m.Body))
-	case fromTopic:
+	case sourceTopic:
 		return single(m.Topic)
-	case fromKey:
+	case sourceKey:
 		return single(m.Key)
-	case fromHeader:
+	case sourceHeader:
 		return r.findHeader(m.Header)
 	}
-	document, err := m.json()
+	document, err := m.bodyAsJSON()
 	if err != nil {
 		return nil, err
 	}
-	value, err := r.path.find(document)
+	value, err := r.path.findString(document)
 	if err != nil {
 		return nil, err
 	}
@@ -234,20 +234,20 @@ func (r Rule) fieldValues(m *Input) ([]string, error) {
 // findHeader returns the values of the rule's header. If no header has the exact name, findHeader compares the
 // names case-insensitively.
 func (r Rule) findHeader(header map[string][]string) ([]string, error) {
-	values, ok := header[r.header]
+	values, ok := header[r.headerName]
 	names := slices.Sorted(maps.Keys(header)) // sorted, so that the choice does not depend on the map's order
 	for _, name := range names {
-		if !ok && strings.EqualFold(name, r.header) {
+		if !ok && strings.EqualFold(name, r.headerName) {
 			values, ok = header[name], true
 		}
 	}
 	switch {
 	case !ok && len(names) == 0:
-		return nil, fmt.Errorf("there are no headers: %w", errAbsent)
+		return nil, fmt.Errorf("there are no headers: %w", errFieldMissing)
 	case !ok:
-		return nil, fmt.Errorf("the headers are %s: %w", quoteNames(names), errAbsent)
+		return nil, fmt.Errorf("the headers are %s: %w", quoteNames(names), errFieldMissing)
 	case len(values) == 0 || values[0] == "":
-		return nil, fmt.Errorf("the header is empty: %w", errAbsent)
+		return nil, fmt.Errorf("the header is empty: %w", errFieldMissing)
 	}
 	return values, nil
 }
@@ -268,8 +268,8 @@ func quoteNames(names []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-// Quote quotes a text for an error message. It shortens a long text.
-func Quote(text string) string {
+// QuoteTruncated quotes a text for an error message. It shortens a long text.
+func QuoteTruncated(text string) string {
 	const maxLength = 80
 	if len(text) > maxLength {
 		return strconv.Quote(text[:maxLength]) + "..."

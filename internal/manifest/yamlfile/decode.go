@@ -18,14 +18,14 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-// MaxBytes is the size of the largest file that is decoded.
-const MaxBytes = 1 << 20
+// MaxFileBytes is the size of the largest file that is decoded.
+const MaxFileBytes = 1 << 20
 
 // Position is a place in a file. Line and Column count from 1.
 type Position struct{ Line, Column int }
 
 // ShorthandForm describes how a file may write a struct as a single word or as a list, instead of as a mapping.
-type Form struct {
+type ShorthandForm struct {
 	// SetFromWord fills the struct from one word, and reports whether the word is valid. It may be nil.
 	SetFromWord func(word string) bool
 	// ListKey is set if the struct may be written as a list. For example, with ListKey "run", [a, b] means {run:
@@ -40,15 +40,15 @@ type Form struct {
 // itself, because the library's decoder stops at the first mistake and forgets the positions.
 type Decoder struct {
 	// ShorthandOf returns the shorthand form of the struct that its argument points to.
-	FormOf func(pointer any) Form
+	ShorthandOf func(pointer any) ShorthandForm
 	// ReportMistake is called for each mistake. The position is zero if only the key is known.
-	Report func(at Position, key, format string, args ...any)
+	ReportMistake func(at Position, key, format string, args ...any)
 	// EmptyFileHint is the advice in the error message for an empty file.
-	EmptyHint string
+	EmptyFileHint string
 	// PositionByKey is filled by Decode with the position of each key, such as app.start[1].
-	Positions map[string]Position
+	PositionByKey map[string]Position
 
-	anchors map[string]ast.Node
+	nodeByAnchor map[string]ast.Node
 }
 
 // Decode fills a struct from a YAML text. The argument into must point to the struct. Decode continues after a
@@ -57,16 +57,16 @@ func (d *Decoder) Decode(text []byte, into any) bool {
 	text = ToUTF8(text)
 	start := Position{1, 1}
 	fail := func(at Position, format string, args ...any) bool {
-		d.Report(at, "", format, args...)
+		d.ReportMistake(at, "", format, args...)
 		return false
 	}
 	if line, column, deep := TooDeep(text); deep {
-		return fail(Position{line, column}, tooDeepFormat, MaxDepth)
+		return fail(Position{line, column}, tooDeepMessageFormat, MaxDepth)
 	}
-	if len(text) > MaxBytes {
-		return fail(start, "the file is %d bytes long; the limit is %d", len(text), MaxBytes)
+	if len(text) > MaxFileBytes {
+		return fail(start, "the file is %d bytes long; the limit is %d", len(text), MaxFileBytes)
 	}
-	file, err := parse(text)
+	file, err := parseSyntaxTree(text)
 	if syntax, ok := errors.AsType[yaml.Error](err); ok {
 		return fail(positionOf(syntax.GetToken()), "this is not YAML: %s", syntax.GetMessage())
 	}
@@ -76,18 +76,18 @@ func (d *Decoder) Decode(text []byte, into any) bool {
 	documents := slices.DeleteFunc(file.Docs, func(doc *ast.DocumentNode) bool { return doc.Body == nil || doc.Body.Type() == ast.NullType })
 	switch {
 	case len(documents) == 0:
-		return fail(start, "the file is empty; %s", d.EmptyHint)
+		return fail(start, "the file is empty; %s", d.EmptyFileHint)
 	case len(documents) > 1:
 		return fail(positionOf(documents[1].Body.GetToken()), "a second document begins here; write only one document in a file")
 	}
-	d.anchors, d.Positions[""] = map[string]ast.Node{}, start
+	d.nodeByAnchor, d.PositionByKey[""] = map[string]ast.Node{}, start
 	d.decodeValue("", documents[0].Body, reflect.ValueOf(into).Elem())
 	return isMapping(documents[0].Body)
 }
 
 // parseSyntaxTree parses a YAML text. The YAML library may panic on malformed input, so a panic is returned as an
 // error.
-func parse(text []byte) (file *ast.File, err error) {
+func parseSyntaxTree(text []byte) (file *ast.File, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			file, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
@@ -96,17 +96,17 @@ func parse(text []byte) (file *ast.File, err error) {
 	return parser.ParseBytes(text, 0)
 }
 
-func (d *Decoder) hintFor(structType reflect.Type) string {
-	return cmp.Or(d.FormOf(reflect.New(structType).Interface()).Hint, "write a mapping with some of: "+strings.Join(FieldNames(structType), ", "))
+func (d *Decoder) errorHintForStruct(structType reflect.Type) string {
+	return cmp.Or(d.ShorthandOf(reflect.New(structType).Interface()).Hint, "write a mapping with some of: "+strings.Join(FieldNames(structType), ", "))
 }
 
 func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
-	node, ok := d.resolve(key, node)
+	node, ok := d.resolveAlias(key, node)
 	if !ok {
 		return
 	}
-	if _, written := d.Positions[key]; !written {
-		d.Positions[key] = positionOf(node.GetToken())
+	if _, written := d.PositionByKey[key]; !written {
+		d.PositionByKey[key] = positionOf(node.GetToken())
 	}
 	switch into.Kind() {
 	case reflect.Pointer:
@@ -129,12 +129,12 @@ func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
 
 // resolveAlias returns the node that a YAML anchor or alias stands for, and rejects YAML tags. An alias can only
 // refer to an anchor that is already complete, so cycles are impossible.
-func (d *Decoder) resolve(key string, node ast.Node) (ast.Node, bool) {
+func (d *Decoder) resolveAlias(key string, node ast.Node) (ast.Node, bool) {
 	switch n := node.(type) {
 	case *ast.AnchorNode:
-		inner, ok := d.resolve(key, n.Value)
+		inner, ok := d.resolveAlias(key, n.Value)
 		if ok && n.Name != nil {
-			d.anchors[n.Name.GetToken().Value] = inner
+			d.nodeByAnchor[n.Name.GetToken().Value] = inner
 		}
 		return inner, ok
 	case *ast.AliasNode:
@@ -142,16 +142,16 @@ func (d *Decoder) resolve(key string, node ast.Node) (ast.Node, bool) {
 		if n.Value != nil {
 			name = n.Value.GetToken().Value
 		}
-		target, ok := d.anchors[name]
+		target, ok := d.nodeByAnchor[name]
 		if !ok {
-			d.Report(positionOf(n.GetToken()), key, "alias *%s has no anchor before it", name)
+			d.ReportMistake(positionOf(n.GetToken()), key, "alias *%s has no anchor before it", name)
 		}
 		return target, ok
 	case *ast.TagNode:
-		d.Report(positionOf(n.GetToken()), key, "YAML tags are not supported; leave out %s", n.GetToken().Value)
+		d.ReportMistake(positionOf(n.GetToken()), key, "YAML tags are not supported; leave out %s", n.GetToken().Value)
 		return nil, false
 	case nil:
-		d.Report(Position{}, key, "nothing is written here; leave the key out if there is none")
+		d.ReportMistake(Position{}, key, "nothing is written here; leave the key out if there is none")
 		return nil, false
 	}
 	return node, true
@@ -159,7 +159,7 @@ func (d *Decoder) resolve(key string, node ast.Node) (ast.Node, bool) {
 
 func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
 	if !isMapping(node) {
-		form := d.FormOf(into.Addr().Interface())
+		form := d.ShorthandOf(into.Addr().Interface())
 		if word, ok := scalarText(node); ok && form.SetFromWord != nil && form.SetFromWord(word) {
 			return
 		}
@@ -167,41 +167,41 @@ func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
 			d.decodeList(key, node, fieldsByName(into, form.ListKey)[0])
 			return
 		}
-		d.reportWrongKind(key, node, d.hintFor(into.Type()))
+		d.reportWrongKind(key, node, d.errorHintForStruct(into.Type()))
 		return
 	}
 	for _, pair := range mappingPairs(node) {
 		name := pair.Key.GetToken().Value
 		fields := fieldsByName(into, name)
 		if len(fields) == 0 {
-			d.Report(positionOf(pair.Key.GetToken()), key, "unknown key %q; %s", name, Suggest(name, FieldNames(into.Type())))
+			d.ReportMistake(positionOf(pair.Key.GetToken()), key, "unknown key %q; %s", name, SuggestName(name, FieldNames(into.Type())))
 			continue
 		}
 		child := JoinKey(key, name)
-		d.Positions[child] = positionOfPair(pair)
+		d.PositionByKey[child] = positionOfPair(pair)
 		if len(fields) == 1 {
 			d.decodeValue(child, pair.Value, fields[0])
 			continue
 		}
-		d.decodeEitherField(child, pair.Value, into.Type(), name, fields)
+		d.decodeSharedKey(child, pair.Value, into.Type(), name, fields)
 	}
 }
 
 // decodeSharedKey decodes a key that two struct fields share. The kind of the value (mapping, list or boolean)
 // decides which field is set.
-func (d *Decoder) decodeEitherField(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
-	node, ok := d.resolve(key, node)
+func (d *Decoder) decodeSharedKey(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
+	node, ok := d.resolveAlias(key, node)
 	if !ok {
 		return
 	}
 	for _, field := range fields {
-		if fitsType(node, field.Type()) {
+		if nodeFitsType(node, field.Type()) {
 			d.decodeValue(key, node, field)
 			return
 		}
 	}
 	hint := ""
-	EachField(in, func(n string, field reflect.StructField, _ []int) {
+	ForEachField(in, func(n string, field reflect.StructField, _ []int) {
 		if n == name && field.Tag.Get("hint") != "" {
 			hint = field.Tag.Get("hint")
 		}
@@ -209,8 +209,8 @@ func (d *Decoder) decodeEitherField(key string, node ast.Node, in reflect.Type, 
 	d.reportWrongKind(key, node, hint)
 }
 
-// fitsType reports whether a node is of the right kind (mapping, list or boolean) for a field of type t.
-func fitsType(node ast.Node, t reflect.Type) bool {
+// nodeFitsType reports whether a node is of the right kind (mapping, list or boolean) for a field of type t.
+func nodeFitsType(node ast.Node, t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Map:
 		return isMapping(node)
@@ -230,7 +230,7 @@ func (d *Decoder) decodeMap(key string, node ast.Node, into reflect.Value) {
 	for _, pair := range mappingPairs(node) {
 		name := pair.Key.GetToken().Value
 		child := JoinKey(key, name)
-		d.Positions[child] = positionOfPair(pair)
+		d.PositionByKey[child] = positionOfPair(pair)
 		item := reflect.New(into.Type().Elem()).Elem()
 		d.decodeValue(child, pair.Value, item)
 		into.SetMapIndex(reflect.ValueOf(name), item)
@@ -252,14 +252,14 @@ func (d *Decoder) decodeList(key string, node ast.Node, into reflect.Value) {
 			hint = fmt.Sprintf("write a list: [%s]", word)
 		}
 		if isStruct {
-			hint = d.hintFor(element)
+			hint = d.errorHintForStruct(element)
 		}
 		d.reportWrongKind(key, node, hint)
 		return
 	}
 	if len(sequence.Values) > 0 && isStruct {
 		if _, isWord := scalarText(sequence.Values[0]); isWord {
-			d.Report(positionOf(sequence.Values[0].GetToken()), key, "this is a list of words; %s", d.hintFor(element))
+			d.ReportMistake(positionOf(sequence.Values[0].GetToken()), key, "this is a list of words; %s", d.errorHintForStruct(element))
 			return
 		}
 	}
@@ -287,7 +287,7 @@ func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 		into.SetInt(n)
 	case reflect.Float64:
 		x, err := strconv.ParseFloat(word, 64)
-		if err != nil || isQuoted(node) || math.IsInf(x, 0) || math.IsNaN(x) {
+		if err != nil || isExplicitString(node) || math.IsInf(x, 0) || math.IsNaN(x) {
 			d.reportWrongKind(key, node, "write a number")
 			return
 		}
@@ -302,5 +302,5 @@ func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 
 // reportWrongKind reports a value of the wrong kind, such as a list where a number belongs.
 func (d *Decoder) reportWrongKind(key string, node ast.Node, hint string) {
-	d.Report(positionOf(node.GetToken()), key, "this is %s; %s", describeNode(node), hint)
+	d.ReportMistake(positionOf(node.GetToken()), key, "this is %s; %s", describeNode(node), hint)
 }

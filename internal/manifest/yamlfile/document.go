@@ -22,7 +22,7 @@ func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) (err error) 
 		}
 	}()
 	if line, _, deep := TooDeep(text); deep {
-		return fmt.Errorf("line %d: "+tooDeepFormat, line, MaxDepth)
+		return fmt.Errorf("line %d: "+tooDeepMessageFormat, line, MaxDepth)
 	}
 	documents := yaml.NewDecoder(bytes.NewReader(text), append(options, yaml.Strict())...)
 	if err := documents.Decode(into); err != nil && !errors.Is(err, io.EOF) {

@@ -14,15 +14,15 @@ func JoinKey(key, name string) string {
 	return key + "." + name
 }
 
-// EachField visits the fields of a struct that have a YAML name, including the fields of inlined
+// ForEachField visits the fields of a struct that have a YAML name, including the fields of inlined
 // structs. Two fields share a name if a key accepts two kinds of value.
-func EachField(t reflect.Type, visit func(name string, field reflect.StructField, index []int)) {
+func ForEachField(t reflect.Type, visit func(name string, field reflect.StructField, index []int)) {
 	for i := range t.NumField() {
 		field := t.Field(i)
 		name, options, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		switch {
 		case options == "inline":
-			EachField(field.Type, func(name string, field reflect.StructField, index []int) {
+			ForEachField(field.Type, func(name string, field reflect.StructField, index []int) {
 				visit(name, field, append([]int{i}, index...))
 			})
 		case name != "" && name != "-":
@@ -34,7 +34,7 @@ func EachField(t reflect.Type, visit func(name string, field reflect.StructField
 // FieldNames returns the YAML keys of a struct, each once.
 func FieldNames(t reflect.Type) []string {
 	var names []string
-	EachField(t, func(name string, _ reflect.StructField, _ []int) {
+	ForEachField(t, func(name string, _ reflect.StructField, _ []int) {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -44,7 +44,7 @@ func FieldNames(t reflect.Type) []string {
 
 func fieldsByName(v reflect.Value, name string) []reflect.Value {
 	var found []reflect.Value
-	EachField(v.Type(), func(n string, _ reflect.StructField, index []int) {
+	ForEachField(v.Type(), func(n string, _ reflect.StructField, index []int) {
 		if n == name {
 			found = append(found, v.FieldByIndex(index))
 		}

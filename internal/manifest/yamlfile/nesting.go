@@ -6,7 +6,7 @@ import "bytes"
 // recursive and slow on deep nesting. A real manifest or scenario has fewer than ten levels.
 const MaxDepth = 100
 
-const tooDeepFormat = "lists and mappings are nested more than %d deep"
+const tooDeepMessageFormat = "lists and mappings are nested more than %d deep"
 
 // TooDeep reports whether a YAML text is nested deeper than [MaxDepth], and where. TooDeep does not parse the
 // text. It only counts the brackets outside quotes and comments, and the dashes at the start of a line. This

@@ -81,7 +81,7 @@ func positionOfPair(pair *ast.MappingValueNode) Position {
 
 // isExplicitString reports whether a scalar is written in quotes or as a block string. The node's type is not
 // enough to decide this, because the library also parses the unquoted number 1e9 as a string.
-func isQuoted(node ast.Node) bool {
+func isExplicitString(node ast.Node) bool {
 	_, isLiteral := node.(*ast.LiteralNode)
 	return isLiteral || node.GetToken().Type == token.SingleQuoteType || node.GetToken().Type == token.DoubleQuoteType
 }

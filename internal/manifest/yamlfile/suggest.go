@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Suggest returns a hint for a misspelt name: the closest valid name, or else the list of all valid names.
-func Suggest(wrong string, names []string) string {
+// SuggestName returns a hint for a misspelt name: the closest valid name, or else the list of all valid names.
+func SuggestName(wrong string, names []string) string {
 	best, distance := "", 3
 	for _, name := range names {
 		if d := editDistance(strings.ToLower(wrong), strings.ToLower(name)); d < distance && d < len(name) {
