@@ -41,7 +41,7 @@ func newApp(stdin, stdout, stderr *os.File) *cliApp {
 	return a
 }
 
-// newOutputStream returns an output stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
+// newOutputStream returns a stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
 // no-color.org).
 func newOutputStream(f *os.File) output.Stream {
 	return output.Stream{Writer: github.Wrap(f), UseColor: supportsANSIEscapes(f) && os.Getenv("NO_COLOR") == ""}

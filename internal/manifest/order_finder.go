@@ -74,8 +74,8 @@ func (f *OrderFinder) Find(value string) (string, error) {
 	return "", &AmbiguousError{Value: value[:min(len(value), maxLength)], Tokens: found}
 }
 
-// removeWholeWordMatches calls visit for each match that is a whole word. It returns the text with a space in place of each
-// such match.
+// removeWholeWordMatches calls visit for each match of the pattern that is a whole word. It returns the text with
+// a space in place of each such match.
 func removeWholeWordMatches(text string, pattern *regexp.Regexp, visit func(string)) string {
 	var b strings.Builder
 	end := 0

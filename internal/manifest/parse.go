@@ -64,7 +64,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		resolveCompose(&t, f)
 		checkDockerfilesExist(t, dir, f)
 	}
-	if err := f.sortedError(); err != nil {
+	if err := f.asError(); err != nil {
 		return Target{}, err
 	}
 	return t.WithDefaults(), nil
@@ -125,7 +125,7 @@ func (t Target) Validate() error {
 	}
 	f := newProblemList(source)
 	checkTarget(t, f)
-	return f.sortedError()
+	return f.asError()
 }
 
 // These constants are the default delivery deadline.

@@ -108,8 +108,8 @@ func (f *problemList) isKeyInFile(key string) bool {
 	return f.positionByKey[key] != yamlfile.Position{}
 }
 
-// sortedError returns the sorted problems, or nil if there are none.
-func (f *problemList) sortedError() error {
+// asError returns the problems as one error, sorted by position, or nil if there are none.
+func (f *problemList) asError() error {
 	if len(f.problems) == 0 {
 		return nil
 	}

@@ -27,8 +27,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 		switch {
 		case p.Target != first.Target:
 			return Result{}, fmt.Errorf("%s is a result for the target %s and %s for %s: join the shards of one target at a time", from[0], first.Target, from[i], p.Target)
-		case p.shardOrOneOfOne().Of != first.shardOrOneOfOne().Of:
-			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrOneOfOne().Of, from[i], p.shardOrOneOfOne().Of)
+		case p.shardOrDefault().Of != first.shardOrDefault().Of:
+			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrDefault().Of, from[i], p.shardOrDefault().Of)
 		}
 	}
 	u := newMatrixUnion()
@@ -40,11 +40,11 @@ func Merge(parts []Result, from []string) (Result, error) {
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)
 		out.Wrong, out.Look = cmp.Or(out.Wrong, p.Wrong), cmp.Or(out.Look, p.Look)
 		for _, why := range p.Why {
-			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.shardOrOneOfOne(), why))
+			out.Why = append(out.Why, fmt.Sprintf("shard %s: %s", p.shardOrDefault(), why))
 		}
 		out.Doubts = append(out.Doubts, p.Doubts...)
 		if p.Verdict == properties.Fail && noFaultFired(p) {
-			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.shardOrOneOfOne()))
+			out.Doubts = append(out.Doubts, fmt.Sprintf("shard %s failed without a fault, and swept nothing", p.shardOrDefault()))
 		}
 		out.Events = max(out.Events, p.Events)
 		if p.Seed != out.Seed {
@@ -89,8 +89,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 	return out, nil
 }
 
-// shardOrOneOfOne returns the result's shard, or shard 1/1 if the run was not split.
-func (r Result) shardOrOneOfOne() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
+// shardOrDefault returns the result's shard, or shard 1/1 if the run was not split.
+func (r Result) shardOrDefault() Shard { return *cmp.Or(r.Shard, &Shard{Index: 1, Of: 1}) }
 
 // shardMismatches returns the reasons why the parts do not form one complete run, such as a missing or duplicate
 // shard.
@@ -98,19 +98,19 @@ func shardMismatches(parts []Result, from []string) []string {
 	var why []string
 	fileOfShard := map[int]string{}
 	for i, p := range parts {
-		if other, twice := fileOfShard[p.shardOrOneOfOne().Index]; twice {
-			why = append(why, fmt.Sprintf("shard %s was given twice: %s and %s", p.shardOrOneOfOne(), other, from[i]))
+		if other, twice := fileOfShard[p.shardOrDefault().Index]; twice {
+			why = append(why, fmt.Sprintf("shard %s was given twice: %s and %s", p.shardOrDefault(), other, from[i]))
 		}
-		fileOfShard[p.shardOrOneOfOne().Index] = from[i]
+		fileOfShard[p.shardOrDefault().Index] = from[i]
 	}
 	var missing []int
-	for i := 1; i <= parts[0].shardOrOneOfOne().Of; i++ {
+	for i := 1; i <= parts[0].shardOrDefault().Of; i++ {
 		if fileOfShard[i] == "" {
 			missing = append(missing, i)
 		}
 	}
 	if len(missing) > 0 {
-		why = append(why, "missing: "+formatShardList(missing, parts[0].shardOrOneOfOne().Of))
+		why = append(why, "missing: "+formatShardList(missing, parts[0].shardOrDefault().Of))
 	}
 	harness, digest := parts[0].Environment.Harness, parts[0].PlanDigest
 	if i := slices.IndexFunc(parts, func(p Result) bool { return p.Environment.Harness != harness }); i >= 0 {

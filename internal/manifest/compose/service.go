@@ -21,7 +21,7 @@ type Service struct {
 	Entrypoint, Command []string
 	User, WorkingDir    string
 	Env                 map[string]string
-	// ServerByHostName is a map from the host name of each server in the compose file to [HostPostgres] or [HostBroker].
+	// ServerByHostName gives [HostPostgres] or [HostBroker] for the host name of each server in the compose file.
 	ServerByHostName map[string]string
 	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string

@@ -118,8 +118,8 @@ func (c condition) matches(m *Input) (bool, error) {
 	return (value == c.comparedValue) != c.isNegated, nil
 }
 
-// WithoutBodyConditions returns only the conditions on the headers, the key and the topic. These fields are the same for all
-// events in one message.
+// WithoutBodyConditions returns only the conditions on the headers, the key and the topic. These fields are the
+// same for all events in one message.
 func (list Conditions) WithoutBodyConditions() Conditions {
 	return slices.DeleteFunc(slices.Clone(list), func(c condition) bool {
 		return c.fieldRule.messagePart == sourceWholeBody || c.fieldRule.messagePart == sourceJSONPath

@@ -58,7 +58,7 @@ func Compile(text string) (Rule, error) {
 	return r, nil
 }
 
-// CompileArray parses a rule that finds an array, for [Rule.Elements].
+// CompileArray parses a rule that finds an array, for [Rule.ArrayElements].
 func CompileArray(text string) (Rule, error) {
 	r, err := Compile(text)
 	if err == nil && (r.messagePart != sourceJSONPath || r.pattern != nil) {
